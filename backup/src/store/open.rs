@@ -25,8 +25,20 @@ use crate::error::BackupError;
 
 /// The setting with further authorities.
 const AUTHORITIES: &str = "ca.crt";
-/// The ends of settings by which whoever may write them could have this program read other Secrets, and send them away.
-const ELSEWHERE: [&str; 5] = ["_FILE", "_URI", "_STS", "_AUTHORITY_HOST", "_METADATA_ENDPOINT"];
+/// The ends of settings by which whoever may write them could have this program read other Secrets, and send them away. They are
+/// those of `object_store`'s own names: a setting has several, in either case.
+const ELSEWHERE: [&str; 10] = [
+    "_file",
+    "_uri",
+    "_sts",
+    "_authority_host",
+    "_metadata_endpoint",
+    "_msi_endpoint",
+    "_token_service_url",
+    "_service_account",
+    "_application_credentials",
+    "_use_azure_cli",
+];
 /// Time for a connection to a store.
 const CONNECT: Duration = Duration::from_secs(10);
 
@@ -64,6 +76,9 @@ impl SnapshotStore {
                 let mut builder = $builder::from_env();
                 for (name, value) in &settings {
                     match name.to_ascii_lowercase().parse::<$key>() {
+                        Ok(key) if ELSEWHERE.iter().any(|end| key.as_ref().ends_with(end)) => {
+                            return Err(leads_elsewhere(name));
+                        }
                         Ok(key) => builder = builder.with_config(key, value),
                         Err(_) => tracing::warn!("{name} is no setting of a store like {url}, and has no effect"),
                     }
@@ -93,6 +108,12 @@ impl SnapshotStore {
     }
 }
 
+fn leads_elsewhere(name: &str) -> BackupError {
+    BackupError::setting(format!(
+        "the setting {name} names another file or address to take credentials from or send them to, as only the pod's own environment may: remove it from the Secret"
+    ))
+}
+
 fn folder_of(url: &Url) -> Result<std::path::PathBuf, BackupError> {
     url.to_file_path()
         .map_err(|()| BackupError::setting(format!("the store {url} names no folder")))
@@ -108,11 +129,6 @@ fn settings(folder: Option<&FilePath>) -> Result<Vec<StoreSetting>, BackupError>
             let name = file.file_name().to_string_lossy().into_owned();
             if name.starts_with('.') || [AUTHORITIES, IDENTITY].contains(&name.as_str()) {
                 continue;
-            }
-            if ELSEWHERE.iter().any(|end| name.ends_with(end)) {
-                return Err(std::io::Error::other(format!(
-                    "{name} names another file or address to take credentials from or send them to; only the pod's own environment may"
-                )));
             }
             // Editors and `echo` end a file with a line break, which is in no setting.
             let value = std::fs::read_to_string(file.path())?;

@@ -30,6 +30,26 @@ async fn the_reason_says_what_is_wrong_with_a_store() {
     futures::future::join_all(checks).await;
 }
 
+#[tokio::test]
+async fn a_setting_that_leads_to_other_credentials_is_refused_under_each_of_its_names() {
+    for (store, name) in [
+        ("s3://bucket", "AWS_WEB_IDENTITY_TOKEN_FILE"),
+        ("s3://bucket", "aws_endpoint_url_sts"),
+        ("s3://bucket", "METADATA_ENDPOINT"),
+        ("az://bucket", "azure_federated_token_file"),
+        ("az://bucket", "MSI_ENDPOINT"),
+        ("gs://bucket", "SERVICE_ACCOUNT_PATH"),
+    ] {
+        let world = World::new();
+        world.set(name, "/etc/muster/certificates/tls.key");
+        let said = world
+            .run(&["list", "--store", store, "--patience", "1"])
+            .await
+            .unwrap_err();
+        assert!(said.contains(&format!("{name} names another file")), "{said}");
+    }
+}
+
 async fn check_reason(url: &str, ill: Ill, reason: Reason) {
     let world = World::new();
     world.set("AWS_ACCESS_KEY_ID", "a\n");
