@@ -128,6 +128,14 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     }
     nobody_has_data(observed, wanted, attested, now)
         .map_err(|(reason, why)| wait_to_bootstrap(reason, &why).reading([Need::Peers]))?;
+    // Only who gives the cluster up asks for an empty one.
+    if birth.adopts && !birth.is_given_up() {
+        let why = format!(
+            "it is to begin with volumes from elsewhere, and all are empty: scale to 0, make the claim data-{} anew from the clone, and scale up again",
+            observed.me.name
+        );
+        return Err(wait_to_bootstrap(Reason::WaitingForVolume, &why).reading([Need::Peers]));
+    }
     if !birth.joins.is_empty() {
         return moving::join_elsewhere(observed, birth, now);
     }

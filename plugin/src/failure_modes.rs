@@ -179,6 +179,7 @@ const WITHOUT_ROW: &[Reason] = &[
     R::WaitingForEtcdContainer,
     R::WaitingForFounder,
     R::WaitingForSnapshot,
+    R::WaitingForVolume,
     R::Waking,
     R::WritingBirthRecord,
 ];

@@ -189,6 +189,7 @@ reasons! {
     WaitingForEtcdContainer: Seat, "The etcd container has not started yet.";
     WaitingForFounder: Seat, "Another seat founds the cluster first.";
     WaitingForSnapshot: Seat, "The cluster is to begin with a snapshot, which nobody has handed in yet.";
+    WaitingForVolume: Seat, "The cluster is to begin with volumes from elsewhere, and none has data.";
     Waking: Condition OperatorEvent, "The cluster wakes: its pods are created again.";
     WritingBirthRecord: Seat, "The birth record is to say that the cluster is formed.";
     WrongCluster: Seat, "The volume, or an endpoint that the spec names, is of another cluster.";
