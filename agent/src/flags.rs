@@ -80,7 +80,9 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     if seat.certificates.are_used() {
         flags.extend(tls_flags(seat));
     }
-    if !seat.options.iter().any(|option| option.starts_with(COMPACTION)) {
+    // Whoever only names the usual mode has not asked to keep everything.
+    let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
+    if !seat.options.iter().any(differs) {
         flags.extend(USUAL_COMPACTION.map(str::to_owned));
     }
     flags.extend_from_slice(seat.options);
@@ -357,6 +359,13 @@ mod tests {
                 "--initial-cluster-state=existing",
             ],
         );
+    }
+
+    #[test]
+    fn the_usual_mode_alone_keeps_the_usual_retention() {
+        let options = &[USUAL_COMPACTION[0].to_owned()];
+        let flags = start_flags(SeatFlags { options, ..seat() }, &StartPlan::Resume);
+        assert!(flags.iter().any(|flag| flag == USUAL_COMPACTION[1]), "{flags:?}");
     }
 
     #[test]
