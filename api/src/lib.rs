@@ -12,6 +12,7 @@ pub mod bounds;
 pub mod cluster;
 pub mod defragmentation;
 mod digest;
+mod duration;
 mod event_note;
 pub mod id;
 pub mod move_in;
@@ -27,6 +28,7 @@ pub mod template;
 pub mod tls;
 pub mod transport;
 pub mod version;
+pub mod window;
 pub mod workload;
 
 pub use cluster::{EtcdCluster, EtcdClusterSpec};

@@ -9,6 +9,7 @@ use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::duration::{self, DAY, HOUR, MINUTE};
 use crate::transport::Transport;
 use crate::{digest, rules};
 
@@ -18,9 +19,6 @@ const DEFAULT_DURATION: Duration = Duration::from_secs(90 * DAY);
 const SHORTEST: Duration = Duration::from_secs(10 * MINUTE);
 /// The longest life, which is that of the certificate authority.
 const LONGEST: Duration = Duration::from_secs(3650 * DAY);
-const MINUTE: u64 = 60;
-const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
 
 /// TLS between clients, members and agents.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
@@ -185,17 +183,7 @@ impl Tls {
         let Some(text) = &self.certificate_duration else {
             return Ok(DEFAULT_DURATION);
         };
-        let parsed = text.char_indices().last().and_then(|(end, unit)| {
-            let seconds = match unit {
-                'd' => DAY,
-                'h' => HOUR,
-                'm' => MINUTE,
-                _ => return None,
-            };
-            let number: u64 = text[..end].parse().ok()?;
-            Some(Duration::from_secs(number.checked_mul(seconds)?))
-        });
-        let duration = parsed
+        let duration = duration::parse(text)
             .filter(|duration| (SHORTEST..=LONGEST).contains(duration))
             .ok_or_else(|| TlsError::Duration(text.clone()))?;
         if self.mode == TlsMode::CertManager && duration < Duration::from_secs(HOUR) {

@@ -9,6 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
 
 use crate::auth::AuthWish;
+use crate::defragmentation::Defragmentation;
 use crate::transport::PeerListener;
 use crate::version::MinorVersion;
 
@@ -73,7 +74,7 @@ pub const BACKUP_ASKED: &str = "etcd.etcd.io/backup-asked";
 /// Annotation: `true` if members of the etcd cluster that belong to no seat are to be removed, once all seats vote.
 pub const RETIRE: &str = "etcd.etcd.io/retire";
 
-/// Annotation: the EtcdCluster's mode of defragmentation, if that is not the usual one.
+/// Annotation: the EtcdCluster's settings for defragmentation, if they are not the usual ones.
 pub const DEFRAGMENTATION: &str = "etcd.etcd.io/defragmentation";
 
 /// Annotation: the IDs of the etcd clusters whose place this one has taken, with commas between them. The birth record has them,
@@ -213,10 +214,9 @@ pub fn retires(set: &impl Replicated) -> bool {
     set.annotations().get(RETIRE).is_some_and(|text| text == "true")
 }
 
-/// True if agents are to defragment databases; see [`DEFRAGMENTATION`]. Of a mode that a later release may know, they leave it to
-/// people.
-pub fn defragments(set: &impl Replicated) -> bool {
-    !set.annotations().contains_key(DEFRAGMENTATION)
+/// The settings for defragmentation; see [`DEFRAGMENTATION`].
+pub fn defragmentation(set: &impl Replicated) -> Defragmentation {
+    Defragmentation::of_text(set.annotations().get(DEFRAGMENTATION).map(String::as_str))
 }
 
 /// The end of the certificate that ends first; none of a cluster without TLS. It is the fifth word of [`CERTIFICATES`],
@@ -312,16 +312,6 @@ mod tests {
         assert_eq!(question_for(&set("a", 8)), first);
         assert_ne!(question_for(&set("a", 10)), first);
         assert_ne!(question_for(&set("b", 8)), first);
-    }
-
-    #[test]
-    fn agents_defragment_unless_the_mode_is_another_one() {
-        let mut set = set(3, None);
-        assert!(defragments(&set));
-        for mode in ["Manual", "Sundays"] {
-            set.annotations_mut().insert(DEFRAGMENTATION.into(), mode.into());
-            assert!(!defragments(&set), "{mode}");
-        }
     }
 
     #[test]

@@ -19,7 +19,7 @@ use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
-use muster_api::defragmentation::DefragmentationMode;
+use muster_api::defragmentation::Defragmentation;
 use muster_api::move_in::MoveIn;
 use muster_api::names::{MAX_NAME_LENGTH, Names, RENEW_AUTHORITY};
 use muster_api::network::Network;
@@ -113,8 +113,8 @@ pub(crate) struct ValidatedCluster {
     pub(crate) switch: TransportPlan,
     /// The state of the certificates, once they were looked at.
     pub(crate) certificates: Option<Noted>,
-    /// Side that has databases defragmented.
-    pub(crate) defragmentation: DefragmentationMode,
+    /// Side that has databases defragmented, and the times.
+    pub(crate) defragmentation: Defragmentation,
     /// Retention of volumes when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
     /// Retention of the volume of a seat that was scaled away.
@@ -326,7 +326,7 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
             ..TransportPlan::default()
         },
         certificates: None,
-        defragmentation: defragmentation(spec),
+        defragmentation: defragmentation(spec)?,
         when_deleted: spec.storage.when_deleted,
         when_scaled: spec.storage.when_scaled,
     })
@@ -342,13 +342,17 @@ fn version_of(spec: &EtcdClusterSpec) -> Result<Version, VersionError> {
     Version::supported(version)
 }
 
-/// Returns the side that has databases defragmented.
-fn defragmentation(spec: &EtcdClusterSpec) -> DefragmentationMode {
-    match &spec.storage.ephemeral {
-        // The copy counts against the limits of the pod, and one that is evicted for it loses its data.
-        Some(_) => DefragmentationMode::Manual,
-        None => spec.defragmentation.clone().unwrap_or_default().mode,
+/// Returns the settings for defragmentation that are in effect.
+fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
+    let settings = spec.defragmentation.clone().unwrap_or_default();
+    if let Some(window) = &settings.window {
+        window.check().map_err(Invalid::Window)?;
     }
+    Ok(match &spec.storage.ephemeral {
+        // The copy counts against the limits of the pod, and one that is evicted for it loses its data.
+        Some(_) => Defragmentation::MANUAL,
+        None => settings,
+    })
 }
 
 impl ValidatedCluster {

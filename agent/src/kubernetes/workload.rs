@@ -11,6 +11,7 @@ use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
 use muster_api::auth::AuthWish;
 use muster_api::cluster::is_etcd_cluster;
+use muster_api::defragmentation::Defragmentation;
 use muster_api::transport::PeerListener;
 use muster_api::version::MinorVersion;
 use muster_api::workload::{self, wanted_seats};
@@ -46,8 +47,8 @@ pub(crate) struct WorkloadReader {
     downgrade: watch::Sender<Option<MinorVersion>>,
     /// True if members that belong to no seat are to be removed, as seen last.
     retires: watch::Sender<bool>,
-    /// True if agents are to defragment databases, as seen last.
-    defragments: watch::Sender<bool>,
+    /// The settings for defragmentation, as seen last.
+    defragmentation: watch::Sender<Defragmentation>,
     /// True if pods are of an earlier template, as seen last.
     rolls: watch::Sender<bool>,
 }
@@ -66,7 +67,7 @@ impl WorkloadReader {
             auth: watch::Sender::new(AuthWish::Nothing),
             downgrade: watch::Sender::new(None),
             retires: watch::Sender::new(false),
-            defragments: watch::Sender::new(false),
+            defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             rolls: watch::Sender::new(false),
         }
     }
@@ -106,9 +107,9 @@ impl WorkloadReader {
         *self.retires.borrow()
     }
 
-    /// True if agents are to defragment databases, as seen last.
-    pub(crate) fn defragments(&self) -> bool {
-        *self.defragments.borrow()
+    /// The settings for defragmentation, as seen last.
+    pub(crate) fn defragmentation(&self) -> Defragmentation {
+        self.defragmentation.borrow().clone()
     }
 
     /// True if pods are of an earlier template, as seen last.
@@ -209,7 +210,7 @@ impl WorkloadReader {
         self.auth.send_replace(workload::auth(set));
         self.downgrade.send_replace(workload::downgrade(set));
         self.retires.send_replace(workload::retires(set));
-        self.defragments.send_replace(workload::defragments(set));
+        self.defragmentation.send_replace(workload::defragmentation(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));
         self.subject

@@ -76,7 +76,7 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         let full = agent.note_room() && publishes;
         room.send_if_modified(|known| std::mem::replace(known, full) != full);
         let due = agent.defragmentation_duty(publishes);
-        duty.send_if_modified(|known| std::mem::replace(known, due) != due);
+        duty.send_if_modified(|known| std::mem::replace(known, due.clone()) != due);
         let wish = publishes.then(|| agent.workload.auth());
         authentication.send_if_modified(|known| std::mem::replace(known, wish) != wish);
         agent.confirm_members(publishes).await;

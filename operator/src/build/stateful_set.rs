@@ -69,8 +69,8 @@ pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Templ
         annotations.extend(retires.then(|| (RETIRE.to_owned(), true.to_string())));
         let before: Vec<_> = cluster.predecessors.iter().map(ToString::to_string).collect();
         annotations.extend((!before.is_empty()).then(|| (PREDECESSORS.to_owned(), before.join(","))));
-        let mode = cluster.defragmentation.text();
-        annotations.extend(mode.map(|mode| (DEFRAGMENTATION.to_owned(), mode.to_owned())));
+        let settings = cluster.defragmentation.text();
+        annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
         metadata.annotations = Some(annotations);
     }
     StatefulSet {
@@ -149,7 +149,7 @@ fn claim_template(claim: &ClaimPlan, additions: &AddedMetadata) -> PersistentVol
 mod tests {
     use k8s_openapi::api::apps::v1::StatefulSetOrdinals;
     use muster_api::cluster::{EtcdClusterSpec, Retention};
-    use muster_api::defragmentation::{Defragmentation, DefragmentationMode};
+    use muster_api::defragmentation::Defragmentation;
     use muster_api::workload::Shrink;
 
     use super::*;
@@ -198,9 +198,8 @@ mod tests {
         ));
         assert!(!same(&live, &set(&plan(5, None), |_| ())));
         assert!(!same(&live, &set(&plan(3, Shrink::new(3, 1)), |_| ())));
-        let mode = DefragmentationMode::Manual;
         let by_hand = set(&plan(3, None), |spec| {
-            spec.defragmentation = Some(Defragmentation { mode })
+            spec.defragmentation = Some(Defragmentation::MANUAL)
         });
         assert_eq!(by_hand.annotations()[DEFRAGMENTATION], "Manual");
         assert!(!same(&live, &by_hand));

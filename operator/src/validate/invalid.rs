@@ -5,6 +5,7 @@ use muster_api::names::MAX_NAME_LENGTH;
 use muster_api::options::OptionError;
 use muster_api::tls::TlsError;
 use muster_api::version::{Version, VersionError};
+use muster_api::window::WindowError;
 use muster_api::workload::VERSION;
 
 use crate::plan::transport::{Jump, Unsaid};
@@ -66,6 +67,9 @@ pub(crate) enum Invalid {
         tagged: Version,
         version: Version,
     },
+    /// The times for defragmentation cannot be used.
+    #[error("the field spec.defragmentation.window.{0}")]
+    Window(WindowError),
     /// Both image and repository are set.
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,

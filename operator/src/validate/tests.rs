@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
 use muster_api::auth::Auth;
-use muster_api::defragmentation::Defragmentation;
+use muster_api::defragmentation::DefragmentationMode;
 use muster_api::tls::{Tls, TlsError};
 
 use serde_json::json;
@@ -202,7 +202,7 @@ fn databases_whose_data_ends_with_the_pod_are_left_to_people() {
             spec.storage.ephemeral = ephemeral;
             spec.defragmentation = Some(Defragmentation::default());
         });
-        valid.unwrap().defragmentation
+        valid.unwrap().defragmentation.mode
     };
     assert_eq!(mode(None), DefragmentationMode::Automatic);
     assert_eq!(mode(Some(Ephemeral::default())), DefragmentationMode::Manual);
@@ -212,11 +212,10 @@ fn databases_whose_data_ends_with_the_pod_are_left_to_people() {
 fn the_fingerprint_follows_what_pods_are_made_from_and_nothing_else() {
     let base = check(|_| ()).unwrap().pods.fingerprint();
     assert_eq!(check(|spec| spec.size = 5).unwrap().pods.fingerprint(), base);
-    let mode = DefragmentationMode::Manual;
-    let by_hand = check(|spec| spec.defragmentation = Some(Defragmentation { mode })).unwrap();
+    let by_hand = check(|spec| spec.defragmentation = Some(Defragmentation::MANUAL)).unwrap();
     assert_eq!(
         (by_hand.defragmentation, by_hand.pods.fingerprint()),
-        (mode, base.clone())
+        (Defragmentation::MANUAL, base.clone())
     );
     assert_eq!(
         check(|spec| spec.storage.when_deleted = Retention::Delete)

@@ -25,13 +25,16 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use k8s_openapi::jiff::Timestamp;
+use muster_api::defragmentation::DefragmentationMode;
 use muster_api::names::METRICS_PORT;
+use muster_api::window::MaintenanceWindow;
 use muster_membership::{Identity, MemberId, Workload};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use self::figures::figures;
-use self::turn::{Occupation, Roommate, Turn, cramped, next, waits};
+use self::turn::{Occupation, Roommate, Turn, cramped, next, untimely, waits};
 use super::agent::Agent;
 use crate::etcd::{DatabaseOwner, Etcd, Failure, StatusAnswer};
 use crate::pod_metrics::MetricsPage;
@@ -50,8 +53,8 @@ const BRIEF: Duration = Duration::from_secs(3);
 /// Pause after something went wrong.
 const FAILURE_PAUSE: Duration = Duration::from_secs(3_600);
 
-/// The cluster's occupation, for the agent beside the leader; none for others, and where people defragment themselves.
-type MaintenanceDuty = Option<Occupation>;
+/// The cluster's occupation and its window, for the agent beside the leader; none for others, and where people defragment themselves.
+type MaintenanceDuty = Option<(Occupation, Option<MaintenanceWindow>)>;
 
 impl Agent {
     /// Starts the task that defragments while the channel says that it is this agent's duty.
@@ -87,7 +90,8 @@ impl Agent {
             downgrades: goes_back,
             corrupt: self.room.corrupt,
         };
-        (leads && self.workload.defragments()).then_some(occupation)
+        let settings = self.workload.defragmentation();
+        (leads && settings.mode == DefragmentationMode::Automatic).then_some((occupation, settings.window))
     }
 }
 
@@ -138,7 +142,7 @@ impl Caretaker {
 
     /// Does what is due; returns the time until the next look.
     async fn turn(&mut self) -> Duration {
-        let Some(occupation) = *self.duty.borrow() else {
+        let Some((occupation, window)) = self.duty.borrow().clone() else {
             return PAUSE;
         };
         let (me, mut members) = match self.look().await {
@@ -162,6 +166,9 @@ impl Caretaker {
         let Some(due) = members.iter().find(|member| member.id == due) else {
             return PAUSE;
         };
+        if let Some(why) = window.and_then(|window| untimely(&window, due, Timestamp::now())) {
+            return self.rest(waits(due, &why));
+        }
         if let Err(why) = self.ensure_spared(due, &members).await {
             return self.rest(waits(due, &why));
         }

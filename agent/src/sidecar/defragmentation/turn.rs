@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use k8s_openapi::jiff::Timestamp;
 use muster_api::version::defragmentation_defect;
+use muster_api::window::MaintenanceWindow;
 use muster_membership::MemberId;
 
 use crate::etcd::{DatabaseRoom, StatusAnswer};
@@ -124,6 +126,12 @@ pub(super) fn next(me: MemberId, occupation: Occupation, members: &[Roommate], b
 pub(super) fn waits(member: &Roommate, why: &str) -> String {
     let name = &member.name;
     format!("the database of {name} has much free space, and is not defragmented yet: {why}")
+}
+
+/// The reason for which a member waits for the window, if it does. While etcd refuses writes, there is no better time to come.
+pub(super) fn untimely(window: &MaintenanceWindow, member: &Roommate, now: Timestamp) -> Option<String> {
+    let full = member.status.as_ref().is_some_and(|status| status.room.full);
+    (!full && !window.is_open(now)).then(|| format!("it waits for its window ({window})"))
 }
 
 /// The reason for which a member's volume cannot take the copy now, if there is one.

@@ -2,9 +2,12 @@
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::Client;
+use k8s_openapi::jiff::Timestamp;
 use muster_test_support::free_space::{LoyalWriter, has_forgotten, leave_free_space, sizes_and_terms};
-use serde_json::json;
+use serde_json::{Value, json};
 
+use super::recovery::has_event;
+use super::versions::patch;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
@@ -21,12 +24,12 @@ pub(super) const HARD: &[Scenario] = &[
     .every_version(),
     scenario!(
         "database-full-automatic",
-        "a database reaches its quota, and etcd forgets what it can: agents make room and end the alarm, and nobody else does anything",
+        "a database reaches its quota, and etcd forgets what it can: agents make room and end the alarm, outside of their window, and although one of them dies",
         full_and_automatic
     ),
     scenario!(
         "defragmentation",
-        "databases of 1 GB are left with a tenth of their data: agents defragment one after the other, and no client notices",
+        "databases of 1 GB are left with a tenth of their data: agents wait for the window, defragment one after the other, and no client notices",
         defragmentation
     )
     // Clients notice what makes the disk slow.
@@ -38,12 +41,13 @@ pub(super) const HARD: &[Scenario] = &[
 const QUOTA: u32 = 200;
 const NEARLY: u32 = 170;
 
-/// Creates three members with the small quota, whose agents defragment or do not.
+/// Creates three members with the small quota, whose agents defragment or do not. Their window is hours away.
 async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> {
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["version"] = json!(version.trim_start_matches('v'));
     manifest["spec"]["etcdOptions"] = json!([format!("--quota-backend-bytes={QUOTA}000000")]);
-    manifest["spec"]["defragmentation"] = json!({ "mode": mode });
+    manifest["spec"]["defragmentation"] = window_in(12);
+    manifest["spec"]["defragmentation"]["mode"] = json!(mode);
     cluster.cx.kubectl.apply(&manifest).await?;
     cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await
@@ -57,10 +61,13 @@ async fn full_and_automatic(cx: &Ctx) -> Result<()> {
     cx.step("one key is written until etcd refuses");
     while write(&mut client).await.is_ok() {}
     says_full(&cluster).await?;
+    has_event(cx, "DatabaseFull").await?;
     cx.step("etcd forgets all revisions but the last");
     let last = client.get("large", None).await?;
     let last = last.header().context("an answer without a header")?.revision();
     client.compact(last, None).await?;
+    cx.fault(&format!("kill {} agent", cluster.path(cluster.leader().await?)))
+        .await?;
     until("writes again", secs(240), async || write(&mut client).await).await?;
     settled(&cluster).await?;
     cluster.check_data("before").await
@@ -105,6 +112,7 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     // Agents leave earlier ones of 3.5 alone, as the pinned one.
     manifest["spec"]["version"] = json!(cx.world.versions.number("newest-3.6")?);
     manifest["spec"]["storage"]["size"] = json!("4Gi");
+    manifest["spec"]["defragmentation"] = window_in(12);
     cx.kubectl.apply(&manifest).await?;
     let settled = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
@@ -125,7 +133,20 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     let writers: Vec<_> = writing.collect();
     let before = sizes_and_terms(&addresses).await?;
     ensure!(before.iter().all(|(size, _)| *size > SMALL), "{before:?}");
-    cx.step("agents defragment");
+    until("the leader's agent to wait for the window", secs(90), async || {
+        let pod = cluster.seat(cluster.leader().await?);
+        let line = format!(
+            "get --raw /api/v1/namespaces/{}/pods/{pod}:2382/proxy/status",
+            cx.namespace
+        );
+        let said = cx.kubectl.run_line(&line).await?;
+        ensure!(said.contains("waits for its window"), "{said}");
+        Ok(())
+    })
+    .await?;
+    let waiting = sizes_and_terms(&addresses).await?;
+    ensure!(waiting.iter().all(|(size, _)| *size > SMALL), "{waiting:?}");
+    patch(&cluster, &json!({ "defragmentation": window_in(0) })).await?;
     let after = until("small databases", secs(300), async || {
         let found = sizes_and_terms(&addresses).await?;
         ensure!(
@@ -148,6 +169,12 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     let same = cluster.converged(3, secs(60)).await?;
     ensure!(same == settled, "the members changed: {settled:?} became {same:?}");
     cluster.check_data("before").await
+}
+
+/// The settings with a window of two hours that opens so many hours after the last full one.
+fn window_in(hours: i64) -> Value {
+    let hour = (Timestamp::now().as_second() / 3600 + hours) % 24;
+    json!({ "window": { "schedule": format!("0 {hour} * * *"), "duration": "2h" } })
 }
 
 /// Waits until the status has the reason for which etcd refuses writes; returns its sentence.

@@ -365,7 +365,7 @@ async fn is_available(cluster: &Cluster<'_>, wanted: &str) -> Result<()> {
     Ok(())
 }
 
-async fn has_event(cx: &Ctx, reason: &str) -> Result<()> {
+pub(super) async fn has_event(cx: &Ctx, reason: &str) -> Result<()> {
     until(&format!("the Event {reason}"), secs(30), async || {
         let events = cx.kubectl.run_line("get events.events.k8s.io -o json").await?;
         let events: Value = serde_json::from_str(&events)?;

@@ -176,3 +176,17 @@ fn the_volume_has_to_take_the_copy_and_no_snapshot_may_be_on_its_way() {
     assert!(refusal(380, 0).contains("0.4 GiB"), "{}", refusal(380, 0));
     assert!(refusal(5_000, 1).contains("snapshot"));
 }
+
+#[test]
+fn only_a_full_database_is_defragmented_outside_of_the_window() {
+    let window = MaintenanceWindow {
+        schedule: "0 2 * * *".into(),
+        duration: "1h".into(),
+    };
+    let waits = |member: &Roommate, now: &str| untimely(&window, member, now.parse().unwrap()).is_some();
+    let mut member = large(2);
+    assert!(!waits(&member, "2027-01-01T02:30:00Z"));
+    assert!(waits(&member, "2027-01-01T12:00:00Z"));
+    member.status.as_mut().unwrap().room.full = true;
+    assert!(!waits(&member, "2027-01-01T12:00:00Z"));
+}
