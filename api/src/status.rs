@@ -35,7 +35,7 @@ pub struct EtcdClusterStatus {
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded,
     /// QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
     /// CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored, PlainText,
-    /// EvenSize, SharedNode, VersionAdvisory, VersionMismatch and VolumesTooSmall.
+    /// EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch and VolumesTooSmall.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,
@@ -92,7 +92,8 @@ pub struct EtcdClusterStatus {
     /// BackedUp tells if a later one has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_backup: Option<LastBackup>,
-    /// State of each seat (pod ordinal). Each seat's own agent publishes it.
+    /// State of each seat (pod ordinal). Each seat's own agent publishes it. The
+    /// condition SeatsSilent names those that cannot.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
     pub seats: Vec<SeatStatus>,

@@ -35,6 +35,8 @@ pub(crate) const NOT_RESTORED: &str = "NotRestored";
 pub(crate) const PLAIN_TEXT: &str = "PlainText";
 /// A warning: the size is even.
 pub(crate) const EVEN_SIZE: &str = "EvenSize";
+/// A warning: what the status says of some seats is old.
+pub(crate) const SEATS_SILENT: &str = "SeatsSilent";
 /// A warning: several members run on one node.
 pub(crate) const SHARED_NODE: &str = "SharedNode";
 /// A warning: the etcd version has known defects.
@@ -61,6 +63,7 @@ const TYPES: &[&str] = &[
     NOT_RESTORED,
     PLAIN_TEXT,
     EVEN_SIZE,
+    SEATS_SILENT,
     SHARED_NODE,
     VERSION_ADVISORY,
     VERSION_MISMATCH,

@@ -17,6 +17,7 @@ pub(crate) use self::obstacles::of_job;
 pub(crate) use self::volumes::VolumeView;
 use crate::answers;
 use crate::error::ReconcileError;
+use crate::obstacle::silence::{Silence, silence};
 use crate::obstacle::{self, Obstacle};
 use crate::ownership;
 use crate::readable::Readable;
@@ -57,6 +58,8 @@ pub(crate) struct PodView {
     pub(crate) ready: bool,
     /// The time since which it is not.
     pub(crate) unready_since: Option<Timestamp>,
+    /// The time since which its agent cannot report, and the cause.
+    pub(crate) silence: Option<Silence>,
     /// True if it is being deleted.
     pub(crate) terminating: bool,
     /// True if no StatefulSet controls it.
@@ -165,6 +168,7 @@ impl PodView {
             uid: pod.uid()?,
             ready: obstacle::pod::is_ready(pod),
             unready_since: obstacle::pod::unready_since(pod),
+            silence: silence(pod),
             terminating: pod.meta().deletion_timestamp.is_some(),
             orphaned: ownership::controller(&pod.metadata).is_none(),
             revision: pod.labels().get("controller-revision-hash").cloned(),

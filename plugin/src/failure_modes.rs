@@ -160,6 +160,7 @@ const WITHOUT_ROW: &[Reason] = &[
     R::Resuming,
     R::SeatNotWanted,
     R::SeatRefused,
+    R::SeatsSilent,
     R::SecondCluster,
     R::Serving,
     R::ShrinkCompleted,

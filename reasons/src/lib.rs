@@ -157,6 +157,7 @@ reasons! {
     Resuming: Seat, "etcd starts from the data on its volume.";
     SeatNotWanted: Seat, "The StatefulSet does not want the seat.";
     SeatRefused: Condition OperatorEvent, "A seat does not start what is on its volume until somebody decides.";
+    SeatsSilent: Condition, "The agents of some seats cannot report; the message says since when.";
     SecondCluster: Seat, "A second cluster would be founded: the record says nothing of one that is known.";
     Serving: Seat, "The member serves.";
     ShrinkCompleted: OperatorEvent, "The unwanted members are gone, and replicas are lowered.";

@@ -15,6 +15,7 @@ use muster_api::Reason;
 pub(crate) mod event;
 pub(crate) mod look;
 pub(crate) mod pod;
+pub(crate) mod silence;
 mod words;
 
 /// An obstacle that keeps a pod from running.

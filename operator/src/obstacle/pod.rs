@@ -87,7 +87,7 @@ pub(crate) fn waits(pod: &Pod) -> bool {
     is_being_set_up(pod) || containers(pod).any(waiting)
 }
 
-fn condition_is(pod: &Pod, kind: &str, status: &str) -> bool {
+pub(super) fn condition_is(pod: &Pod, kind: &str, status: &str) -> bool {
     let conditions = pod.status.as_ref().and_then(|status| status.conditions.as_ref());
     let is = |condition: &PodCondition| condition.type_ == kind && condition.status == status;
     conditions.into_iter().flatten().any(is)

@@ -10,7 +10,7 @@ use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhas
 use self::trouble::Trouble;
 use crate::conditions::{
     AGENTS_OUTDATED, AVAILABLE, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, Finding, Phase, QUORUM_LOST,
-    READY, RECONCILING, SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL,
+    READY, RECONCILING, SEATS_SILENT, SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL,
 };
 use crate::dereference::{ObservedCluster, PodView};
 use crate::obstacle::Obstacle;
@@ -26,6 +26,7 @@ mod agents;
 mod clocks;
 mod database;
 mod placement;
+mod silent;
 #[cfg(test)]
 mod tests;
 mod trouble;
@@ -274,6 +275,11 @@ impl<'a> HealthInput<'a> {
         let finding = |holds, reason, message: &str| Finding::new(AVAILABLE, holds, reason, message);
         match quorum {
             _ if self.sleeps() => finding(Some(false), Reason::Hibernated, "The cluster hibernates."),
+            _ if self.is_raised("CORRUPT") => finding(
+                Some(false),
+                Reason::MembersDiffer,
+                "etcd refuses its clients (alarm CORRUPT).",
+            ),
             Quorum::Ok => finding(Some(true), Reason::QuorumPresent, "A quorum of the members serves."),
             Quorum::Lost => finding(Some(false), Reason::QuorumLost, "No quorum serves."),
             Quorum::Unknown => finding(None, Reason::Unknown, "No member says whether there is a quorum."),
@@ -444,9 +450,12 @@ impl<'a> HealthInput<'a> {
         let full = self
             .nearly_full()
             .map(|text| Finding::new(DATABASE_NEARLY_FULL, true, Reason::DatabaseNearlyFull, text));
+        let silent = self
+            .silent_seats()
+            .map(|text| Finding::new(SEATS_SILENT, true, Reason::SeatsSilent, text));
         let volumes = self.small_volumes.as_ref();
         let volumes = volumes.map(|small| Finding::new(VOLUMES_TOO_SMALL, true, small.reason, small.message.clone()));
-        let all = [even, advisory, shared, mismatch, agents, clocks, full, volumes];
+        let all = [even, advisory, shared, mismatch, agents, clocks, full, silent, volumes];
         all.into_iter().flatten().collect()
     }
 

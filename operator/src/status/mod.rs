@@ -16,8 +16,8 @@ pub(crate) use self::report::{report, report_released, report_unreadable, report
 use crate::apply::Applied;
 use crate::conditions::{
     AGENTS_OUTDATED, AVAILABLE, BACKED_UP, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
-    EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY, RECONCILING, SHARED_NODE, STALLED,
-    VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL, previous,
+    EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY, RECONCILING, SEATS_SILENT,
+    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL, previous,
 };
 use crate::dereference::ObservedCluster;
 use crate::error::ReconcileError;
@@ -150,6 +150,7 @@ const KEPT: &[&str] = &[
     NOT_RESTORED,
     PLAIN_TEXT,
     EVEN_SIZE,
+    SEATS_SILENT,
     SHARED_NODE,
     VERSION_ADVISORY,
     VERSION_MISMATCH,

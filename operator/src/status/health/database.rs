@@ -6,18 +6,20 @@ use super::HealthInput;
 use super::trouble::Trouble;
 
 impl HealthInput<'_> {
+    /// True if a member that serves tells of this alarm.
+    pub(super) fn is_raised(&self, alarm: &str) -> bool {
+        let mut seats = self.alive().filter(|seat| self.is_ready(seat));
+        seats.any(|seat| seat.alarms.iter().any(|raised| raised == alarm))
+    }
+
     /// The trouble of an etcd that refuses writes by an alarm of its own, or whose members have different data.
     pub(super) fn alarm(&self) -> Option<Trouble> {
-        let raised = |alarm: &str| {
-            let mut seats = self.alive().filter(|seat| self.is_ready(seat));
-            seats.any(|seat| seat.alarms.iter().any(|raised| raised == alarm))
-        };
-        let (reason, message) = if raised("CORRUPT") {
+        let (reason, message) = if self.is_raised("CORRUPT") {
             (
                 Reason::MembersDiffer,
                 "etcd refuses writes, as members have different data (alarm CORRUPT). Find the wrong one with `etcdctl endpoint hashkv --cluster`, replace it, and end the alarm with `etcdctl alarm disarm`.",
             )
-        } else if raised("NOSPACE") {
+        } else if self.is_raised("NOSPACE") {
             (
                 Reason::DatabaseFull,
                 "etcd refuses writes, as its database has reached its quota (alarm NOSPACE). Have it forget old revisions (`etcdctl compact`) and give the room back (`kubectl muster defrag`), or raise --quota-backend-bytes in spec.etcdOptions. The alarm ends by itself when there is room.",

@@ -169,7 +169,7 @@ impl HealthInput<'_> {
         // What an agent said before its pod stopped to run is of the past.
         let obstructed: Vec<String> = self.obstructed().map(|(seat, _)| self.names().pod(seat)).collect();
         let others = others.iter().filter(|seat| !obstructed.contains(&seat.name));
-        let mut said: String = others.map(|seat| format!(" {}.", sentence(seat))).collect();
+        let mut said: String = others.map(|seat| format!(" {}.", self.news(seat))).collect();
         for sentence in self.hindrances() {
             said += &format!(" {sentence}");
         }
@@ -192,7 +192,16 @@ impl HealthInput<'_> {
         if let Some(obstacle) = self.obstacles.get(&seat).filter(|_| self.unready().contains(&seat)) {
             return Some(format!("{pod}: {}.", obstacle.clause));
         }
-        self.status.seats.iter().find(|entry| entry.name == pod).map(sentence)
+        self.status
+            .seats
+            .iter()
+            .find(|entry| entry.name == pod)
+            .map(|entry| self.news(entry))
+    }
+
+    /// A seat's own sentence, unless that is old.
+    fn news(&self, seat: &SeatStatus) -> String {
+        self.silence(seat).unwrap_or_else(|| sentence(seat))
     }
 }
 

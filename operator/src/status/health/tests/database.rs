@@ -12,7 +12,8 @@ fn an_alarm_of_etcd_is_told_with_the_way_out() {
         let health = case.assess();
         assert_eq!(
             (health.holds(READY), health.holds(AVAILABLE)),
-            (Some(false), Some(true))
+            (Some(false), Some(alarm == "NOSPACE")),
+            "a full database is still read"
         );
         (health.phase.name(), health.cause)
     };

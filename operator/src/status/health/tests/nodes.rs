@@ -30,3 +30,22 @@ fn a_node_with_another_time_is_named() {
         "the node of db-1 is 60 min ahead of the API server's, that of db-2 is 2 min behind the API server's.";
     assert!(told.contains(expected), "{told}");
 }
+
+#[test]
+fn the_last_words_of_a_silent_seat_are_not_told_as_news() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().holds(SEATS_SILENT), None);
+    case.pods[1].ready = false;
+    case.pods[1].silence = Some(crate::obstacle::silence::Silence {
+        since: "2027-01-01T03:00:00Z".parse().unwrap(),
+        cause: "its node does not answer",
+    });
+    let health = case.assess();
+    for condition in [SEATS_SILENT, READY, DEGRADED] {
+        let told = &health.finding(condition).unwrap().message;
+        assert!(
+            told.starts_with("db-1 has not reported since 2027-01-01T03:00:00Z: its node"),
+            "{told}"
+        );
+    }
+}
