@@ -200,11 +200,12 @@ e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux
 	@$(call built_for,network-policy,kube-router)
 	@$(call built_for,tls-clock,watchmaker)
 	@$(call built_for,backup-s3,versitygw)
+	@$(call built_for,backup-samples,versitygw)
 	@$(call built_for,backup-clouds,fake-gcs-server)
 	@$(call built_for,backup-clouds,azurite)
 	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
 	@$(if $(call needed_for,dashboards),hack/prometheus.sh prometheus >/dev/null,:)
-	@$(if $(call needed_for,plugin),$(call program,kubectl-muster),:)
+	@$(call program,kubectl-muster)
 	@hack/on-bed.sh $(e2e) run --suite $(SUITE) --jobs $(JOBS) $(if $(ETCD),--etcd $(ETCD)) $(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
 
 .PHONY: e2e-list

@@ -48,8 +48,7 @@ use crate::tls::Tls;
     printcolumn(name = "Status", type_ = "string", json_path = ".status.phase", description = "State of the cluster in one word, for example Ready, Growing or QuorumLost"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Cause of what is out of order in one word, for example Unschedulable; empty while nothing is"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdCluster was created"),
-    validation = rules::name(),
-    validation = rules::volumes_grow()
+    validation = rules::name()
 )]
 #[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = same_bootstrap(), validation = one_origin())]
 #[serde(rename_all = "camelCase")]
@@ -264,14 +263,13 @@ impl LogLevel {
 #[x_kube(
     validation = rules::ephemeral_without_claim(),
     validation = rules::same_kind_of_storage(),
-    validation = rules::same_storage_class(),
     validation = rules::same_volume_metadata()
 )]
 #[serde(rename_all = "camelCase")]
 pub struct Storage {
     /// Size of each volume, as a Kubernetes quantity. It can grow while the
-    /// cluster serves, if the storage class has allowVolumeExpansion: true.
-    /// Default: 8Gi.
+    /// cluster serves, if the storage class has allowVolumeExpansion: true. A
+    /// seat gets a smaller volume by kubectl muster replace. Default: 8Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(max = 32),
@@ -279,8 +277,9 @@ pub struct Storage {
     )]
     pub size: Option<String>,
 
-    /// Storage class of the volumes. It cannot change after the cluster was
-    /// created. Default: the default class of the Kubernetes cluster.
+    /// Storage class of the volumes. After a change, a seat gets a volume of the
+    /// new class by kubectl muster replace. Default: the default class
+    /// of the Kubernetes cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,

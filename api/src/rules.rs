@@ -3,7 +3,7 @@
 
 use kube::core::{Message, Rule};
 
-use crate::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use crate::bounds::MAX_SIZE;
 use crate::names::{MAX_NAME_LENGTH, OWN_VOLUMES};
 use crate::{options, version};
 
@@ -206,29 +206,6 @@ pub(crate) fn same_kind_of_storage() -> Rule {
     rule(
         "has(self.ephemeral) == has(oldSelf.ephemeral)",
         "storage cannot change between volume claims and ephemeral after the cluster was created",
-    )
-}
-
-/// Volumes do not shrink. A size that they never got can be taken back.
-pub(crate) fn volumes_grow() -> Rule {
-    let size = |of: &str| {
-        let field = format!("{of}.spec.storage.size");
-        format!("quantity(has({field}) ? {field} : '{DEFAULT_VOLUME_SIZE}')")
-    };
-    let (new, there) = (size("self"), "quantity(oldSelf.status.volumeSize)");
-    let untouched = format!("has(oldSelf.status) && has(oldSelf.status.volumeSize) && {new}.compareTo({there}) >= 0");
-    rule(
-        format!("{new}.compareTo({}) >= 0 || ({untouched})", size("oldSelf")),
-        "storage.size can only grow, as volumes do not shrink: for smaller ones, restore a backup into another EtcdCluster",
-    )
-}
-
-/// See [`same_kind_of_storage`].
-pub(crate) fn same_storage_class() -> Rule {
-    let class = |of: &str| format!("(has({of}.storageClassName) ? {of}.storageClassName : '')");
-    rule(
-        format!("{} == {}", class("self"), class("oldSelf")),
-        "storage.storageClassName cannot change after the cluster was created: for another class, restore a backup into another EtcdCluster",
     )
 }
 

@@ -35,7 +35,8 @@ pub struct EtcdClusterStatus {
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded,
     /// QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
     /// CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored, PlainText,
-    /// EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch and VolumesTooSmall.
+    /// EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
+    /// VolumesOutdated and VolumesTooSmall.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,

@@ -120,20 +120,10 @@ fn names_that_pods_and_services_cannot_carry_are_refused() {
 }
 
 #[test]
-fn storage_keeps_its_kind_and_class() {
+fn storage_keeps_its_kind() {
     let with = |storage: Value| json!({ "size": 1, "storage": storage });
-    for (before, after) in [
-        (json!({}), json!({ "ephemeral": {} })),
-        (json!({ "storageClassName": "a" }), json!({ "storageClassName": "b" })),
-        (json!({ "storageClassName": "a" }), json!({})),
-    ] {
-        assert_eq!(
-            changed(with(before.clone()), with(after.clone())).len(),
-            1,
-            "{before} to {after}"
-        );
-    }
-    assert!(changed(with(json!({})), with(json!({ "size": "8Gi" }))).is_empty());
+    assert_eq!(changed(with(json!({})), with(json!({ "ephemeral": {} }))).len(), 1);
+    assert!(changed(with(json!({})), with(json!({ "size": "1Gi", "storageClassName": "b" }))).is_empty());
     assert!(
         changed(
             with(json!({})),
@@ -141,36 +131,6 @@ fn storage_keeps_its_kind_and_class() {
         )
         .is_empty()
     );
-}
-
-#[test]
-fn volumes_grow_and_do_not_shrink() {
-    let with = |storage: Value| json!({ "size": 1, "storage": storage });
-    for (before, after, problems) in [
-        (json!({ "size": "1Gi" }), json!({ "size": "2Gi" }), 0),
-        (json!({ "size": "1Gi" }), json!({}), 0),
-        (json!({ "size": "1.5Gi" }), json!({ "size": "1536Mi" }), 0),
-        (json!({}), json!({ "size": "9G" }), 0),
-        (json!({}), json!({ "size": "8G" }), 1),
-        (json!({ "size": "10Gi" }), json!({ "size": "9Gi" }), 1),
-        (json!({ "size": "10Gi" }), json!({}), 1),
-    ] {
-        let said = changed(with(before.clone()), with(after.clone()));
-        assert_eq!(said.len(), problems, "{before} to {after}: {said:?}");
-    }
-}
-
-/// Else a class that cannot grow volumes would leave a warning for ever.
-#[test]
-fn a_size_that_no_volume_got_can_be_taken_back() {
-    let of = |size: &str| json!({ "size": 1, "version": "3.6.16", "storage": { "size": size } });
-    let small = json!({ "volumeSize": "1Gi" });
-    let back = |size: &str, status: &Value| {
-        let object = |spec: Value| json!({ "metadata": { "name": "db" }, "spec": spec, "status": status });
-        said_of(&object(of(size)), Some(&object(of("2Gi")))).is_empty()
-    };
-    assert!(back("1Gi", &small) && back("1.5Gi", &small));
-    assert!(!back("1G", &small) && !back("1Gi", &json!({})));
 }
 
 #[test]

@@ -43,6 +43,8 @@ pub(crate) const SHARED_NODE: &str = "SharedNode";
 pub(crate) const VERSION_ADVISORY: &str = "VersionAdvisory";
 /// A warning: what runs is not the version that the spec says.
 pub(crate) const VERSION_MISMATCH: &str = "VersionMismatch";
+/// A warning: volumes are made larger than the spec says, or of another class.
+pub(crate) const VOLUMES_OUTDATED: &str = "VolumesOutdated";
 /// A warning: volumes are smaller than the spec says.
 pub(crate) const VOLUMES_TOO_SMALL: &str = "VolumesTooSmall";
 
@@ -67,6 +69,7 @@ const TYPES: &[&str] = &[
     SHARED_NODE,
     VERSION_ADVISORY,
     VERSION_MISMATCH,
+    VOLUMES_OUTDATED,
     VOLUMES_TOO_SMALL,
 ];
 

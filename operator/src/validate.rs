@@ -24,6 +24,7 @@ use muster_api::move_in::MoveIn;
 use muster_api::names::{MAX_NAME_LENGTH, Names, RENEW_AUTHORITY};
 use muster_api::network::Network;
 use muster_api::options;
+use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate};
 use muster_api::tls::{IssuerRef, SecretNames, Tls};
@@ -193,22 +194,6 @@ impl ClaimPlan {
         let both = quantity(&self.size).zip(quantity(&other.size));
         self.class == other.class && (self.size == other.size || both.is_some_and(|(size, other)| size <= other))
     }
-}
-
-/// The number that a quantity of the form in the definition stands for. The API server writes quantities in its own way:
-/// `1Gi` for `1024Mi`.
-pub(crate) fn quantity(text: &str) -> Option<f64> {
-    let unit = text.find(|sign: char| sign.is_ascii_alphabetic()).unwrap_or(text.len());
-    let (number, unit) = text.split_at(unit);
-    let (letter, base) = match unit.strip_suffix('i') {
-        Some(letter) => (letter, 1024_f64),
-        None => (unit, 1000_f64),
-    };
-    let power = match letter {
-        "" => 0,
-        letter => 1 + "kMGTPE".find(&letter.replace('K', "k"))?,
-    };
-    Some(number.parse::<f64>().ok()? * base.powi(i32::try_from(power).ok()?))
 }
 
 /// Checks a stored EtcdCluster, beside the version that its data is of.

@@ -177,6 +177,7 @@ const WITHOUT_ROW: &[Reason] = &[
     R::UpgradedWithoutBackup,
     R::VersionMismatch,
     R::VolumesGrowing,
+    R::VolumesOutdated,
     R::WaitingForEtcdContainer,
     R::WaitingForFounder,
     R::WaitingForSnapshot,

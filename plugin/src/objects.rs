@@ -28,6 +28,8 @@ pub(crate) struct SpecPart {
     pub(crate) size: i32,
     #[serde(default)]
     pub(crate) paused: bool,
+    pub(crate) version: Option<String>,
+    pub(crate) image: Option<String>,
     #[serde(default)]
     pub(crate) etcd_options: Vec<String>,
     #[serde(default)]
@@ -36,7 +38,10 @@ pub(crate) struct SpecPart {
 
 /// The storage of a spec, as far as commands go by it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct StoragePart {
+    pub(crate) size: Option<String>,
+    pub(crate) storage_class_name: Option<String>,
     /// Set if the data goes with the pods.
     #[serde(default)]
     pub(crate) ephemeral: Option<Value>,

@@ -186,6 +186,7 @@ reasons! {
     VolumeLost: Seat, "The log that was on the volume is gone: the seat joins as new.";
     VolumeUnreadable: Seat, "The volume cannot be read.";
     VolumesGrowing: Condition OperatorEvent, "Volumes grow to the size in the spec, one at a time.";
+    VolumesOutdated: Condition OperatorEvent, "The spec asks for smaller volumes, or another class: seats get them when they are replaced.";
     WaitingForDeletion: Condition, "An object of an earlier cluster is still being deleted.";
     WaitingForEtcdContainer: Seat, "The etcd container has not started yet.";
     WaitingForFounder: Seat, "Another seat founds the cluster first.";

@@ -5,12 +5,13 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::quantity;
 use muster_api::workload::replicas;
 
 use crate::dereference::ObservedCluster;
 use crate::plan::growth::template_size;
 use crate::plan::size::SizePlan;
-use crate::validate::{ValidatedCluster, quantity};
+use crate::validate::ValidatedCluster;
 
 /// The claims to make before the StatefulSet gets its replicas.
 pub(super) fn of_new_seats(

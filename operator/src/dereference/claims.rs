@@ -8,6 +8,7 @@ use kube::{Api, Client, Resource};
 use muster_api::bounds::MAX_SIZE;
 use muster_api::id::HexId;
 use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, Names};
+use muster_api::quantity;
 
 use super::PodView;
 use super::volumes::VolumeView;
@@ -15,7 +16,6 @@ use crate::answers;
 use crate::error::ReconcileError;
 use crate::ownership::{self, Claimant};
 use crate::readable::Readable;
-use crate::validate::quantity;
 
 /// The annotation that the volume controller writes once a claim is bound to a volume.
 const BOUND: &str = "pv.kubernetes.io/bind-completed";

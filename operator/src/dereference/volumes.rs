@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Api, Client, ResourceExt};
 use muster_api::cluster::EtcdCluster;
+use muster_api::quantity;
 
 use super::ClaimView;
 use super::obstacles::Events;
@@ -14,7 +15,6 @@ use crate::error::{ReconcileError, named};
 use crate::obstacle::event;
 use crate::plan::growth;
 use crate::readable::Readable;
-use crate::validate::quantity;
 
 /// A volume and what is asked for, as the claim has them.
 #[derive(Debug, Clone, Default, PartialEq)]

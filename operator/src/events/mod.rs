@@ -7,7 +7,7 @@ use muster_api::reasons::{Place, Reason};
 
 use crate::conditions::{
     AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, NOT_RESTORED, PAUSED, QUORUM_LOST, READY,
-    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL, previous,
+    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
 use crate::plan::size::{SizePlan, SizeStep};
 
@@ -28,6 +28,7 @@ const NOTED: &[(&str, EventType)] = &[
     (SHARED_NODE, EventType::Warning),
     (VERSION_ADVISORY, EventType::Warning),
     (VERSION_MISMATCH, EventType::Warning),
+    (VOLUMES_OUTDATED, EventType::Warning),
     (VOLUMES_TOO_SMALL, EventType::Normal),
 ];
 

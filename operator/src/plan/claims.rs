@@ -14,11 +14,12 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::cluster::Retention;
 use muster_api::id::HexId;
+use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 
 use crate::dereference::{ClaimView, ObservedCluster};
 use crate::ownership;
-use crate::validate::{ValidatedCluster, quantity};
+use crate::validate::ValidatedCluster;
 
 /// A change of a claim's metadata.
 #[derive(Debug, Clone, PartialEq)]

@@ -14,12 +14,13 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::Reason;
 use muster_api::bounds::DEFAULT_VOLUME_SIZE;
 use muster_api::cluster::Storage;
+use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 
 use super::size::SizePlan;
 use super::{claims, size_input, takeover};
 use crate::dereference::{ClaimView, ObservedCluster, VolumeView};
-use crate::validate::{ValidatedCluster, quantity};
+use crate::validate::ValidatedCluster;
 
 /// The volumes that are smaller than the spec says.
 #[derive(Debug, Clone, Default, PartialEq)]

@@ -38,6 +38,7 @@ pub(crate) mod cleanup;
 pub(crate) mod growth;
 pub(crate) mod missing_pods;
 pub(crate) mod origin;
+pub(crate) mod other_volumes;
 pub(crate) mod pod_template;
 pub(crate) mod release;
 pub(crate) mod rollout;

@@ -8,17 +8,14 @@ use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
 
 use self::trouble::Trouble;
-use crate::conditions::{
-    AGENTS_OUTDATED, AVAILABLE, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, Finding, Phase, QUORUM_LOST,
-    READY, RECONCILING, SEATS_SILENT, SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_TOO_SMALL,
-};
+use crate::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
 use crate::dereference::{ObservedCluster, PodView};
 use crate::obstacle::Obstacle;
 use crate::plan::Plan;
 use crate::plan::birth_record::{self, RecordStep};
 use crate::plan::growth::SmallVolumes;
-use crate::plan::origin;
 use crate::plan::size::{SizePlan, SizeStep};
+use crate::plan::{origin, other_volumes};
 use crate::validate::ValidatedCluster;
 use crate::written;
 
@@ -30,6 +27,7 @@ mod silent;
 #[cfg(test)]
 mod tests;
 mod trouble;
+mod warnings;
 
 /// The facts that the health of a cluster is judged from.
 #[derive(Debug, Clone)]
@@ -54,6 +52,8 @@ pub(crate) struct HealthInput<'a> {
     pub(crate) awaited_snapshot: Option<&'a str>,
     /// The state of volumes that are smaller than the spec says.
     pub(crate) small_volumes: Option<SmallVolumes>,
+    /// The sentence about volumes that cannot become what the spec says.
+    pub(crate) other_volumes: Option<String>,
     /// The sentence about pods that run another version than the template says.
     pub(crate) mismatch: Option<String>,
 }
@@ -171,6 +171,7 @@ impl<'a> HealthInput<'a> {
             refusal: None,
             awaited_snapshot: None,
             small_volumes: plan.growth.small.clone(),
+            other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: written::mismatch(observed, published),
         }
     }
@@ -421,42 +422,6 @@ impl<'a> HealthInput<'a> {
         let turned = if wanted { "on" } else { "off" };
         let sentence = format!("The agent beside the leader turns etcd's authentication {turned}.");
         self.unsettled_auth().is_none().then_some(sentence)
-    }
-
-    fn warnings(&self) -> Vec<Finding> {
-        let size = self.plan.size;
-        let even = (size >= 2 && size.is_multiple_of(2)).then(|| {
-            let message = format!("{size} members tolerate no more failures than {}.", size - 1);
-            Finding::new(EVEN_SIZE, true, Reason::EvenSize, message)
-        });
-        let advisory = self
-            .cluster
-            .version
-            .advisory()
-            .map(|text| Finding::new(VERSION_ADVISORY, true, Reason::KnownDefects, text));
-        let shared = self
-            .shared_nodes()
-            .map(|text| Finding::new(SHARED_NODE, true, Reason::MembersShareNode, text));
-        let mismatch = self
-            .mismatch
-            .as_ref()
-            .map(|text| Finding::new(VERSION_MISMATCH, true, Reason::VersionMismatch, text.clone()));
-        let agents = self
-            .outdated_agents()
-            .map(|text| Finding::new(AGENTS_OUTDATED, true, Reason::AgentsOutdated, text));
-        let clocks = self
-            .wrong_clocks()
-            .map(|text| Finding::new(CLOCK_SKEW, true, Reason::ClockSkew, text));
-        let full = self
-            .nearly_full()
-            .map(|text| Finding::new(DATABASE_NEARLY_FULL, true, Reason::DatabaseNearlyFull, text));
-        let silent = self
-            .silent_seats()
-            .map(|text| Finding::new(SEATS_SILENT, true, Reason::SeatsSilent, text));
-        let volumes = self.small_volumes.as_ref();
-        let volumes = volumes.map(|small| Finding::new(VOLUMES_TOO_SMALL, true, small.reason, small.message.clone()));
-        let all = [even, advisory, shared, mismatch, agents, clocks, full, silent, volumes];
-        all.into_iter().flatten().collect()
     }
 
     fn unready(&self) -> Vec<u32> {

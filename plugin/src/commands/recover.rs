@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
-use kube::api::{Patch, PatchParams};
+use kube::api::{DeleteParams, Patch, PatchParams};
 use muster_api::HexId;
 use muster_api::birth::{BirthRecord, Founding, key};
 use serde_json::json;
@@ -108,7 +108,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     ));
     let successor = wait(kubernetes, &look, chosen, before).await?;
     for left in serving.iter().filter(|left| *left != seat) {
-        delete::<Pod>(&kubernetes.api(), left).await?;
+        delete::<Pod>(&kubernetes.api(), left, DeleteParams::default()).await?;
     }
     print(&format!(
         "{name} goes on from the data of {seat}, as cluster {successor}. The other seats join it: `kubectl muster status {name} --watch`\n"

@@ -1,5 +1,7 @@
 //! `replace`: a seat gets an empty volume and a new member, while the others serve.
 
+mod claim_template;
+
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -15,7 +17,7 @@ use crate::output::{print, tell};
 
 /// Give a seat an empty volume and a new member
 ///
-/// For a disk that fails, a node that is gone, or a volume that is to be another one. The seat's data is deleted, and it gets
+/// For a disk that fails, a node that is gone, or another size or class in spec.storage. The seat's data is deleted, and it gets
 /// the data from the others. All others have to be whole meanwhile: with three members, none of the two that are left may fail.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -33,8 +35,8 @@ pub(crate) struct ReplaceArguments {
 
 /// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
-    let look = look(kubernetes, &arguments.name).await?;
-    let (name, names) = (&arguments.name, &look.names);
+    let name = &arguments.name;
+    let mut look = look(kubernetes, name).await?;
     let seat = seat_name(&look, &arguments.seat)?;
     ensure!(
         look.cluster.spec.size > 2,
@@ -42,12 +44,23 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         look.cluster.spec.size
     );
     ensure_whole(&look.detail, Some(&seat)).with_context(|| format!("{seat} is not replaced"))?;
-    let claim = names.claim(names.seat_of_pod(&seat).context("no such seat")?);
+    let claim = look.names.claim(look.names.seat_of_pod(&seat).context("no such seat")?);
+    let outdated = claim_template::outdated(kubernetes, &look, &claim).await;
+    let outdated = outdated.with_context(|| format!("{seat} is not replaced"))?;
     if !arguments.yes {
         return print(&format!(
             "This deletes the volume claim {claim} with its data, and the pod {seat}. The seat comes back with a new member, which \
              gets the data from the others. Do it with --yes.\n"
         ));
+    }
+    if let Some(set) = &outdated {
+        let renewed = async {
+            claim_template::renew(kubernetes, &look, set).await?;
+            // Another member may have failed meanwhile.
+            let now = crate::look::look(kubernetes, name).await?;
+            ensure_whole(&now.detail, Some(&seat)).map(|()| now)
+        };
+        look = renewed.await.with_context(|| format!("{seat} is not replaced"))?;
     }
     let leads =
         |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
@@ -58,15 +71,28 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         hand_on(kubernetes, &look, &next).await?;
     }
     // A claim that is in use stays until its pod has ended.
-    delete::<PersistentVolumeClaim>(&kubernetes.api(), &claim).await?;
-    delete::<Pod>(&kubernetes.api(), &seat).await?;
+    delete::<PersistentVolumeClaim>(&kubernetes.api(), &claim, DeleteParams::default()).await?;
+    delete::<Pod>(&kubernetes.api(), &seat, DeleteParams::default()).await?;
+    let silent = look
+        .detail
+        .seats
+        .iter()
+        .find(|line| line.name == seat && line.etcd.is_none());
+    if let Some(node) = silent.and_then(|line| line.node.as_ref()) {
+        tell(&format!(
+            "if the node {node} is gone for good, the pod ends only with `kubectl delete node {node}`"
+        ));
+    }
+    if outdated.is_some() {
+        tell("the other seats keep their volumes until you replace them, too, one after the other");
+    }
     print(&format!(
         "{seat} comes back with an empty volume and joins anew.\n`kubectl muster status {name} --watch` shows it.\n"
     ))
 }
 
 /// Deletes the object that has the name now, and no other that takes it meanwhile.
-pub(super) async fn delete<K>(api: &Api<K>, name: &str) -> Result<()>
+pub(super) async fn delete<K>(api: &Api<K>, name: &str, how: DeleteParams) -> Result<()>
 where
     K: kube::Resource<DynamicType = ()> + Clone + std::fmt::Debug + serde::de::DeserializeOwned,
 {
@@ -79,7 +105,7 @@ where
             uid: found.uid(),
             resource_version: None,
         }),
-        ..DeleteParams::default()
+        ..how
     };
     let deleted = async {
         match api.delete(name, &exactly).await {

@@ -241,6 +241,16 @@ impl<'a> Cluster<'a> {
         Ok(message.unwrap_or_default().to_owned())
     }
 
+    /// Waits until the message of a condition has these words; returns all of it.
+    pub(crate) async fn says(&self, kind: &str, words: &str, limit: Duration) -> Result<String> {
+        until(&format!("{} to say {words:?}", self.name), limit, async || {
+            let said = self.condition(kind).await?;
+            ensure!(said.contains(words), "{kind} says {said:?}");
+            Ok(said)
+        })
+        .await
+    }
+
     /// The entry of a seat in the EtcdCluster's status.
     ///
     /// # Errors

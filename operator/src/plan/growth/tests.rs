@@ -230,3 +230,18 @@ fn the_volumes_of_a_hibernating_cluster_grow_too_and_those_of_a_paused_one_do_no
     case.published.members = serde_json::from_value(serde_json::json!([member(0), member(1)])).unwrap();
     assert_eq!(case.asks().0.as_deref(), Some("data-db-1"));
 }
+
+#[test]
+fn volumes_that_cannot_grow_into_the_wanted_ones_are_left_to_a_person() {
+    for (size, class, outdated) in [
+        ("2Gi", None, false),
+        ("1024Mi", None, false),
+        ("512Mi", None, true),
+        ("1Gi", Some("fast"), true),
+    ] {
+        let mut case = Case::new(size);
+        case.cluster.claim.as_mut().unwrap().class = class.map(str::to_owned);
+        let told = crate::plan::other_volumes::outdated(&case.cluster, case.observed.set.as_ref().unwrap());
+        assert_eq!(told.is_some(), outdated, "{size} {class:?}");
+    }
+}

@@ -12,6 +12,7 @@ use muster_api::id::HexId;
 use muster_api::transport::PeerListener;
 
 use super::*;
+use crate::conditions::*;
 
 struct Case {
     cluster: ValidatedCluster,
@@ -106,6 +107,7 @@ impl Case {
             refusal: *refusal,
             awaited_snapshot: None,
             small_volumes: None,
+            other_volumes: None,
             mismatch: None,
         }
     }

@@ -54,7 +54,10 @@ async fn refused(cx: &Ctx) -> Result<()> {
     let before = cluster.create(1).await?;
     let said = cx
         .kubectl
-        .refused(&["apply", "-f", "-"], Some(&with("/spec/storage/size", json!("512Mi"))))
+        .refused(
+            &["apply", "-f", "-"],
+            Some(&with("/spec/storage", json!({ "ephemeral": {} }))),
+        )
         .await?;
     cx.step(&said);
     ensure!(

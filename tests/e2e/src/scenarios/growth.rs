@@ -8,6 +8,8 @@ use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use serde_json::json;
 
+use super::plugin::Plugin;
+use super::versions::patch;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
@@ -15,12 +17,20 @@ use crate::wait::{secs, until};
 use crate::writer::Writer;
 
 /// The scenarios of this file.
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    "volume-growth",
-    "volumes grow while the cluster serves, and new seats begin with the new size; a class that forbids it is told",
-    growth
-)
-.within(600)];
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "volume-growth",
+        "volumes grow while the cluster serves, and new seats begin with the new size; a class that forbids it is told",
+        growth
+    )
+    .within(600),
+    scenario!(
+        "other-volumes",
+        "seat after seat gets a smaller volume of another class under writes, while agents die: no other pod ends",
+        other_volumes
+    )
+    .within(600),
+];
 
 /// A class of the bed whose volumes do not grow.
 const FIXED: &str = "local-fixed";
@@ -80,19 +90,43 @@ async fn fixed(cx: &Ctx) -> Result<()> {
 }
 
 async fn ask_volumes(cluster: &Cluster<'_>, size: &str) -> Result<()> {
+    patch(cluster, &json!({ "storage": { "size": size } })).await
+}
+
+async fn other_volumes(cx: &Ctx) -> Result<()> {
+    let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
+    cluster.create(3).await?;
+    cluster.put_data("before").await?;
+    let writer = Writer::start(&cluster).await?;
+    patch(
+        &cluster,
+        &json!({ "storage": { "size": "900Mi", "storageClassName": FIXED } }),
+    )
+    .await?;
     cluster
-        .cx
-        .step(format!("storage.size of {} becomes {size}", cluster.name()));
-    let patch = json!({ "spec": { "storage": { "size": size } } }).to_string();
-    let args = [
-        "patch",
-        "etcdcluster",
-        cluster.name(),
-        "--type=merge",
-        "--patch",
-        &patch,
-    ];
-    cluster.cx.kubectl.run(&args).await.map(drop)
+        .says("VolumesOutdated", "kubectl muster replace", secs(30))
+        .await?;
+    for (done, seat) in [1, 0, 2].into_iter().enumerate() {
+        cluster.ready_once_true(3).await?;
+        let before = cluster.uids().await?;
+        plugin.tell(&format!("replace demo {seat} --yes")).await?;
+        cx.fault(&format!("kill {} agent", cluster.path((seat + 1) % 3)))
+            .await?;
+        have(&cluster, done + 1, "900Mi").await?;
+        cluster.reported(&cluster.converged(3, secs(180)).await?).await?;
+        let mut ended = cluster.uids().await?;
+        ended.retain(|pod, uid| before.get(pod) != Some(uid));
+        ensure!(ended.len() == 1, "{ended:?} are new");
+    }
+    let classes = "get persistentvolumeclaims -o jsonpath={.items[*].spec.storageClassName}";
+    let classes = cx.kubectl.run_line(classes).await?;
+    ensure!(classes.split_whitespace().eq([FIXED; 3]), "the classes are {classes}");
+    ensure!(
+        cluster.condition("VolumesOutdated").await?.is_empty(),
+        "the warning stays"
+    );
+    writer.finish(&cluster).await?;
+    cluster.check_data("before").await
 }
 
 /// Waits until the condition about small volumes has these words; without words, until it is gone.

@@ -1,0 +1,205 @@
+//! The StatefulSet's claim template, from which the seat's next volume is made. Kubernetes lets nobody change it, so the
+//! StatefulSet is deleted without its pods, and the operator makes it again by the spec.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use futures::future::try_join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::ResourceExt as _;
+use kube::api::DeleteParams;
+use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use muster_api::quantity;
+use muster_api::version::Version;
+use muster_api::workload::VERSION;
+
+use super::delete;
+use crate::kubernetes::{ApiAccess, ask};
+use crate::look::ClusterLook;
+use crate::objects::{ClusterObject, stateful_set};
+use crate::output::tell;
+use crate::text::bytes;
+
+/// Time that the operator gets to make the StatefulSet again, and the pause between two looks.
+const PATIENCE: Duration = Duration::from_secs(90);
+const PAUSE: Duration = Duration::from_millis(300);
+/// Bytes of etcd's log at the least: five files of 64 MB that it keeps, and the next one.
+const LOG: u64 = 6 * 64_000_000;
+
+/// Returns the StatefulSet if it has to be made anew before the volume of `claim` is.
+///
+/// # Errors
+/// The new volume would be too small, or the operator would not make the StatefulSet again.
+pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: &str) -> Result<Option<StatefulSet>> {
+    let Some(set) = stateful_set(kubernetes, &look.names).await? else {
+        return Ok(None);
+    };
+    let api = kubernetes.api::<PersistentVolumeClaim>();
+    let read = async |seat| ask("read a volume claim", api.get_opt(&look.names.claim(seat))).await;
+    let claims: Vec<_> = try_join_all((0..MAX_SIZE.cast_unsigned()).map(read))
+        .await?
+        .into_iter()
+        .flatten()
+        .collect();
+    let databases = look
+        .detail
+        .seats
+        .iter()
+        .filter_map(|seat| Some(seat.etcd.as_ref()?.database_bytes));
+    let has = claims.iter().find(|found| found.name_any() == claim).and_then(asked);
+    if !is_outdated(&look.cluster, &set, has, databases.max().unwrap_or(0))? {
+        return Ok(None);
+    }
+    comes_back(&look.cluster, &set, &claims).context("for other volumes the StatefulSet has to be made anew")?;
+    Ok(Some(set))
+}
+
+/// The bytes that a claim asks for.
+fn asked(claim: &PersistentVolumeClaim) -> Option<f64> {
+    quantity(
+        &claim
+            .spec
+            .as_ref()?
+            .resources
+            .as_ref()?
+            .requests
+            .as_ref()?
+            .get("storage")?
+            .0,
+    )
+}
+
+/// True if the template would not give what the spec asks for to a seat whose claim `has` so many bytes. What has grown to the
+/// wanted size before does so again.
+fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, database: u64) -> Result<bool> {
+    let Some(template) = set
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.volume_claim_templates.as_ref()?.first())
+    else {
+        return Ok(false);
+    };
+    let storage = &cluster.spec.storage;
+    let size = storage.size.as_deref().unwrap_or(DEFAULT_VOLUME_SIZE);
+    // A defragmentation makes a copy.
+    let (wanted, needed) = (quantity(size), 2 * database + LOG);
+    ensure!(
+        has <= wanted || Some(needed as f64) <= wanted,
+        "a volume of {size} is too small for the database, its copy and the log: set spec.storage.size to {} or more",
+        bytes(needed)
+    );
+    let class = template.spec.as_ref().and_then(|spec| spec.storage_class_name.clone());
+    let grows = asked(template) < wanted && (has.is_none() || has == wanted);
+    Ok(class != storage.storage_class_name || !(asked(template) == wanted || grows))
+}
+
+/// Checks that the operator would make the StatefulSet again at once, and that nothing is lost with it.
+fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVolumeClaim]) -> Result<()> {
+    let (spec, status) = (&cluster.spec, cluster.status.clone().unwrap_or_default());
+    ensure!(
+        status.observed_generation == cluster.metadata.generation,
+        "the operator has not seen the spec yet: try again"
+    );
+    let stalled = status.conditions.iter().any(|condition| condition.type_ == "Stalled");
+    ensure!(
+        !spec.paused && !stalled,
+        "the cluster is paused or stalled: see `kubectl muster why`"
+    );
+    // The StatefulSet holds a new version back until its backup is made, and until all members can start with it.
+    let version = |text: Option<&String>| text?.parse::<Version>().ok();
+    let wanted = version(spec.version.as_ref()).or_else(|| Version::of_image(spec.image.as_ref()?));
+    ensure!(
+        status.target_version.is_none() && (wanted.is_none() || wanted == version(set.annotations().get(VERSION))),
+        "the version of etcd is changing: wait for that, or set spec.storage back"
+    );
+    for claim in claims {
+        let name = claim.name_any();
+        ensure!(
+            claim.metadata.deletion_timestamp.is_none(),
+            "the claim {name} is being deleted: have its pod end first"
+        );
+    }
+    Ok(())
+}
+
+/// Has the StatefulSet made anew, and returns when that has taken the pods over. No pod ends.
+///
+/// # Errors
+/// The operator does not make it again.
+pub(super) async fn renew(kubernetes: &ApiAccess, look: &ClusterLook, old: &StatefulSet) -> Result<()> {
+    let name = look.names.stateful_set();
+    tell(&format!(
+        "the StatefulSet {name} is made anew for the volumes of the spec; its pods go on"
+    ));
+    delete::<StatefulSet>(&kubernetes.api(), name, DeleteParams::orphan()).await?;
+    let renewed = async {
+        loop {
+            let new = stateful_set(kubernetes, &look.names)
+                .await?
+                .filter(|set| set.uid() != old.uid());
+            if new
+                .and_then(|set| set.status)
+                .is_some_and(|status| status.replicas >= look.cluster.spec.size)
+            {
+                return Ok(());
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    };
+    let renewed = tokio::time::timeout(PATIENCE, renewed).await.ok();
+    renewed.with_context(|| {
+        format!("the StatefulSet {name} is not back with all pods: see that the operator runs, and try again")
+    })?
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, from_value, json};
+
+    use super::*;
+
+    fn cluster(spec: Value) -> ClusterObject {
+        from_value(json!({ "metadata": { "generation": 2 }, "spec": spec, "status": { "observedGeneration": 2 } }))
+            .unwrap()
+    }
+
+    /// A StatefulSet of etcd 3.6.16 that makes volumes of 8 GiB.
+    fn set() -> StatefulSet {
+        let claim = json!({ "spec": { "resources": { "requests": { "storage": "8Gi" } } } });
+        from_value(json!({ "metadata": { "annotations": { VERSION: "3.6.16" } }, "spec": { "volumeClaimTemplates": [claim] } })).unwrap()
+    }
+
+    #[test]
+    fn the_stateful_set_stays_unless_the_seat_would_get_the_wrong_volume() {
+        for (storage, has, outdated) in [
+            (json!({}), "8Gi", Some(false)),
+            (json!({ "size": "20Gi" }), "20Gi", Some(false)),
+            (json!({ "size": "20Gi" }), "8Gi", Some(true)),
+            (json!({ "size": "20Gi" }), "100Gi", Some(true)),
+            (json!({ "size": "4Gi" }), "8Gi", Some(true)),
+            (json!({ "storageClassName": "fast" }), "8Gi", Some(true)),
+            (json!({ "size": "2Gi" }), "8Gi", None),
+        ] {
+            let found = is_outdated(&cluster(json!({ "storage": storage })), &set(), quantity(has), 1 << 30);
+            assert_eq!(found.ok(), outdated, "{storage} from {has}");
+        }
+    }
+
+    #[test]
+    fn a_stateful_set_that_would_not_come_back_as_it_was_is_not_deleted() {
+        let mut steady = cluster(json!({ "version": "v3.6.16" }));
+        comes_back(&steady, &set(), &[]).unwrap();
+        for spec in [
+            json!({ "paused": true }),
+            json!({ "version": "3.7.3" }),
+            json!({ "image": "etcd:v3.7.3" }),
+        ] {
+            assert!(comes_back(&cluster(spec.clone()), &set(), &[]).is_err(), "{spec}");
+        }
+        let going = from_value(json!({ "metadata": { "deletionTimestamp": "2027-01-01T00:00:00Z" } })).unwrap();
+        assert!(comes_back(&steady, &set(), &[going]).is_err());
+        steady.metadata.generation = Some(3);
+        assert!(comes_back(&steady, &set(), &[]).is_err());
+    }
+}
