@@ -30,6 +30,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::agent::Agent;
 use crate::certificates::Certificates;
 use crate::socket::protocol::Exit;
+use crate::volume::database::{self, TooNew};
 
 /// Time for the TLS session and the headers of a request.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -63,6 +64,8 @@ impl Drop for SnapshotIntake {
 #[derive(Debug)]
 struct Expected {
     file: PathBuf,
+    /// The image whose etcd is to read it.
+    image: String,
     /// Held by the sender whose bytes are written.
     sender: Mutex<()>,
     come: Arc<Notify>,
@@ -77,12 +80,14 @@ enum NotTaken {
     Gone,
     #[error(transparent)]
     Damaged(#[from] SnapshotDamage),
+    #[error(transparent)]
+    TooNew(#[from] TooNew),
     #[error("the snapshot cannot be written to the volume: {0}")]
     Disk(#[from] io::Error),
 }
 
 impl SnapshotIntake {
-    /// Listens for the snapshot that is to be `file`, and notifies `come` when it is there, whole and durable.
+    /// Listens for the snapshot that is to be `file`, for the etcd of `image`, and notifies `come` when it is there, whole and durable.
     ///
     /// # Errors
     /// The port is in use.
@@ -90,11 +95,13 @@ impl SnapshotIntake {
         address: SocketAddr,
         certificates: Certificates,
         file: PathBuf,
+        image: String,
         come: Arc<Notify>,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let expected = Arc::new(Expected {
             file: file.clone(),
+            image,
             sender: Mutex::new(()),
             come,
         });
@@ -164,7 +171,7 @@ fn code(error: &NotTaken) -> StatusCode {
     match error {
         NotTaken::Busy => StatusCode::CONFLICT,
         NotTaken::Gone => StatusCode::REQUEST_TIMEOUT,
-        NotTaken::Damaged(_) => StatusCode::BAD_REQUEST,
+        NotTaken::Damaged(_) | NotTaken::TooNew(_) => StatusCode::BAD_REQUEST,
         NotTaken::Disk(_) => StatusCode::INSUFFICIENT_STORAGE,
     }
 }
@@ -173,7 +180,7 @@ fn code(error: &NotTaken) -> StatusCode {
 async fn receive(body: Incoming, expected: &Expected) -> Result<u64, NotTaken> {
     let _only = expected.sender.try_lock().map_err(|_| NotTaken::Busy)?;
     let part = expected.file.with_extension("part");
-    let outcome = write(body, &part, &expected.file).await;
+    let outcome = write(body, &part, expected).await;
     if outcome.is_err() {
         // It may be what has filled the disk.
         _ = tokio::fs::remove_file(&part).await;
@@ -181,7 +188,7 @@ async fn receive(body: Incoming, expected: &Expected) -> Result<u64, NotTaken> {
     outcome
 }
 
-async fn write(mut body: Incoming, part: &Path, whole: &Path) -> Result<u64, NotTaken> {
+async fn write(mut body: Incoming, part: &Path, expected: &Expected) -> Result<u64, NotTaken> {
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
     let mut hash = SnapshotHash::default();
     let begin = Instant::now();
@@ -199,9 +206,10 @@ async fn write(mut body: Incoming, part: &Path, whole: &Path) -> Result<u64, Not
     let bytes = hash.received();
     hash.check()?;
     file.flush().await?;
+    database::check_version(part, &expected.image)?;
     file.get_ref().sync_all().await?;
-    tokio::fs::rename(part, whole).await?;
-    if let Some(folder) = whole.parent() {
+    tokio::fs::rename(part, &expected.file).await?;
+    if let Some(folder) = expected.file.parent() {
         File::open(folder).await?.sync_all().await?;
     }
     Ok(bytes)
@@ -224,7 +232,8 @@ impl Agent {
             tracing::warn!(%error, "an older snapshot could not be deleted");
         }
         let (address, come) = (SocketAddr::new(any, SNAPSHOT_PORT), self.snapshot_come.clone());
-        match SnapshotIntake::open(address, self.config.certificates.clone(), file, come).await {
+        let image = self.config.etcd_image.clone();
+        match SnapshotIntake::open(address, self.config.certificates.clone(), file, image, come).await {
             Ok(intake) => self.intake = Some(intake),
             Err(error) => tracing::warn!(%error, "nobody can hand in a snapshot yet"),
         }
@@ -307,7 +316,7 @@ mod tests {
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let come = Arc::<Notify>::default();
         let file = folder.join("snapshot-1.db");
-        let intake = SnapshotIntake::open(free, Certificates::default(), file, come.clone()).await;
+        let intake = SnapshotIntake::open(free, Certificates::default(), file, String::new(), come.clone()).await;
         (intake.unwrap(), free, come)
     }
 

@@ -19,6 +19,7 @@
 //! that was cut short.
 
 pub(crate) mod archive;
+pub(crate) mod database;
 mod error;
 mod foreign;
 pub(crate) mod hex;

@@ -31,7 +31,7 @@ impl Volume {
     }
 
     /// The file of the member's database.
-    fn database(&self) -> PathBuf {
+    pub(crate) fn database(&self) -> PathBuf {
         self.data_dir().join("member").join("snap").join("db")
     }
 

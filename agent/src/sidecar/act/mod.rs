@@ -16,7 +16,7 @@ use super::metrics::AgentMetrics;
 use super::observe::refusal;
 use crate::kubernetes::LeaderView;
 use crate::kubernetes::events::log::event_of_step;
-use crate::volume::{FoundingClaim, uuid_v4};
+use crate::volume::{FoundingClaim, database, uuid_v4};
 
 impl Agent {
     /// Carries out a decision that was made at `decided`.
@@ -140,7 +140,11 @@ impl Agent {
         let wal = self.observed.disk.wal;
         let before = wal.ok_or_else(|| anyhow::anyhow!("there is no data any more"))?;
         // Without it, etcd would have ended for nothing.
-        opened(&mut self.volume)?.has_room_for_another()?;
+        let volume = opened(&mut self.volume)?;
+        volume.has_room_for_another()?;
+        if self.observed.disk.foreign {
+            database::check_version(&volume.database(), &self.config.etcd_image)?;
+        }
         self.note_claim(token, cluster)?;
         let claim = Claim {
             token: token.to_owned(),

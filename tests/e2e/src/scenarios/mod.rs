@@ -36,6 +36,7 @@ mod reasons;
 mod recovery;
 mod recovery_times;
 mod rescue;
+mod restore_refused;
 mod restored;
 mod restores;
 mod rights;
@@ -118,6 +119,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     backup_cut::HARD,
     backup_killed::HARD,
     restores::HARD,
+    restore_refused::HARD,
     maintenance::HARD,
     moving::HARD,
     wrong_data::HARD,
