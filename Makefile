@@ -92,7 +92,7 @@ golden: ## write the golden texts of the core, of certificates and of the plugin
 ##@ Checks that change nothing
 
 .PHONY: verify
-verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell ## format, clippy, style, links of rustdoc, generated files, shell scripts
+verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell book ## format, clippy, style, links, generated files, shell scripts, the book
 
 .PHONY: verify-format
 verify-format:
@@ -265,9 +265,9 @@ plugin-archive: ## build out/plugin/: the kubectl plugin as an archive, and its 
 	hack/plugin.sh $(PLATFORMS)
 
 .PHONY: book
-book: ## build out/book/: the pages of docs/ as a book (needs mdbook)
-	@command -v mdbook >/dev/null || { echo "mdbook is missing: cargo install --locked mdbook" >&2; exit 1; }
-	mdbook build
+book: ## build out/book/: the pages of docs/ as a book; the style check follows their links
+	$(call say,book: out/book/)
+	@hack/book.sh
 
 .PHONY: sbom
 sbom: ## write what the images are made of: out/images/*.cdx.json (CycloneDX; needs cargo-cyclonedx)
