@@ -16,6 +16,7 @@ use super::learner_places::StartedPlaces;
 use super::observe::voters::VoterWatch;
 use super::snapshot_intake::SnapshotIntake;
 use super::state::SeatState;
+use super::transfer::DatabaseTransfer;
 use crate::config::Config;
 use crate::etcd::{DatabaseRoom, Etcd, EtcdRelease, PendingRequests};
 use crate::kubernetes::events::log::EventLog;
@@ -93,6 +94,8 @@ pub(crate) struct Agent {
     pub(crate) intake: Option<SnapshotIntake>,
     /// Notified when it has come.
     pub(crate) snapshot_come: Arc<Notify>,
+    /// The progress of the local member while it receives the database.
+    pub(crate) transfer: DatabaseTransfer,
     /// The last step that was not done, and the error.
     pub(crate) setback: Option<(Action, String)>,
     /// The DNS domain of the Kubernetes cluster.
@@ -164,6 +167,7 @@ impl Agent {
             is_ending_etcd: false,
             intake: None,
             snapshot_come: Arc::default(),
+            transfer: DatabaseTransfer::default(),
             setback: None,
             domain: config.dns_domain(),
             epoch: Instant::now(),

@@ -33,6 +33,7 @@ pub(crate) mod run;
 mod snapshot_intake;
 pub(crate) mod state;
 pub(crate) mod supervise;
+mod transfer;
 mod volume_usage;
 mod waits;
 mod way_in;

@@ -15,6 +15,7 @@ use super::agent::Agent;
 use super::clock::wall_clock;
 use super::metrics::AgentMetrics;
 use super::state::SeatState;
+use super::transfer::bytes_in;
 use crate::kubernetes::{LeaderView, Publisher};
 
 /// The facts that all reports share.
@@ -196,12 +197,7 @@ fn bytes_received(last: Option<&EtcdStatus>, data: &Path) -> u64 {
     if last.is_some_and(|status| !status.learner) {
         return 0;
     }
-    let sizes = |folder| {
-        let files = std::fs::read_dir(data.join("member").join(folder));
-        let files = files.into_iter().flatten().flatten();
-        files.filter_map(|file| file.metadata().ok()).map(|m| m.len())
-    };
-    sizes("snap").chain(sizes("wal")).sum()
+    bytes_in(data, "snap") + bytes_in(data, "wal")
 }
 
 /// True if the API server did not answer the last read of what duties for other seats begin with.

@@ -60,7 +60,8 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     loop {
         agent.observe(&needs).await;
         let now = agent.now();
-        let decision = decide(&agent.observed, &agent.memory, now);
+        let mut decision = decide(&agent.observed, &agent.memory, now);
+        agent.tell_transfer(&mut decision, now);
         agent.memory = decision.memory.clone();
         metrics.count(&decision);
         agent.note_good_start(now);

@@ -1,0 +1,88 @@
+//! The progress of a member that receives the database, for people. etcd answers nobody meanwhile, for minutes if it is large.
+
+use std::path::Path;
+use std::time::Duration;
+
+use muster_membership::{Decision, Reason, Time};
+
+use super::agent::Agent;
+
+/// Time between two measurements: each new sentence is a write at the API server.
+const INTERVAL: Duration = Duration::from_secs(5);
+const MEGABYTE: u64 = 1_000_000;
+
+/// The measurements of one transfer.
+#[derive(Debug, Default)]
+pub(crate) struct DatabaseTransfer {
+    /// The time of the last one, and the bytes that were there.
+    last: Option<(Time, u64)>,
+    clause: Option<String>,
+}
+
+impl DatabaseTransfer {
+    /// Notes the bytes that are there at `now`, of a database of `whole`; returns the clause about it, once there is a rate.
+    fn note(&mut self, now: Time, bytes: u64, whole: u64) -> Option<&str> {
+        let (then, before) = *self.last.get_or_insert((now, bytes));
+        if now.since(then) >= INTERVAL {
+            self.last = Some((now, bytes));
+            let rate = bytes.saturating_sub(before) as f64 / now.since(then).as_secs_f64() / MEGABYTE as f64;
+            let (has, whole) = (bytes / MEGABYTE, whole / MEGABYTE);
+            // An agent that started in the middle has not asked the others.
+            let of = if whole > 0 {
+                format!(" of about {whole}")
+            } else {
+                String::new()
+            };
+            self.clause = (has > 0).then(|| format!("it has received {has}{of} MB, now at {rate:.1} MB/s"));
+        }
+        self.clause.as_deref()
+    }
+}
+
+impl Agent {
+    /// Adds the progress to the sentence of a learner that does not answer yet.
+    pub(super) fn tell_transfer(&mut self, decision: &mut Decision, now: Time) {
+        let learns = self.volume.as_ref().is_some_and(|volume| volume.identity().learner);
+        if !learns || decision.reason != Some(Reason::EtcdStarting) {
+            self.transfer = DatabaseTransfer::default();
+            return;
+        }
+        let bytes = bytes_in(&self.config.data_dir(), "snap");
+        if let Some(clause) = self.transfer.note(now, bytes, self.observed.database) {
+            decision.why = format!("{}: {clause}", decision.why);
+        }
+    }
+}
+
+/// Bytes of the files in one folder of a member's data, those that are still being received included.
+pub(super) fn bytes_in(data: &Path, folder: &str) -> u64 {
+    let files = std::fs::read_dir(data.join("member").join(folder));
+    let files = files.into_iter().flatten().flatten();
+    files
+        .filter_map(|file| file.metadata().ok())
+        .map(|file| file.len())
+        .sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sentence_has_bytes_and_rate_and_changes_every_five_seconds() {
+        let mut transfer = DatabaseTransfer::default();
+        let flowing = Some("it has received 500 of about 8000 MB, now at 100.0 MB/s");
+        for (second, megabytes, clause) in [
+            (0, 0, None),
+            (4, 400, None),
+            (5, 500, flowing),
+            (9, 500, flowing),
+            (10, 500, Some("it has received 500 of about 8000 MB, now at 0.0 MB/s")),
+        ] {
+            assert_eq!(
+                transfer.note(Time(second * 1_000), megabytes * MEGABYTE, 8_000 * MEGABYTE),
+                clause
+            );
+        }
+    }
+}
