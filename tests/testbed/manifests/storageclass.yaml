@@ -17,3 +17,13 @@ metadata:
 provisioner: muster.testbed/local
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
+---
+# Volumes that follow their pod to any node, as network disks do.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: movable
+provisioner: muster.testbed/local
+parameters: {movable: "true"}
+volumeBindingMode: WaitForFirstConsumer
+reclaimPolicy: Delete

@@ -85,6 +85,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     claims::SCENARIOS,
     partition::SCENARIOS,
     recovery::SCENARIOS,
+    recovery_times::HARD,
     storms::SCENARIOS,
     template::SCENARIOS,
     dns::SCENARIOS,

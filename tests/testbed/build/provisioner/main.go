@@ -36,7 +36,7 @@ func (d directories) path(node, volume string) string {
 }
 
 // Provision makes the directory on the node the scheduler chose for the pod,
-// and ties the volume to that node.
+// and ties the volume to that node, unless its class says that it is movable.
 func (d directories) Provision(_ context.Context, o controller.ProvisionOptions) (*core.PersistentVolume, controller.ProvisioningState, error) {
 	if o.SelectedNodeName == "" {
 		return nil, controller.ProvisioningFinished, errors.New("no node chosen yet: the storage class must bind with WaitForFirstConsumer")
@@ -48,6 +48,9 @@ func (d directories) Provision(_ context.Context, o controller.ProvisionOptions)
 	onThatNode := core.NodeSelectorRequirement{
 		// On this bed a node's hostname label is its name.
 		Key: core.LabelHostname, Operator: core.NodeSelectorOpIn, Values: []string{o.SelectedNodeName},
+	}
+	if o.StorageClass.Parameters["movable"] == "true" {
+		onThatNode = core.NodeSelectorRequirement{Key: core.LabelHostname, Operator: core.NodeSelectorOpExists}
 	}
 	mode := core.PersistentVolumeFilesystem
 	return &core.PersistentVolume{
