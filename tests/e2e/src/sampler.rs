@@ -55,6 +55,14 @@ struct Excess {
     writes: u32,
 }
 
+/// The answers of one member.
+struct Answers {
+    cluster: String,
+    /// Without members if it is a learner. A voter lists them without a quorum, too.
+    view: View,
+    has_leader: bool,
+}
+
 /// The objects in Kubernetes at one moment.
 struct Objects {
     pods: Vec<Pod>,
@@ -249,20 +257,20 @@ fn check_ready(watch: &Watch, objects: &Objects) {
     }
 }
 
-/// Compares the conditions Ready and Available with the member lists. One that agrees is enough: a member that is cut off has an old
-/// one.
-fn check_claims(watch: &Watch, clusters: &[DynamicObject], views: &[(String, View)]) {
+/// Compares the conditions Ready and Available with what the members say. One that agrees is enough: another may be cut off.
+fn check_claims(watch: &Watch, clusters: &[DynamicObject], answers: &[Answers]) {
     if watch.stale_status.get() {
         return;
     }
     for cluster in clusters {
         let name = cluster.metadata.name.as_deref().unwrap_or_default();
-        let answers = views.iter().filter(|(of, _)| of == name);
-        let (lists, without): (Vec<_>, Vec<_>) = answers.partition(|(_, view)| !view.members.is_empty());
-        let voters: Vec<_> = lists.iter().map(|(_, view)| voting_seats(view, name)).collect();
+        let answers: Vec<_> = answers.iter().filter(|answer| answer.cluster == name).collect();
+        let lists = answers.iter().filter(|answer| !answer.view.members.is_empty());
+        let voters: Vec<_> = lists.map(|answer| voting_seats(&answer.view, name)).collect();
         watch.claim(name, "Ready", contradiction(cluster, &voters));
-        let no_quorum = voters.is_empty() && !without.is_empty() && is_true(cluster, "Available");
-        let why = || format!("none of the {} members that answer has a quorum", without.len());
+        let leaderless = !answers.is_empty() && answers.iter().all(|answer| !answer.has_leader);
+        let no_quorum = leaderless && is_true(cluster, "Available");
+        let why = || format!("none of the {} members that answer has a leader", answers.len());
         watch.claim(name, "Available", no_quorum.then(why));
     }
 }
@@ -306,23 +314,22 @@ async fn check_etcd(
     client: &kube::Client,
     namespace: &str,
     pods: &[Pod],
-) -> Vec<(String, View)> {
+) -> Vec<Answers> {
     let answers = join_all(pods.iter().filter_map(|pod| {
         let cluster = cluster_of(pod)?;
         let ip = pod.status.as_ref()?.pod_ip.clone()?;
         Some(async move {
             let address = format!("{ip}:2379");
             share_certificates(&address, &format!("{}:2379", service_host(cluster, namespace)));
-            let view = match etcd.view(&address).await {
-                Ok(view) => Some(view),
-                // A learner refuses to list members, and still has a cluster ID.
-                Err(_) => etcd.status(&address).await.ok().map(|status| View {
-                    cluster_id: status.cluster_id,
-                    answered_by: status.member_id,
-                    members: Vec::new(),
-                }),
-            };
-            (cluster, pod, view)
+            let (status, view) = tokio::join!(etcd.status(&address), etcd.view(&address));
+            let has_leader = !status.as_ref().is_ok_and(|status| status.leader == 0);
+            // A learner refuses to list members, and still has a cluster ID.
+            let view = view.or(status.map(|status| View {
+                cluster_id: status.cluster_id,
+                answered_by: status.member_id,
+                members: Vec::new(),
+            }));
+            (cluster, pod, view.ok(), has_leader)
         })
     }))
     .await;
@@ -334,14 +341,18 @@ async fn check_etcd(
             .is_none_or(|ids| ids.contains_key(&id))
     };
     let mut views = vec![];
-    for (cluster, pod, view) in answers {
+    for (cluster, pod, view, has_leader) in answers {
         let Some(view) = view else { continue };
         // An address may have gone to a pod of another cluster meanwhile.
         if !known(cluster, view.cluster_id) && !still_there(client, namespace, pod).await {
             continue;
         }
         watch.view(cluster, pod.metadata.name.as_deref().unwrap_or_default(), &view);
-        views.push((cluster.to_owned(), view));
+        views.push(Answers {
+            cluster: cluster.to_owned(),
+            view,
+            has_leader,
+        });
     }
     views
 }
@@ -412,6 +423,37 @@ mod tests {
                 None,
                 "{status} {voters:?}"
             );
+        }
+    }
+
+    #[test]
+    fn members_that_list_each_other_and_have_no_leader_are_not_available() {
+        let status = serde_json::json!({ "conditions": [{ "type": "Available", "status": "True" }] });
+        let clusters =
+            [serde_json::from_value(serde_json::json!({ "metadata": { "name": "db" }, "status": status })).unwrap()];
+        for has_leader in [true, false] {
+            let member = Member {
+                id: 1,
+                name: "db-0".into(),
+                peer_url: String::new(),
+                learner: false,
+            };
+            let view = View {
+                cluster_id: 7,
+                answered_by: 1,
+                members: vec![member],
+            };
+            let (watch, cluster) = (Watch::default(), "db".to_owned());
+            check_claims(
+                &watch,
+                &clusters,
+                &[Answers {
+                    cluster,
+                    view,
+                    has_leader,
+                }],
+            );
+            assert_eq!(watch.untrue.borrow().is_empty(), has_leader);
         }
     }
 
