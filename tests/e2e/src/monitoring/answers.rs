@@ -24,8 +24,14 @@ async fn answer(prometheus: &Prometheus, query: &Query, span: Span) -> Result<Ve
     }
 }
 
-/// The queries without data, each with the panel or the variable that it is for.
-pub(crate) async fn missing(dashboard: &Dashboard, prometheus: &Prometheus, span: Span) -> Result<Vec<String>> {
+/// The queries without data, each with the panel or the variable that it is for. Panels that list troubles count if
+/// there are `troubles`.
+pub(crate) async fn missing(
+    dashboard: &Dashboard,
+    prometheus: &Prometheus,
+    span: Span,
+    troubles: bool,
+) -> Result<Vec<String>> {
     let mut missing = Vec::new();
     for (query, label, value) in &dashboard.variables {
         let found = prometheus.now(query).await?;
@@ -33,7 +39,7 @@ pub(crate) async fn missing(dashboard: &Dashboard, prometheus: &Prometheus, span
             missing.push(format!("the variable {label}: {query}"));
         }
     }
-    for panel in dashboard.panels.iter().filter(|panel| !panel.may_be_empty) {
+    for panel in dashboard.panels.iter().filter(|panel| troubles || !panel.may_be_empty) {
         for query in &panel.queries {
             let found = answer(prometheus, query, span).await?;
             if found.iter().all(|series| series.points().is_empty()) {

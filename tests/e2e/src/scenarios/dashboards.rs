@@ -10,6 +10,7 @@ use tokio::process::Command;
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
+use crate::etcd::connect;
 use crate::monitoring::dashboard::Dashboard;
 use crate::monitoring::prometheus::{Prometheus, Span};
 use crate::monitoring::{answers, discovery, scrape};
@@ -52,7 +53,7 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
     cluster.scale(5, By::Patch).await?;
     cluster.scale(3, By::Patch).await?;
     until("each query of the dashboards to have data", secs(120), async || {
-        each_query_has_data(cx, &prometheus, span(from)?).await
+        each_query_has_data(cx, &prometheus, span(from)?, false).await
     })
     .await?;
 
@@ -81,7 +82,18 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
     let fired = alerts(&prometheus, r#"count_over_time(ALERTS{alertstate="firing"}[1h])"#).await?;
     ensure!(fired.is_empty(), "while members joined and left: {fired:?}");
     write_picture(cx, &prometheus, span(from)?).await?;
-    writer.finish(&cluster).await.map(drop)
+    writer.finish(&cluster).await?;
+
+    cx.step("something for the panels that list troubles: two seats that wait, and requests that fail");
+    let mut waiting = cx.cluster("waiting").manifest(2);
+    waiting["spec"]["bootstrap"] = json!({ "restore": { "fromFile": true } });
+    cx.kubectl.apply(&waiting).await?;
+    let mut client = connect(&cluster.address(0).await?).await?;
+    until("these to have data, too", secs(90), async || {
+        ensure!(client.put("", "", None).await.is_err(), "etcd takes an empty key");
+        each_query_has_data(cx, &prometheus, span(from)?, true).await
+    })
+    .await
 }
 
 /// The time since the scenario began.
@@ -142,9 +154,9 @@ fn dashboard(cx: &Ctx, name: &str) -> Result<Dashboard> {
     Dashboard::read(&text, &cx.namespace, CLUSTER)
 }
 
-async fn each_query_has_data(cx: &Ctx, prometheus: &Prometheus, span: Span) -> Result<()> {
+async fn each_query_has_data(cx: &Ctx, prometheus: &Prometheus, span: Span, troubles: bool) -> Result<()> {
     for name in ["cluster", "clusters"] {
-        let empty = answers::missing(&dashboard(cx, name)?, prometheus, span).await?;
+        let empty = answers::missing(&dashboard(cx, name)?, prometheus, span, troubles).await?;
         ensure!(empty.is_empty(), "{name}.json, without data: {empty:#?}");
     }
     Ok(())
