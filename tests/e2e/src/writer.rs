@@ -16,6 +16,8 @@ use crate::wait::{secs, until};
 
 /// The timeout of one write, which is then tried again on a new connection.
 const PATIENCE: Duration = Duration::from_millis(1000);
+/// The words for a write that took longer.
+const LATE: &str = "no answer in time";
 /// The pause between two writes.
 const PAUSE: Duration = Duration::from_millis(15);
 
@@ -43,6 +45,8 @@ pub(crate) struct Report {
     pub(crate) acknowledged: usize,
     /// Writes that failed and were tried again under another key.
     pub(crate) failed: usize,
+    /// Those of them that ended with an error, and not for the time that a slow machine takes.
+    pub(crate) errors: usize,
     /// The longest time without an acknowledged write.
     pub(crate) longest_gap: Duration,
     /// The time of that gap, from the writer's start.
@@ -100,6 +104,7 @@ impl Writer {
         let report = Report {
             acknowledged: acknowledged.len(),
             failed: failures.len(),
+            errors: failures.iter().filter(|(_, words)| !words.starts_with(LATE)).count(),
             longest_gap,
             gap_at,
         };
@@ -154,6 +159,6 @@ async fn write(client: &mut Option<Client>, address: &str, n: u64) -> Result<()>
     };
     tokio::time::timeout(PATIENCE, ready.put(written::key(n), n.to_string(), None))
         .await
-        .context("no answer in time")??;
+        .context(LATE)??;
     Ok(())
 }

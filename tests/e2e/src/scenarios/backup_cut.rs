@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -46,6 +47,8 @@ struct FrailWay {
     /// True if nobody gets through after the cut.
     for_good: Cell<bool>,
     is_cut: Cell<bool>,
+    /// True if a connection carries less than a megabyte a second.
+    is_slow: Cell<bool>,
     sent: Cell<u64>,
     answered: Cell<u64>,
 }
@@ -58,6 +61,7 @@ impl FrailWay {
             cut: Cell::new(CutPoint::Never),
             for_good: Cell::default(),
             is_cut: Cell::default(),
+            is_slow: Cell::default(),
             sent: Cell::default(),
             answered: Cell::default(),
         });
@@ -115,6 +119,9 @@ impl FrailWay {
             if read == 0 {
                 return Ok(());
             }
+            if self.is_slow.get() {
+                tokio::time::sleep(Duration::from_millis(17)).await;
+            }
             let passed = count.get() + read as u64;
             let beyond = limit
                 .and_then(|limit| passed.checked_sub(limit))
@@ -147,6 +154,8 @@ impl Program {
         command
             .args(["--store", &self.store, "--settings"])
             .arg(self.folder.join(settings));
+        // As a platform gives them; the Jobs of other scenarios have a Secret.
+        command.envs([("AWS_ACCESS_KEY_ID", "muster"), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]);
         let output = command.kill_on_drop(true).output().await?;
         let said = [output.stdout, output.stderr].concat();
         Ok((output.status.success(), String::from_utf8_lossy(&said).into_owned()))
@@ -200,8 +209,6 @@ fn settings(folder: &Path, endpoint: &str, authority: &str) -> Result<()> {
         ("AWS_ENDPOINT", endpoint),
         ("ca.crt", authority),
         ("AWS_REGION", "us-east-1"),
-        ("AWS_ACCESS_KEY_ID", "muster"),
-        ("AWS_SECRET_ACCESS_KEY", SECRET_KEY),
     ] {
         std::fs::write(folder.join(name), value)?;
     }
@@ -262,7 +269,8 @@ async fn cut_anywhere(cx: &Ctx) -> Result<()> {
     }
     cx.note(format!("{saved} backups succeeded in spite of a cut, {failed} failed"));
     ensure!(failed > 0, "no cut was for good");
-    cx.step("the store is there again: the next backup works");
+    cx.step("the store is there again, and slow: the next backup works");
+    way.is_slow.set(true);
     way.reset(CutPoint::Never, false);
     let (good, said) = program.save(PATIENCE[1]).await?;
     ensure!(good, "{said}");
@@ -270,5 +278,14 @@ async fn cut_anywhere(cx: &Ctx) -> Result<()> {
     program
         .check(newest.difference(&known).next().context("no new snapshot")?)
         .await?;
+    without_bucket(program).await?;
     Ok(std::fs::remove_dir_all(&folder)?)
+}
+
+/// A bucket that is not there is told in the store's own words.
+async fn without_bucket(program: Program) -> Result<()> {
+    let store = "s3://missing".to_owned();
+    let (good, said) = Program { store, ..program }.save(PATIENCE[1]).await?;
+    ensure!(!good && said.contains("NoSuchBucket"), "{said}");
+    Ok(())
 }

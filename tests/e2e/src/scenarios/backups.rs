@@ -44,7 +44,13 @@ async fn on_a_volume(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
     demo.create(3).await?;
     demo.put_data("before").await?;
+    let leader = demo.leader().await?;
     let snapshot = back_up(cx).await?;
+    let source = source(&demo, "once").await?;
+    ensure!(
+        source != leader || demo.leader().await? != leader,
+        "the leader gave the snapshot"
+    );
     demo.put_data("after").await?;
 
     let copy = restored(cx, json!({ "backupName": "once" })).await?;
@@ -63,6 +69,22 @@ async fn on_a_volume(cx: &Ctx) -> Result<()> {
     demo.put_data("demo").await?;
     copy.check_data("copy").await?;
     demo.check_data("after").await
+}
+
+/// The seat that gives a backup its snapshot, by the log of the Job.
+pub(super) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
+    let log = cluster
+        .cx
+        .kubectl
+        .run_line(&format!("logs job/{backup} -c backup"))
+        .await?;
+    let line = log
+        .lines()
+        .find(|line| line.contains(" comes from "))
+        .unwrap_or_default();
+    (0..9)
+        .find(|seat| line.contains(&format!("//{}.", cluster.seat(*seat))))
+        .context(log)
 }
 
 /// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.

@@ -1,10 +1,12 @@
 //! Moving in: a cluster that runs elsewhere gets the seats as members, and loses its own.
 
 use anyhow::{Context as _, Result, ensure};
+use etcd_client::{WatchOptions, WatchStream};
 use muster_api::Names;
 use muster_test_support::authority::TestAuthority;
 use serde_json::json;
 
+use super::backups::revision;
 use crate::api_load::ApiLoad;
 use crate::cluster::{Cluster, service_host};
 use crate::ctx::Ctx;
@@ -19,7 +21,7 @@ use crate::writer::Writer;
 pub(super) const HARD: &[Scenario] = &[
     scenario!(
         "move-in",
-        "a plain StatefulSet of three with a static list is taken over under writes: nothing is lost, and the cluster's ID stays",
+        "a plain StatefulSet of three with a static list is taken over under writes and watches: nothing is lost, and ID and revisions stay",
         move_in
     )
     .every_version(),
@@ -109,7 +111,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
 /// The whole way, as docs/moving-in.md has it.
 async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
     let before = begin(old, &[]).await?;
-    let writer = Writer::start(old).await?;
+    let (writer, watch) = (Writer::start(old).await?, watch_all(old).await?);
     join(new).await?;
     all_vote(new, &before).await?;
     lists(new, 6).await?;
@@ -119,13 +121,45 @@ async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
     let said = new.cx.kubectl.refused(&delete, None).await?;
     ensure!(said.contains("would lose their quorum"), "refused, but with: {said}");
     // Clients go over before the old members end.
-    writer.finish(new).await?;
-    let writer = Writer::start(new).await?;
+    let report = writer.finish(new).await?;
+    ensure!(report.errors == 0, "while the seats joined: {report:?}");
+    let earlier = history(watch, old).await?;
+    let (writer, watch) = (Writer::start(new).await?, watch_all(new).await?);
     retire(new).await?;
     end(new, &before).await?;
     let report = writer.finish(new).await?;
     ensure!(report.longest_gap < secs(5), "{report:?}");
+    ensure!(
+        history(watch, new).await?.starts_with(&earlier),
+        "revisions have changed"
+    );
     Ok(())
+}
+
+/// Opens a watch on all keys at the first member, from the first revision on.
+async fn watch_all(cluster: &Cluster<'_>) -> Result<WatchStream> {
+    let options = WatchOptions::new().with_all_keys().with_start_revision(1);
+    Ok(connect(&cluster.address(0).await?)
+        .await?
+        .watch("", Some(options))
+        .await?)
+}
+
+/// The key of each revision until now, as such a watch has told them: once, in order, and without a break.
+async fn history(mut watch: WatchStream, cluster: &Cluster<'_>) -> Result<Vec<Vec<u8>>> {
+    // An empty etcd has revision 1.
+    let (mut keys, mut seen, last) = (vec![], 1, revision(cluster).await?);
+    while seen < last {
+        let told = tokio::time::timeout(secs(20), watch.message())
+            .await??
+            .context("the watch has ended")?;
+        for written in told.events().iter().filter_map(|event| event.kv()) {
+            seen += 1;
+            ensure!(written.mod_revision() == seen, "revision {seen} is missing");
+            keys.push(written.key().to_vec());
+        }
+    }
+    Ok(keys)
 }
 
 async fn under_an_api_server(cx: &Ctx) -> Result<()> {
@@ -187,6 +221,9 @@ async fn hindered(cx: &Ctx) -> Result<()> {
     told(&new, "user name is empty").await?;
     etcdctl("--user=root:root auth disable").await?;
     told(&new, "never started").await?;
+    let of_seat = format!("http://new-1.new-peer.{}.svc.cluster.local:2380", cx.namespace);
+    etcdctl(&format!("member update {learner} --peer-urls={of_seat}")).await?;
+    told(&new, "another name").await?;
     etcdctl(&format!("member remove {learner}")).await?;
     all_vote(&new, &before).await?;
     retire(&new).await?;

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::backups::{SECRET_KEY, authority, completed, secret, volume};
 use crate::bed::Bed;
+use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
@@ -61,7 +62,37 @@ async fn samples(cx: &Ctx) -> Result<()> {
     apply(cx, "restore.yaml", str::to_owned).await?;
     let restored = cx.cluster("restored");
     restored.converged(3, secs(180)).await?;
-    restored.check_data("before").await
+    restored.check_data("before").await?;
+    under_the_same_name(&cluster).await
+}
+
+/// A snapshot is not restored over data, and is when that has been deleted.
+async fn under_the_same_name(cluster: &Cluster<'_>) -> Result<()> {
+    let cx = cluster.cx;
+    cluster.put_data("after").await?;
+    let backup = cx.kubectl.get("etcdbackup/once").await?.context("no EtcdBackup")?;
+    let mut manifest = cluster.manifest(1);
+    manifest["spec"]["bootstrap"]["restore"] =
+        json!({ "store": backup["spec"]["store"], "key": backup["status"]["snapshot"]["key"] });
+    cx.step("the same name, over its data");
+    cx.kubectl.run_line("delete etcdcluster etcd").await?;
+    cx.kubectl.apply(&manifest).await?;
+    cx.note(cluster.says("NotRestored", "data", secs(90)).await?);
+    cluster.converged(1, secs(120)).await?;
+    cluster.check_data("after").await?;
+    cx.step("the same name, without its data");
+    cx.kubectl.run_line("delete etcdcluster etcd").await?;
+    cx.kubectl
+        .run_line("delete persistentvolumeclaims,configmaps --selector etcd.etcd.io/cluster=etcd")
+        .await?;
+    cx.watch.given_up("etcd");
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(1, secs(120)).await?;
+    ensure!(
+        cluster.check_data("after").await.is_err(),
+        "it has what was written after the backup"
+    );
+    cluster.check_data("before").await
 }
 
 /// Applies a sample, with the changes that a user makes.
