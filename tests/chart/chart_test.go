@@ -262,6 +262,18 @@ func TestThePodHasWhatIsAskedFor(t *testing.T) {
 		`        - {"name":"A","value":"B"}`)
 }
 
+func TestPlacementAndLimitsReachTheObjects(t *testing.T) {
+	for value, field := range map[string]string{
+		"affinity": "affinity", "resources": "resources", "tolerations": "tolerations",
+		"securityContext": "securityContext", "podSecurityContext": "securityContext", "serviceAccount.annotations": "annotations",
+	} {
+		_, text := render(t, "v1.29.4", map[string]any{value: map[string]any{"of": value}})
+		contains(t, text, field+`: {"of":"`+value+`"}`)
+	}
+	_, text := render(t, "v1.29.4", map[string]any{"log.format": "json"})
+	contains(t, text, "--log-format=json")
+}
+
 func TestTheDefinitionsStayUnlessTheyAreToGo(t *testing.T) {
 	without, _ := render(t, "v1.29.4", nil)
 	found, text := render(t, "v1.29.4", map[string]any{"crds.install": true})

@@ -41,7 +41,7 @@ fn a_pod_names_its_user_unless_the_platform_does() {
 fn additions_to_a_pod_replace_nothing_of_muster() {
     let settings = serde_json::json!({
         "nodeSelector": { "pool": "etcd" },
-        "securityContext": { "supplementalGroups": [7] },
+        "securityContext": { "supplementalGroups": [7], "runAsUser": 1000 },
         "terminationGracePeriodSeconds": 300,
         "volumes": [{ "name": "more", "emptyDir": {} }],
         "containers": [
@@ -49,7 +49,7 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
             {
                 "name": "etcd", "env": [{ "name": "GOGC", "value": "50" }],
                 "volumeMounts": [{ "name": "more", "mountPath": "/more" }],
-                "livenessProbe": { "periodSeconds": 30 },
+                "livenessProbe": { "periodSeconds": 30, "failureThreshold": 9 },
             },
         ],
     });
@@ -58,6 +58,7 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
     assert_eq!(pod.init_containers, plain.init_containers);
     assert_eq!(pod.termination_grace_period_seconds, Some(300));
     let security = pod.security_context.unwrap();
+    let user = security.run_as_user;
     assert_eq!(
         (security.run_as_non_root, security.supplemental_groups),
         (Some(true), Some(vec![7]))
@@ -83,6 +84,8 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
         before.liveness_probe.as_ref().unwrap(),
     );
     assert_eq!((probe.period_seconds, &probe.http_get), (Some(30), &usual.http_get));
+    assert_eq!((probe.failure_threshold, user), (Some(9), Some(1000)));
+    assert!(etcd.env.as_ref().unwrap().contains(&value("GOGC", "50")));
     assert_eq!(etcd.volume_mounts.as_ref().unwrap().len(), 3);
 }
 

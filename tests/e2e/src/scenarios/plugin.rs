@@ -244,6 +244,10 @@ async fn look(plugin: &Plugin<'_>) -> Result<()> {
             "{seat}"
         );
     }
+    let yaml: Value = serde_saphyr::from_str(&plugin.tell("status demo -o yaml").await?)?;
+    ensure!(yaml["seats"][2]["name"] == "demo-2", "{yaml}");
+    let script = plugin.tell("completion bash").await?;
+    ensure!(script.contains("promote-leader"), "{script}");
     let members = plugin.tell("members demo").await?;
     ensure!(
         members.matches("demo-").count() >= 3 && members.contains("Leader"),

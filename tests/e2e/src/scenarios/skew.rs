@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::no_operator::{apply, read, replace_tag};
 use super::tls_switch::reaches;
+use super::versions::patch;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::Settled;
@@ -59,12 +60,19 @@ async fn skew(cx: &Ctx) -> Result<()> {
     newer.create(3).await?;
     newer.put_data("before").await?;
     cx.step(format!("the operator is {earlier}"));
+    let of_present = newer.uids().await?;
+    // Releases from before TLS refuse every word about it. A cluster keeps what it was founded with.
+    patch(&newer, &json!({ "tls": null })).await?;
     operate(&system, &images, &earlier).await?;
     let writer = Writer::start(&newer).await?;
     newer.scale(5, By::Patch).await?;
     newer.scale(3, By::Patch).await?;
     writer.finish(&newer).await?;
-    older.create(1).await?;
+    ensure!(
+        newer.uids().await? == of_present,
+        "the earlier operator has replaced pods"
+    );
+    create_as_then(&older).await?;
     older.put_data("before").await?;
 
     cx.step(format!("the operator is {present}"));
@@ -84,10 +92,7 @@ async fn skew(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    cx.step("spec.agent.update: Rolling");
-    let patch = json!({ "spec": { "agent": { "update": "Rolling" } } }).to_string();
-    let line = ["patch", "etcdcluster", older.name(), "--type=merge", "-p", &patch];
-    cx.kubectl.run(&line).await?;
+    patch(&older, &json!({ "agent": { "update": "Rolling" } })).await?;
     until("every agent to be renewed", secs(240), async || {
         agents(&older, present).await
     })
@@ -105,6 +110,23 @@ async fn skew(cx: &Ctx) -> Result<()> {
         true => older.check_data("before").await,
         false => gets_tls(cx, &older, &after).await,
     }
+}
+
+/// Creates a cluster of one, without a word about TLS if the earlier operator refuses that.
+async fn create_as_then(cluster: &Cluster<'_>) -> Result<()> {
+    cluster.apply(1).await?;
+    let phase = until("the earlier operator to look", secs(60), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        object["status"]["phase"]
+            .as_str()
+            .map(str::to_owned)
+            .context("no phase")
+    })
+    .await?;
+    if phase == "Invalid" {
+        patch(cluster, &json!({ "tls": null })).await?;
+    }
+    cluster.converged(1, secs(120)).await.map(drop)
 }
 
 /// The present operator gives TLS to a cluster that an earlier one made.
@@ -126,13 +148,18 @@ async fn mixed(cx: &Ctx) -> Result<()> {
     let mut former = template(&read(cx, Path::new(&manifest)).await?)?;
     replace_tag(&mut former, "/agent", &earlier);
     let writer = Writer::start(&cluster).await?;
-    for (release, template) in [("the earlier release", former), ("the present release", present)] {
-        cx.step(format!("new pods are of {release}"));
-        let patch = json!([{ "op": "replace", "path": "/spec/template", "value": template }]).to_string();
-        let line = ["patch", "statefulset", cluster.name(), "--type=json", "-p", &patch];
-        cx.kubectl.run(&line).await?;
-        for size in [3, 5, 3, 1] {
-            cluster.scale(size, By::StatefulSet).await?;
+    // Seat 0, seats 1 and 2, and seats 3 and 4 are of either release, in each way that is mixed.
+    for (first, other) in [(&present, &former), (&former, &present)] {
+        for (middle, last) in [(other, first), (first, other), (other, other)] {
+            for (size, template) in [(3, middle), (5, last)] {
+                let patch = json!([{ "op": "replace", "path": "/spec/template", "value": template }]).to_string();
+                let line = ["patch", "statefulset", cluster.name(), "--type=json", "-p", &patch];
+                cx.kubectl.run(&line).await?;
+                cluster.scale(size, By::StatefulSet).await?;
+            }
+            for size in [3, 1] {
+                cluster.scale(size, By::StatefulSet).await?;
+            }
         }
         let line = format!("delete pod {}", cluster.seat(0));
         cx.kubectl.run_line(&line).await?;

@@ -18,7 +18,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     ),
     scenario!(
         "upgrades",
-        "a quiet cluster goes from 3.5 to 3.6 and right after that to 3.7, which waits until it can read every log",
+        "a quiet cluster goes back and forth within 3.5, to 3.6, and right after that to 3.7, which waits until it can read every log",
         upgrades
     )
     .within(900),
@@ -36,6 +36,11 @@ async fn upgrades(cx: &Ctx) -> Result<()> {
     apply(&cluster, 3, Some(&version("newest-3.5")?)).await?;
     let before = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
+    for release in [version("pinned")?, version("newest-3.5")?] {
+        ask_version(&cluster, &release).await?;
+        runs(&cluster, &release).await?;
+    }
+    cluster.ready_once_true(3).await?;
     ask_version(&cluster, &version("newest-3.6")?).await?;
     until("the first pod of 3.6", secs(60), async || {
         let versions = versions(&cluster).await?;
@@ -121,7 +126,10 @@ pub(super) async fn patch(cluster: &Cluster<'_>, spec: &Value) -> Result<()> {
 pub(super) async fn runs(cluster: &Cluster<'_>, version: &str) -> Result<()> {
     until(&format!("all members to run {version}"), secs(400), async || {
         let versions = versions(cluster).await?;
-        ensure!(versions.iter().all(|runs| runs == version), "they run {versions:?}");
+        ensure!(
+            !versions.is_empty() && versions.iter().all(|runs| runs == version),
+            "they run {versions:?}"
+        );
         Ok(())
     })
     .await
