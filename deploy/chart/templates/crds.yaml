@@ -356,6 +356,28 @@ spec:
                     - Automatic
                     - Manual
                     type: string
+                  window:
+                    description: |-
+                      Times at which agents may begin to defragment a member. A database that
+                      refuses writes for want of room does not wait for them. Default: any time.
+                    nullable: true
+                    properties:
+                      duration:
+                        description: Time for which it stays open, between 10m and 3d. For example 90m or 4h.
+                        maxLength: 7
+                        pattern: ^[1-9][0-9]{0,5}[dhm]$
+                        type: string
+                      schedule:
+                        description: |-
+                          Times at which the window opens, as five fields of cron, in UTC. For
+                          example, "0 2 * * SAT" is each Saturday at two.
+                        maxLength: 128
+                        minLength: 1
+                        type: string
+                    required:
+                    - duration
+                    - schedule
+                    type: object
                 type: object
               etcdOptions:
                 description: |-
@@ -3095,16 +3117,17 @@ spec:
                   size:
                     description: |-
                       Size of each volume, as a Kubernetes quantity. It can grow while the
-                      cluster serves, if the storage class has allowVolumeExpansion: true.
-                      Default: 8Gi.
+                      cluster serves, if the storage class has allowVolumeExpansion: true. A
+                      seat gets a smaller volume by kubectl muster replace. Default: 8Gi.
                     maxLength: 32
                     nullable: true
                     pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|Ei|k|M|G|T|P|E)?$
                     type: string
                   storageClassName:
                     description: |-
-                      Storage class of the volumes. It cannot change after the cluster was
-                      created. Default: the default class of the Kubernetes cluster.
+                      Storage class of the volumes. After a change, a seat gets a volume of the
+                      new class by kubectl muster replace. Default: the default class
+                      of the Kubernetes cluster.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -3137,8 +3160,6 @@ spec:
                     storage cannot change between volume claims and ephemeral after the cluster was
                     created
                   rule: has(self.ephemeral) == has(oldSelf.ephemeral)
-                - message: "storage.storageClassName cannot change after the cluster was created: for another class, restore a backup into another EtcdCluster"
-                  rule: "(has(self.storageClassName) ? self.storageClassName : '') == (has(oldSelf.storageClassName) ? oldSelf.storageClassName : '')"
                 - message: storage.metadata cannot change after the cluster was created
                   rule: >-
                     has(self.metadata) == has(oldSelf.metadata) && (!has(self.metadata) ||
@@ -3355,7 +3376,8 @@ spec:
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded,
                   QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
                   CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored, PlainText,
-                  EvenSize, SharedNode, VersionAdvisory, VersionMismatch and VolumesTooSmall.
+                  EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
+                  VolumesOutdated and VolumesTooSmall.
                 items:
                   properties:
                     lastTransitionTime:
@@ -3488,7 +3510,9 @@ spec:
                 nullable: true
                 type: integer
               seats:
-                description: State of each seat (pod ordinal). Each seat's own agent publishes it.
+                description: |-
+                  State of each seat (pod ordinal). Each seat's own agent publishes it. The
+                  condition SeatsSilent names those that cannot.
                 items:
                   description: State of a seat (pod ordinal), as its agent publishes it.
                   properties:
@@ -3643,8 +3667,6 @@ spec:
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
-        - message: "storage.size can only grow, as volumes do not shrink: for smaller ones, restore a backup into another EtcdCluster"
-          rule: "quantity(has(self.spec.storage.size) ? self.spec.storage.size : '8Gi').compareTo(quantity(has(oldSelf.spec.storage.size) ? oldSelf.spec.storage.size : '8Gi')) >= 0 || (has(oldSelf.status) && has(oldSelf.status.volumeSize) && quantity(has(self.spec.storage.size) ? self.spec.storage.size : '8Gi').compareTo(quantity(oldSelf.status.volumeSize)) >= 0)"
     served: true
     storage: true
     subresources:
