@@ -8,7 +8,7 @@ use muster_test_support::meter::Cost;
 use serde_json::{Value, json};
 
 use super::rest::Rest;
-use super::steps::REPLACE;
+use super::steps::{REPLACE, REPLACE_WATCHED};
 
 /// The subject of a measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -29,15 +29,20 @@ impl fmt::Display for Subject {
 }
 
 /// The steps, in the order of the table, each with the floor it is held against.
-const STEPS: [(&str, Option<&str>); 8] = [
+const STEPS: [(&str, Option<&str>); 13] = [
     ("create 1", Some("create 1")),
     ("create 3", Some("create 3")),
     ("1→3", Some("create 3")),
     ("3→5", Some("create 3")),
+    ("3→5, right after", Some("create 3")),
     ("1→5", Some("create 3")),
     ("5→3", None),
+    ("5→3, right after", None),
+    ("5→3, pods gone", None),
     ("3→1", None),
+    ("3→1, pods gone", None),
     (REPLACE, Some(REPLACE)),
+    (REPLACE_WATCHED, Some(REPLACE_WATCHED)),
 ];
 
 type Key = (Subject, String, String, String);
@@ -79,7 +84,7 @@ impl Results {
     /// The results as tables for people.
     pub(super) fn table(&self) -> String {
         let mut text = String::from(
-            "Seconds: the median, and the least and the most. Each step begins at a cluster that has been at rest for 6 s. The floor is a plain StatefulSet of the same pods without TLS.\n",
+            "Seconds: the median, and the least and the most. Each step begins at a cluster that has been at rest for 6 s, unless it is right after another. The floor is a plain StatefulSet of the same pods without TLS.\n",
         );
         for (etcd, dns) in self.columns() {
             let _ = writeln!(text, "\n| etcd {etcd}, {dns} DNS | seconds | floor |\n|---|--:|--:|");
@@ -118,7 +123,7 @@ impl Results {
             let median = self.median(subject, dns, etcd, step);
             median.map_or_else(none, |seconds| format!("{seconds:.1}"))
         };
-        for step in ["create 1", "create 3", REPLACE] {
+        for step in ["create 1", "create 3", REPLACE, REPLACE_WATCHED] {
             let floor = |etcd: &str, dns: &str| seconds(Subject::Floor, dns, etcd, step);
             text.push_str(&line(&format!("floor: {step}"), cells(&floor)));
         }

@@ -3,13 +3,14 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::etcd::connect;
 use crate::judge;
 use crate::plain;
 use crate::wait::{secs, until, until_every};
@@ -21,6 +22,9 @@ const LOOK: Duration = Duration::from_millis(25);
 /// The step in which a pod is deleted.
 pub(super) const REPLACE: &str = "another pod";
 
+/// The same while a client watches at its member, as an API server does.
+pub(super) const REPLACE_WATCHED: &str = "another pod, with a watch";
+
 /// etcd adds no member before every voter has been connected for 5 s: a step that followed another at
 /// once would be charged for the one before it.
 const SETTLE: Duration = Duration::from_secs(6);
@@ -30,18 +34,19 @@ pub(super) async fn walk(cluster: &Cluster<'_>) -> Result<Vec<(String, f64)>> {
     let mut times = vec![("create 1".to_owned(), create(cluster, 1).await?)];
     for (from, to) in [(1, 3), (3, 5), (5, 3), (3, 1), (1, 5)] {
         tokio::time::sleep(SETTLE).await;
-        times.push((format!("{from}→{to}"), resize(cluster, to).await?));
+        times.extend(resize(cluster, from, to, "").await?);
     }
     remove(cluster).await?;
     Ok(times)
 }
 
-/// create 3, and another pod for a follower, in seconds.
+/// create 3, 3→5 and 5→3 each right after the step before, and other pods for a follower, in seconds.
 pub(super) async fn create_3(cluster: &Cluster<'_>) -> Result<Vec<(String, f64)>> {
-    let times = vec![
-        ("create 3".to_owned(), create(cluster, 3).await?),
-        (REPLACE.to_owned(), replace(cluster, 3).await?),
-    ];
+    let mut times = vec![("create 3".to_owned(), create(cluster, 3).await?)];
+    for (from, to) in [(3, 5), (5, 3)] {
+        times.extend(resize(cluster, from, to, ", right after").await?);
+    }
+    times.extend(replacements(cluster).await?);
     remove(cluster).await?;
     Ok(times)
 }
@@ -53,18 +58,30 @@ pub(super) async fn floor(cx: &Ctx, name: &str, size: u32) -> Result<Vec<(String
     wait(&cluster, size).await?;
     let mut times = vec![(format!("create {size}"), start.elapsed().as_secs_f64())];
     if size == 3 {
-        times.push((REPLACE.to_owned(), replace(&cluster, size).await?));
+        times.extend(replacements(&cluster).await?);
     }
     remove(&cluster).await?;
     plain::remove_services(cx, name).await?;
     Ok(times)
 }
 
+/// Another pod in a cluster of three, without a watch and with one, in seconds.
+async fn replacements(cluster: &Cluster<'_>) -> Result<[(String, f64); 2]> {
+    Ok([
+        (REPLACE.to_owned(), replace(cluster, 3, false).await?),
+        (REPLACE_WATCHED.to_owned(), replace(cluster, 3, true).await?),
+    ])
+}
+
 /// Deletes the pod of a follower; the seconds until the cluster is whole again.
-async fn replace(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
+async fn replace(cluster: &Cluster<'_>, size: u32, watched: bool) -> Result<f64> {
     tokio::time::sleep(SETTLE).await;
-    let leader = cluster.leader().await?;
-    let pod = cluster.seat((0..size).find(|seat| *seat != leader).context("no follower")?);
+    let seat = (cluster.leader().await? + 1) % size;
+    let pod = cluster.seat(seat);
+    let _watch = match watched {
+        true => Some(connect(&cluster.address(seat).await?).await?.watch("any", None).await?),
+        false => None,
+    };
     let uid = async || anyhow::Ok(cluster.pods().await?.remove(&pod).map(|pod| pod.uid));
     let before = uid().await?;
     let start = Instant::now();
@@ -82,21 +99,36 @@ async fn replace(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
 
 /// Creates a cluster; the seconds it took.
 pub(super) async fn create(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
-    timed(
-        cluster,
-        size,
-        &Patch::Apply(cluster.manifest(size)),
-        PatchParams::apply("muster-bench").force(),
-    )
-    .await
+    let how = PatchParams::apply("muster-bench").force();
+    let start = ask(cluster, &Patch::Apply(cluster.manifest(size)), how).await?;
+    wait(cluster, size).await?;
+    Ok(start.elapsed().as_secs_f64())
 }
 
-async fn resize(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
-    let patch = json!({ "spec": { "size": size } });
-    timed(cluster, size, &Patch::Merge(patch), PatchParams::default()).await
+/// The seconds of a change of size. A shrink has two ends: the members have left, and their pods are gone.
+async fn resize(cluster: &Cluster<'_>, from: u32, to: u32, when: &str) -> Result<Vec<(String, f64)>> {
+    let patch = Patch::Merge(json!({ "spec": { "size": to } }));
+    let start = ask(cluster, &patch, PatchParams::default()).await?;
+    let (mut step, mut times) = (format!("{from}→{to}{when}"), vec![]);
+    if to < from {
+        let seats: Vec<_> = (0..to).map(|seat| cluster.seat(seat)).collect();
+        until_every("the members to leave", secs(240), LOOK, async || {
+            judge::look_at(cluster, &seats).await?;
+            let ready = cluster.pods().await?.into_values().filter(|pod| pod.ready).count();
+            ensure!(ready == seats.len(), "{ready} pods are ready");
+            Ok(())
+        })
+        .await?;
+        times.push((step.clone(), start.elapsed().as_secs_f64()));
+        step += ", pods gone";
+    }
+    wait(cluster, to).await?;
+    times.push((step, start.elapsed().as_secs_f64()));
+    Ok(times)
 }
 
-async fn timed(cluster: &Cluster<'_>, size: u32, patch: &Patch<Value>, how: PatchParams) -> Result<f64> {
+/// Changes the EtcdCluster; returns the moment before.
+async fn ask(cluster: &Cluster<'_>, patch: &Patch<Value>, how: PatchParams) -> Result<Instant> {
     let api: Api<DynamicObject> = Api::namespaced_with(
         cluster.cx.world.client.clone(),
         &cluster.cx.namespace,
@@ -104,8 +136,7 @@ async fn timed(cluster: &Cluster<'_>, size: u32, patch: &Patch<Value>, how: Patc
     );
     let start = Instant::now();
     api.patch(cluster.name(), &how, patch).await?;
-    wait(cluster, size).await?;
-    Ok(start.elapsed().as_secs_f64())
+    Ok(start)
 }
 
 /// Waits for the judge, at the benchmark's resolution.
