@@ -16,7 +16,7 @@
 //! a container that starts once more would only delay that.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use muster_api::names::READINESS_PORT;
@@ -25,17 +25,16 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
 use super::programs;
 use super::readiness::{self, Readiness};
+use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
 use crate::backoff::Backoff;
 use crate::child::{self, Ended};
-use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, SOCKET, StartOrder, ToAgent};
-use crate::volume::{DEFAULT_ROOT, VolumeLock, wal};
-
-/// Environment variable that names another etcd than the image's.
-pub(crate) const ETCD_BINARY: &str = "MUSTER_ETCD_BINARY";
+use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
+use crate::volume::{VolumeLock, wal};
 
 /// Pause between two attempts to take the volume's lock.
 const LOCK_RETRY: Duration = Duration::from_millis(500);
@@ -53,33 +52,10 @@ const LEAVE_PATIENCE: Duration = Duration::from_millis(1_000);
 const REPORT_PATIENCE: Duration = Duration::from_secs(1);
 /// Time without an agent after which the pod is no longer drained: etcd serves without agents.
 const ABSENCE: Duration = Duration::from_secs(10);
+/// The number of SIGKILL.
+const KILL: i32 = rustix::process::Signal::KILL.as_raw();
 /// Exit status of an etcd that could not be run, as a shell would report it.
 const COMMAND_NOT_FOUND: u8 = 127;
-
-/// Paths in etcd's container.
-#[derive(Debug, Clone)]
-pub(crate) struct LaunchConfig {
-    pub(crate) socket: PathBuf,
-    /// The root of the volume.
-    pub(crate) root: PathBuf,
-    /// etcd's executable; without a slash, it is looked for in `PATH`.
-    pub(crate) etcd: PathBuf,
-}
-
-impl LaunchConfig {
-    /// The places in the pod, with the etcd that the environment names.
-    pub(crate) fn from_env() -> Self {
-        let etcd = std::env::var_os(ETCD_BINARY).map(PathBuf::from).unwrap_or_else(|| {
-            let usual = PathBuf::from("/usr/local/bin/etcd");
-            if usual.exists() { usual } else { "etcd".into() }
-        });
-        Self {
-            socket: SOCKET.into(),
-            root: DEFAULT_ROOT.into(),
-            etcd,
-        }
-    }
-}
 
 /// Runs etcd as the agent says, until the container shall end; returns the exit status.
 pub(crate) async fn launch(config: LaunchConfig) -> io::Result<u8> {
@@ -133,7 +109,8 @@ pub(crate) async fn run(
         undrain_at: None,
         readiness,
         ending: None,
-        kill_at: None,
+        stop: None,
+        killed: None,
     };
     launcher.tick(Instant::now());
     let status = launcher.run(&mut signals, signal(SignalKind::child())?).await;
@@ -166,7 +143,8 @@ struct Launch {
     readiness: watch::Sender<Readiness>,
     /// The order to end that etcd was given: the launcher ends after it.
     ending: Option<Ending>,
-    kill_at: Option<Instant>,
+    stop: Option<GracefulStop>,
+    killed: Option<KillCause>,
 }
 
 /// The side that ordered the end.
@@ -192,7 +170,8 @@ impl Launch {
     async fn run(&mut self, signals: &mut mpsc::UnboundedReceiver<SignalKind>, mut children: Signal) -> u8 {
         loop {
             let log_by = self.etcd.as_ref().and_then(|etcd| etcd.log_by);
-            let dues = [self.lock_retry, self.ask_at, self.kill_at, self.undrain_at, log_by];
+            let stop = self.stop.as_ref().map(|stop| stop.due);
+            let dues = [self.lock_retry, self.ask_at, stop, self.undrain_at, log_by];
             let due = dues.into_iter().flatten().min();
             let status = tokio::select! {
                 Some(event) = self.events.recv() => self.handle(event).await,
@@ -223,16 +202,27 @@ impl Launch {
             self.readiness.send_modify(|readiness| readiness.draining = false);
         }
         self.end_without_log(now);
-        if self.kill_at.is_some_and(|at| at <= now) {
-            self.kill_at = None;
-            if let Some(etcd) = &self.etcd {
-                match self.ended_to_leave {
-                    true => tracing::info!("etcd has left, and is killed: its watchers go on at another member"),
-                    false => tracing::warn!("etcd did not end in {STOP_PATIENCE:?}; it is killed"),
+        if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.look(now))) {
+            match (cause, self.ended_to_leave) {
+                (KillCause::Done, _) => tracing::info!("etcd has closed its data, and is ended"),
+                (KillCause::Overdue, true) => {
+                    tracing::info!("etcd has left, and is killed: its watchers go on at another member")
                 }
-                child::kill(etcd.pid, rustix::process::Signal::KILL.as_raw());
+                (KillCause::Overdue, false) => tracing::warn!("etcd did not end in {STOP_PATIENCE:?}; it is killed"),
             }
+            child::kill(etcd.pid, KILL);
+            (self.stop, self.killed) = (None, Some(cause));
         }
+    }
+
+    /// Tells etcd to end, and gives it so much time.
+    fn stop_etcd(&mut self, signal: SignalKind, patience: Duration) {
+        let Some(etcd) = &self.etcd else { return };
+        self.readiness.send_modify(Readiness::note_end);
+        let deadline = Instant::now() + patience;
+        let begin = || GracefulStop::new(etcd.pid, &etcd.order.data_dir, deadline);
+        self.stop.get_or_insert_with(begin).hurry(deadline);
+        child::kill(etcd.pid, signal.as_raw_value());
     }
 
     /// Ends an etcd whose time to begin its log is over. It asks the members for their versions first, without a limit,
@@ -241,8 +231,7 @@ impl Launch {
         let Some(etcd) = &mut self.etcd else { return };
         if etcd.log_by.take_if(|at| *at <= now).is_some() && !wal::has_wal(&etcd.order.data_dir).unwrap_or(true) {
             tracing::warn!("etcd waits for another member and has no log yet: it is started anew");
-            child::kill(etcd.pid, SignalKind::terminate().as_raw_value());
-            self.kill_at.get_or_insert(now + STOP_PATIENCE);
+            self.stop_etcd(SignalKind::terminate(), STOP_PATIENCE);
         }
     }
 
@@ -307,19 +296,15 @@ impl Launch {
             }
             LinkEvent::Message(FromAgent::Stop) => {
                 self.ending = Some(Ending::Agent);
-                let Some(etcd) = &self.etcd else { return Some(0) };
-                self.readiness.send_modify(Readiness::note_end);
-                child::kill(etcd.pid, SignalKind::terminate().as_raw_value());
-                self.kill_at.get_or_insert(Instant::now() + STOP_PATIENCE);
+                if self.etcd.is_none() {
+                    return Some(0);
+                }
+                self.stop_etcd(SignalKind::terminate(), STOP_PATIENCE);
             }
             LinkEvent::Message(FromAgent::End) => {
-                if let Some(etcd) = &self.etcd {
-                    self.ended_to_leave = true;
-                    self.ended = true;
-                    self.readiness.send_modify(Readiness::note_end);
-                    child::kill(etcd.pid, SignalKind::terminate().as_raw_value());
-                    let at = Instant::now() + LEAVE_PATIENCE;
-                    self.kill_at = Some(self.kill_at.map_or(at, |kill_at| kill_at.min(at)));
+                if self.etcd.is_some() {
+                    (self.ended_to_leave, self.ended) = (true, true);
+                    self.stop_etcd(SignalKind::terminate(), LEAVE_PATIENCE);
                 }
             }
             LinkEvent::Message(FromAgent::Drain { drain }) => {
@@ -362,18 +347,15 @@ impl Launch {
         let ends = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::quit()];
         let ends = ends.contains(&kind);
         match &self.etcd {
-            Some(etcd) => {
-                if ends {
-                    self.ending.get_or_insert(Ending::Signal(kind.as_raw_value()));
-                    self.readiness.send_modify(Readiness::note_end);
-                    // An etcd was seen to take two minutes to end. What it acknowledged is on its disk.
-                    self.kill_at.get_or_insert(Instant::now() + STOP_PATIENCE);
-                }
-                child::kill(etcd.pid, kind.as_raw_value());
-                None
+            Some(_) if ends => {
+                self.ending.get_or_insert(Ending::Signal(kind.as_raw_value()));
+                // An etcd was seen to take two minutes to end. What it acknowledged is on its disk.
+                self.stop_etcd(kind, STOP_PATIENCE);
             }
-            None => ends.then_some(0),
+            Some(etcd) => child::kill(etcd.pid, kind.as_raw_value()),
+            None => return ends.then_some(0),
         }
+        None
     }
 
     /// Runs what an order is about next: `etcdutl` if data is to be made first, else etcd. What cannot be run has ended.
@@ -418,7 +400,12 @@ impl Launch {
     async fn collect(&mut self) -> Option<u8> {
         let ended = child::reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
         let etcd = self.etcd.take()?;
-        self.kill_at = None;
+        self.stop = None;
+        let ended = match (self.killed.take(), ended) {
+            // As it would have ended by itself.
+            (Some(KillCause::Done), Ended::Signal(KILL)) => Ended::Signal(SignalKind::terminate().as_raw_value()),
+            _ => ended,
+        };
         self.readiness.send_modify(|readiness| readiness.note_run(None));
         if etcd.since.elapsed() >= LONG_RUN {
             self.backoff.reset();

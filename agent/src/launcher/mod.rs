@@ -7,10 +7,12 @@
 //! It uses the socket's protocol and the volume's lock, and nothing of the API server, of etcd's
 //! clients or of the agent: each pod has a copy of its executable, which is to be small.
 
+pub(crate) mod config;
 pub(crate) mod launch;
 mod link;
 mod liveness;
 pub(crate) mod program;
 mod programs;
 pub(crate) mod readiness;
+mod stop;
 mod tail;

@@ -5,7 +5,8 @@
 
 use std::process::ExitCode;
 
-use super::launch::{LaunchConfig, launch};
+use super::config::LaunchConfig;
+use super::launch::launch;
 use crate::{hook, logs, runtime};
 
 /// The exit code for a wrong command line.

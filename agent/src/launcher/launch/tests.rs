@@ -1,12 +1,13 @@
 //! The launcher with a shell in the place of etcd: starts, ends, signals, the lock, the agent that comes and goes.
 
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use tokio::task::JoinHandle;
 
 use super::*;
+use crate::launcher::config::ETCD_BINARY;
 use crate::socket::server::{AgentSocket, LauncherPhase, LauncherState, listen};
 
 mod from_snapshot;
@@ -84,9 +85,7 @@ impl Pod {
         let script = format!("trap '{on_term}' TERM; {MAKE_WAL}; while [ -d $0 ]; do sleep 0.02; done");
         self.start(agent, 1, &script).await;
         let running = wait(agent, |state| matches!(state.phase, LauncherPhase::Running { .. })).await;
-        while !wal::has_wal(&self.data()).unwrap() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        self.has_log().await;
         running.phase
     }
 
@@ -100,6 +99,11 @@ impl Pod {
             |state| matches!(state.phase, LauncherPhase::Running { plan: p, .. } if p == plan),
         )
         .await;
+        self.has_log().await;
+    }
+
+    /// Waits until the script has made its log.
+    async fn has_log(&self) {
         while !wal::has_wal(&self.data()).unwrap() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }

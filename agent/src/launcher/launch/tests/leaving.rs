@@ -68,3 +68,17 @@ async fn an_agent_that_comes_anew_hears_that_the_pod_is_drained() {
     .await
     .unwrap();
 }
+
+#[tokio::test]
+async fn an_etcd_that_lingers_is_ended_when_it_has_closed_its_data_and_not_before() {
+    let pod = Pod::new();
+    let agent = pod.agent();
+    let closes = "sleep 0.3; echo last write >&2; exec 3>&-";
+    let script =
+        format!("mkdir -p $0; exec 3>$0/db; trap '{closes}' TERM; {MAKE_WAL}; while [ -d $0 ]; do sleep 0.02; done");
+    pod.start(&agent, 1, &script).await;
+    pod.has_log().await;
+    pod.signals.send(SignalKind::terminate()).unwrap();
+    assert_eq!(pod.status().await, 0);
+    assert_eq!(agent.launcher.state().last_exit.unwrap().stderr, ["last write"]);
+}
