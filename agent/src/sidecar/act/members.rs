@@ -203,6 +203,13 @@ impl Agent {
 
     /// Notes a refusal, for the sentence that people read.
     fn record_outcome<T>(&mut self, outcome: Result<T, Failure>) -> anyhow::Result<T> {
+        // etcd's word for it alarms people, and is most often about a member that has just come.
+        let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
+            true => Failure::Refused(format!(
+                "{failure} (it wants its voters connected for five seconds first)"
+            )),
+            false => failure,
+        });
         self.observed.refusal = match &outcome {
             Ok(_) => None,
             Err(Failure::Refused(why) | Failure::Unknown(why)) => Some(why.clone()),
