@@ -267,13 +267,6 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
-        startupProbe:
-          failureThreshold: 2592000
-          httpGet:
-            path: /startz
-            port: 2383
-          periodSeconds: 1
-          timeoutSeconds: 5
         volumeMounts:
         - mountPath: /run/muster
           name: run

@@ -78,7 +78,7 @@ impl SignsOfLife {
         self.answered.is_some()
     }
 
-    /// Answers the kubelet, which asks for nothing else until etcd has started.
+    /// Answers the startup probe of a pod that has one.
     pub(super) fn answer_start(&self) -> Answer {
         match self.has_started() {
             true => Answer::text(StatusCode::OK, "ok\n"),
@@ -89,6 +89,8 @@ impl SignsOfLife {
     /// Answers the kubelet; `runs` is true if etcd does.
     pub(super) fn answer(&self, runs: bool, now: Instant) -> Answer {
         let why = match runs {
+            // A joiner may wait for a sick cluster for days.
+            _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has yet to start\n"),
             true if self.last(now) => return Answer::text(StatusCode::OK, "ok\n"),
             true => "etcd does not answer, and does not defragment its database either",
             false => "etcd does not run",
@@ -147,6 +149,15 @@ mod tests {
         assert!(!life.last(now));
         life.note(None, now);
         (life, now)
+    }
+
+    #[test]
+    fn a_container_whose_etcd_has_yet_to_start_is_alive_however_long_that_takes() {
+        let (mut life, now) = (SignsOfLife::default(), Instant::now());
+        life.note(Some(vec![]), now);
+        for runs in [false, true] {
+            assert_eq!(life.answer(runs, now + 10 * STANDSTILL).status, StatusCode::OK);
+        }
     }
 
     #[test]

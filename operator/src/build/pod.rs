@@ -257,7 +257,7 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
         }),
         // The launcher passes on what etcd says as soon as it says it, and no failure but one that lasts. It also knows an etcd that is silent because it
         // defragments its database. No launcher of another release is asked: a template changes together with the agent's image.
-        startup_probe: Some(probe("/startz", READINESS_PORT, 1, 5, START_ATTEMPTS)),
+        startup_probe: startup_probe(cluster),
         liveness_probe: Some(probe("/livez", READINESS_PORT, 10, 5, 6)),
         readiness_probe: Some(probe("/readyz", READINESS_PORT, 1, 5, 1)),
         resources: Some(cluster.pods.resources.clone().unwrap_or_else(default_etcd_resources)),
@@ -266,6 +266,14 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
         volume_mounts: Some(mounts),
         ..Container::default()
     }
+}
+
+/// The startup probe, for a user who sets its times. It makes a pod ready a second later, and liveness holds without it until etcd
+/// has started.
+fn startup_probe(cluster: &ValidatedCluster) -> Option<Probe> {
+    let mut added = cluster.pods.settings.containers.iter();
+    let wanted = added.any(|container| container.name == "etcd" && container.startup_probe.is_some());
+    wanted.then(|| probe("/startz", READINESS_PORT, 1, 5, START_ATTEMPTS))
 }
 
 /// The variable with the name that the certificate of every server has. `POD_NAMESPACE` comes before it.

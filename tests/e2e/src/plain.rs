@@ -114,8 +114,7 @@ fn stateful_set(cluster: &Cluster<'_>, size: u32, options: &[&str]) -> Value {
         "args": args,
         "env": [{ "name": "POD_NAME", "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } }],
         "volumeMounts": mounts,
-        "startupProbe": { "httpGet": { "path": "/livez", "port": 2381 }, "periodSeconds": 1, "failureThreshold": 600 },
-        "livenessProbe": { "httpGet": { "path": "/livez", "port": 2381 }, "periodSeconds": 10, "timeoutSeconds": 15 },
+        "livenessProbe": { "httpGet": { "path": "/livez", "port": 2381 }, "periodSeconds": 10, "failureThreshold": 60 },
         "readinessProbe": { "httpGet": { "path": "/readyz", "port": 2381 }, "periodSeconds": 1, "timeoutSeconds": 5 },
         "securityContext": confined(),
     });

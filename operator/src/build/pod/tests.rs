@@ -50,6 +50,7 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
                 "name": "etcd", "env": [{ "name": "GOGC", "value": "50" }],
                 "volumeMounts": [{ "name": "more", "mountPath": "/more" }],
                 "livenessProbe": { "periodSeconds": 30, "failureThreshold": 9 },
+                "startupProbe": { "failureThreshold": 600 },
             },
         ],
     });
@@ -84,6 +85,7 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
         before.liveness_probe.as_ref().unwrap(),
     );
     assert_eq!((probe.period_seconds, &probe.http_get), (Some(30), &usual.http_get));
+    assert!(before.startup_probe.is_none() && etcd.startup_probe.as_ref().unwrap().http_get.is_some());
     assert_eq!((probe.failure_threshold, user), (Some(9), Some(1000)));
     assert!(etcd.env.as_ref().unwrap().contains(&value("GOGC", "50")));
     assert_eq!(etcd.volume_mounts.as_ref().unwrap().len(), 3);
