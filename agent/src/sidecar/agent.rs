@@ -94,6 +94,8 @@ pub(crate) struct Agent {
     pub(crate) intake: Option<SnapshotIntake>,
     /// Notified when it has come.
     pub(crate) snapshot_come: Arc<Notify>,
+    /// The time at which etcd was started for the first time as a learner, while that etcd runs.
+    pub(crate) joined_at: Option<Time>,
     /// The progress of the local member while it receives the database.
     pub(crate) transfer: DatabaseTransfer,
     /// The last step that was not done, and the error.
@@ -168,6 +170,7 @@ impl Agent {
             intake: None,
             snapshot_come: Arc::default(),
             transfer: DatabaseTransfer::default(),
+            joined_at: None,
             setback: None,
             domain: config.dns_domain(),
             epoch: Instant::now(),

@@ -86,6 +86,7 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.tell_readiness(&decision);
         agent.await_snapshot(&decision, any).await;
         agent.carry_out(&decision, &mut metrics, now).await;
+        agent.restart_unpublished().await;
         tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?agent.observed.hint, "turn");
         needs = decision.needs;
         let wait = with_jitter(agent.until(decision.next_check));

@@ -180,7 +180,7 @@ impl Agent {
     }
 
     /// Waits for the end of the local etcd; true if it has come.
-    async fn ends_within(&self, time: Duration) -> bool {
+    pub(in crate::sidecar) async fn ends_within(&self, time: Duration) -> bool {
         let mut launcher = self.launcher.watch();
         let ended = launcher.wait_for(|state| !matches!(state.phase, LauncherPhase::Running { .. }));
         timeout(time, ended).await.is_ok_and(|ended| ended.is_ok())

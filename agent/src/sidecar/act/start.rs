@@ -66,7 +66,9 @@ impl Agent {
         let learner_places = self.places_for(plan)?;
         self.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
-        let log_within = matches!(plan, StartPlan::Existing { .. }).then_some(TIME_TO_BEGIN);
+        let joins = matches!(plan, StartPlan::Existing { .. });
+        self.joined_at = joins.then(|| self.now());
+        let log_within = joins.then_some(TIME_TO_BEGIN);
         Ok(self.launcher.send_start(StartOrder {
             plan: self.next_plan,
             args,

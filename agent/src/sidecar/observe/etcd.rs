@@ -15,6 +15,7 @@ use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, note_view
 use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::agent::Agent;
+use crate::sidecar::first_start;
 
 /// The local etcd's answers.
 struct LocalEtcd {
@@ -82,8 +83,13 @@ impl Agent {
     async fn ask_local(&self) -> LocalEtcd {
         let running = self.observed.launcher == Launcher::Running;
         let url = self.local_url();
+        let within = if self.has_just_joined() {
+            first_start::ANSWER_TIMEOUT
+        } else {
+            PEER_TIMEOUT
+        };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
-            let (sent, answer) = self.requests.status(&url, PEER_TIMEOUT).await?;
+            let (sent, answer) = self.requests.status(&url, within).await?;
             let StatusAnswer { status, release, room } = answer;
             let members = if status.learner {
                 None

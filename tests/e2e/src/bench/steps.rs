@@ -32,6 +32,10 @@ const SETTLE: Duration = Duration::from_secs(6);
 /// create 1, 1→3, 3→5, 5→3, 3→1, 1→5 on one cluster, in seconds; each begins at rest.
 pub(super) async fn walk(cluster: &Cluster<'_>) -> Result<Vec<(String, f64)>> {
     let mut times = vec![("create 1".to_owned(), create(cluster, 1).await?)];
+    // As in any cluster that is used: from 100 entries on, etcd 3.6 sends a joiner a snapshot instead of the log.
+    for part in 0..10 {
+        cluster.put_data(&part.to_string()).await?;
+    }
     for (from, to) in [(1, 3), (3, 5), (5, 3), (3, 1), (1, 5)] {
         tokio::time::sleep(SETTLE).await;
         times.extend(resize(cluster, from, to, "").await?);
