@@ -16,7 +16,7 @@ use crate::decision::{Action, Draft, Need, Phase};
 use crate::deputy::is_deputy;
 use crate::housekeeping;
 use crate::ids::Time;
-use crate::observed::{Birth, EtcdStatus, MemberList, Observed, VersionGap};
+use crate::observed::{Birth, EtcdStatus, Freshness, MemberList, Observed, VersionGap};
 use crate::quorum;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 
@@ -36,7 +36,7 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     };
     let answer = |url: &String| observed.elsewhere.get(url)?.fresh(now);
     if let Some(silent) = birth.joins.iter().find(|url| answer(url).is_none()) {
-        return Err(wait(Reason::NoMemberAnswers, format!("{silent} does not answer")));
+        return Err(wait(Reason::NoMemberAnswers, no_answer(observed, silent, now)));
     }
     // etcd would add the seat all the same, and only then fail to start.
     if let Some(VersionGap { there, here, fitting }) = &observed.version_gap {
@@ -86,6 +86,15 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     );
     let named = Action::RepublishBirth { cluster: list.cluster };
     Ok(Draft::act(Phase::Joining, Reason::Joining, why, [named]).reading([Need::Birth]))
+}
+
+/// The clause about a member that gave no Status. Later releases of etcd ask for a user even for that.
+fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
+    let clause = format!("{url} does not answer");
+    match observed.elsewhere.get(url).map(|status| status.check(now)) {
+        Some(Freshness::Failed(cause)) => cause.of_etcd(&clause),
+        _ => clause,
+    }
 }
 
 /// Removes the members elsewhere, one after the other, once a person wants it and all wanted seats vote. `None`: nothing is to
