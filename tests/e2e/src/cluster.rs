@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use etcd_client::{Certificate, Identity, TlsOptions};
+use etcd_client::{Certificate, Client, Identity, TlsOptions};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use kube::Api;
 use kube::api::{DynamicObject, ListParams};
-use muster_test_support::etcd::use_certificates;
+use muster_test_support::etcd::{connect, use_certificates};
 use serde_json::{Value, json};
 
 use crate::ctx::Ctx;
@@ -385,6 +385,15 @@ impl<'a> Cluster<'a> {
         let host = if ip.contains(':') { format!("[{ip}]") } else { ip };
         use_certificates(&host, self.certificates().await?);
         Ok(format!("{host}:2379"))
+    }
+
+    /// A client of the Service, which kube-proxy leads to a pod up to a second after that is ready.
+    pub(crate) async fn client(&self) -> Result<Client> {
+        let address = self.service_address().await?;
+        until("the Service to lead to a pod", secs(20), async || {
+            connect(&address).await
+        })
+        .await
     }
 
     /// Writes a few keys through the first seat, to be found again later.

@@ -114,6 +114,7 @@ fn stateful_set(cluster: &Cluster<'_>, size: u32, options: &[&str]) -> Value {
         "args": args,
         "env": [{ "name": "POD_NAME", "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } }],
         "volumeMounts": mounts,
+        "resources": { "requests": { "cpu": "100m", "memory": "100Mi" } },
         "livenessProbe": { "httpGet": { "path": "/livez", "port": 2381 }, "periodSeconds": 10, "failureThreshold": 60 },
         "readinessProbe": { "httpGet": { "path": "/readyz", "port": 2381 }, "periodSeconds": 1, "timeoutSeconds": 5 },
         "securityContext": confined(),

@@ -56,6 +56,7 @@ pub(crate) struct Report {
 impl Writer {
     /// Starts to write through the cluster's client Service.
     pub(crate) async fn start(cluster: &Cluster<'_>) -> Result<Self> {
+        cluster.client().await?;
         let address = cluster.service_address().await?;
         let memory = Rc::new(Memory::default());
         let task = tokio::task::spawn_local(write_on(address, Rc::clone(&memory)));

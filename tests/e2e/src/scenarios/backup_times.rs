@@ -8,16 +8,16 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::backups::{completed, object, volume};
+use super::backups::{completed, object, source, volume};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::procs::{self, Process};
 use crate::scenario::{Scenario, scenario};
-use crate::wait::secs;
+use crate::wait::{secs, until};
 
 /// The scenarios of this file.
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -30,8 +30,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The bytes of a value, and the number of values: half of a value compresses.
 const VALUE: usize = 1_000_000;
 const VALUES: usize = 2_000;
-/// Times that each program runs, in turns.
-const ROUNDS: usize = 3;
+/// The CPU limit of a backup that has time.
+const GENTLE: &str = "50m";
+/// The MiB that a backup may take.
+const MOST_MEMORY: f64 = 64.0;
 
 /// The cost of one run.
 struct Cost {
@@ -62,37 +64,85 @@ async fn times(cx: &Ctx) -> Result<()> {
     cluster.converged(3, secs(180)).await?;
     fill(&cluster).await?;
     cx.kubectl.apply(&volume("10Gi")).await?;
-    let file = cx.world.bed.root().join("out/backup-times.db");
-    for round in 0..ROUNDS {
-        let idle = writes_during(&cluster, tokio::time::sleep(secs(15))).await?;
-        cx.note(format!("without a backup: {:.0} writes a second", idle.1));
+    for (round, apart) in [false, false, true, true].into_iter().enumerate() {
         let follower = (cluster.leader().await? + 1) % 3;
-        let mut etcdctl = Command::new(etcdctl(cx).await?);
-        etcdctl
-            .arg(format!("--endpoints=http://{}", cluster.address(follower).await?))
-            .args(["snapshot", "save"])
-            .arg(&file);
-        let mut child = etcdctl
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .kill_on_drop(true)
-            .spawn()?;
-        let cost = cost_of(&cluster, |process| {
-            process.command.get(2).is_some_and(|word| word == "snapshot")
-        })
-        .await?;
-        let ended = child.wait().await?;
-        ensure!(ended.success(), "etcdctl snapshot save: {ended}");
-        cx.note(format!("etcdctl snapshot save: {cost}"));
-        std::fs::remove_file(&file)?;
-
-        let name = format!("backup-{round}");
-        let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" } });
-        cx.kubectl.apply(&object("EtcdBackup", &name, backup)).await?;
-        let saves = |process: &Process| process.command[0].ends_with("muster-backup");
-        let cost = cost_of(&cluster, saves).await?;
-        completed(cx, &format!("etcdbackup/{name}")).await?;
+        if apart {
+            cx.note("the source and its backup have one core, the other members and the client another");
+            set_apart(&cluster, follower, None).await?;
+        }
+        let idle = writes_during(&cluster, tokio::time::sleep(secs(10))).await?;
+        cx.note(format!("without a backup: {:.0} writes a second", idle.1));
+        cx.note(format!(
+            "etcdctl snapshot save: {}",
+            by_etcdctl(&cluster, follower, apart).await?
+        ));
+        let cost = by_job(&cluster, &format!("backup-{round}"), json!({}), apart).await?;
         cx.note(format!("EtcdBackup: {cost}"));
+        if round % 2 == 1 {
+            let job = json!({ "resources": { "requests": { "cpu": "10m" }, "limits": { "cpu": GENTLE } } });
+            let cost = by_job(&cluster, &format!("gentle-{round}"), job, apart).await?;
+            cx.note(format!("EtcdBackup with a CPU limit of {GENTLE}: {cost}"));
+        }
+    }
+    Ok(())
+}
+
+async fn by_etcdctl(cluster: &Cluster<'_>, seat: u32, apart: bool) -> Result<Cost> {
+    let file = cluster.cx.world.bed.root().join("out/backup-times.db");
+    let mut etcdctl = Command::new(etcdctl(cluster.cx).await?);
+    etcdctl
+        .arg(format!("--endpoints=http://{}", cluster.address(seat).await?))
+        .args(["snapshot", "save"])
+        .arg(&file);
+    let mut child = etcdctl
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()?;
+    let saves = |process: &Process| process.command.get(2).is_some_and(|word| word == "snapshot");
+    let cost = cost_of(cluster, saves, async || Ok(apart.then_some(seat))).await?;
+    let ended = child.wait().await?;
+    ensure!(ended.success(), "etcdctl snapshot save: {ended}");
+    std::fs::remove_file(&file)?;
+    Ok(cost)
+}
+
+async fn by_job(cluster: &Cluster<'_>, name: &str, job: Value, apart: bool) -> Result<Cost> {
+    let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "job": job });
+    cluster.cx.kubectl.apply(&object("EtcdBackup", name, backup)).await?;
+    let saves = |process: &Process| process.command[0].ends_with("muster-backup");
+    let chosen = async || match apart {
+        true => until("its source", secs(20), async || source(cluster, name).await)
+            .await
+            .map(Some),
+        false => Ok(None),
+    };
+    let cost = cost_of(cluster, saves, chosen).await?;
+    completed(cluster.cx, &format!("etcdbackup/{name}")).await?;
+    ensure!(cost.memory <= MOST_MEMORY, "{cost}");
+    Ok(cost)
+}
+
+/// Gives the source of a snapshot and its reader the second core, and the other members and this program the first, as if they were
+/// two nodes. The disk stays one.
+async fn set_apart(cluster: &Cluster<'_>, source: u32, reader: Option<&Process>) -> Result<()> {
+    let mut cores = vec![(std::process::id().cast_signed(), 0)];
+    cores.extend(reader.map(|reader| (reader.pid, 1)));
+    for seat in 0..3 {
+        let etcd = procs::find(|process| process.is_etcd_of(&cluster.cx.namespace, &cluster.seat(seat)))?;
+        cores.extend(etcd.iter().map(|etcd| (etcd.pid, i32::from(seat == source))));
+    }
+    for (pid, core) in cores {
+        let mut taskset = Command::new("taskset");
+        let done = taskset
+            .args(["-a", "-c", "-p", &core.to_string(), &pid.to_string()])
+            .output()
+            .await?;
+        ensure!(
+            done.status.success(),
+            "taskset: {}",
+            String::from_utf8_lossy(&done.stderr)
+        );
     }
     Ok(())
 }
@@ -103,10 +153,17 @@ async fn etcdctl(cx: &Ctx) -> Result<String> {
     Ok(format!("{programs}/etcdctl"))
 }
 
-/// Waits for a process, and then for its end.
-async fn cost_of(cluster: &Cluster<'_>, fits: impl Fn(&Process) -> bool) -> Result<Cost> {
+/// Waits for a process, and then for its end. It is set apart with the seat that `source` names, if that names one.
+async fn cost_of(
+    cluster: &Cluster<'_>,
+    fits: impl Fn(&Process) -> bool,
+    source: impl AsyncFn() -> Result<Option<u32>>,
+) -> Result<Cost> {
     let process = procs::appears("the program", secs(60), fits).await?;
     let start = Instant::now();
+    if let Some(seat) = source().await? {
+        set_apart(cluster, seat, Some(&process)).await?;
+    }
     let mut memory = 0.0_f64;
     let work = async {
         while let Some(highest) = highest(&process) {
@@ -132,7 +189,8 @@ fn highest(process: &Process) -> Option<f64> {
 
 /// Does something while a client writes one small value after the other; returns its writes in a second, too.
 async fn writes_during<T>(cluster: &Cluster<'_>, work: impl Future<Output = T>) -> Result<(T, f64)> {
-    let client = connect(&cluster.service_address().await?).await?;
+    // The Service would choose another member each time.
+    let client = connect(&cluster.address(cluster.leader().await?).await?).await?;
     let (count, failure) = (Rc::new(Cell::new(0_u32)), Rc::new(RefCell::new(None)));
     let (counted, failed) = (Rc::clone(&count), Rc::clone(&failure));
     let writer = tokio::task::spawn_local(async move {
@@ -156,7 +214,7 @@ async fn writes_during<T>(cluster: &Cluster<'_>, work: impl Future<Output = T>) 
 }
 
 async fn fill(cluster: &Cluster<'_>) -> Result<()> {
-    let mut client = connect(&cluster.service_address().await?).await?;
+    let mut client = cluster.client().await?;
     for n in 0..VALUES {
         let mut value = vec![b'x'; VALUE];
         rand::fill(&mut value[..VALUE / 2]);

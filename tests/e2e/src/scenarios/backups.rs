@@ -242,7 +242,7 @@ async fn in_the_clouds(cx: &Ctx) -> Result<()> {
 
 /// Writes so much that it goes into a store in parts: 24 MB that do not compress.
 pub(super) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
-    let mut client = connect(&cluster.service_address().await?).await?;
+    let mut client = cluster.client().await?;
     for n in 0..24 {
         let mut value = vec![0; 1_000_000];
         rand::fill(&mut value[..]);

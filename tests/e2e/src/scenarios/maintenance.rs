@@ -10,7 +10,6 @@ use super::recovery::has_event;
 use super::versions::patch;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::etcd::connect;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
@@ -57,7 +56,7 @@ async fn full_and_automatic(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     // Agents leave earlier ones of 3.5 alone, as the pinned one.
     create(&cluster, &cx.world.versions.resolve("newest-3.6")?, "Automatic").await?;
-    let mut client = connect(&cluster.service_address().await?).await?;
+    let mut client = cluster.client().await?;
     cx.step("one key is written until etcd refuses");
     while write(&mut client).await.is_ok() {}
     says_full(&cluster).await?;
@@ -76,7 +75,7 @@ async fn full_and_automatic(cx: &Ctx) -> Result<()> {
 async fn full(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     create(&cluster, &cx.version, "Manual").await?;
-    let mut client = connect(&cluster.service_address().await?).await?;
+    let mut client = cluster.client().await?;
     cx.step("one key is written again and again");
     for _ in 0..NEARLY {
         write(&mut client).await?;
@@ -121,7 +120,7 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
         addresses.push(cluster.address(seat).await?);
     }
     cx.step("1 GB is written, and nine tenths of it are forgotten");
-    leave_free_space(&mut connect(&cluster.service_address().await?).await?, VALUES).await?;
+    leave_free_space(&mut cluster.client().await?, VALUES).await?;
     until("etcd to forget it", secs(60), async || {
         for address in &addresses {
             has_forgotten(address, SMALL).await?;

@@ -257,7 +257,9 @@ async fn of_another_version(cx: &Ctx) -> Result<()> {
     let patch = ["patch", "etcdcluster", new.name(), "--type", "merge", "-p", &version];
     cx.kubectl.run(&patch).await?;
     all_vote(&new, &before).await?;
-    writer.finish(&old).await.map(drop)
+    writer.finish(&old).await?;
+    retire(&new).await?;
+    end(&new, &before).await
 }
 
 async fn troubled(cx: &Ctx) -> Result<()> {
