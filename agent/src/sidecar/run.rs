@@ -67,19 +67,14 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.note_good_start(now);
         agent.note_home(now);
         agent.note_learner_places();
-        let renews = agent.note_log();
-        renewal.send_if_modified(|known| std::mem::replace(known, renews) != renews);
+        hand_to(&renewal, agent.note_log());
         agent.note_storage_version();
         agent.note_full_disk();
         let publishes = publisher.leader.borrow().is_some();
-        let step = agent.downgrade_step().filter(|_| publishes);
-        downgrade.send_if_modified(|known| std::mem::replace(known, step) != step);
-        let full = agent.note_room() && publishes;
-        room.send_if_modified(|known| std::mem::replace(known, full) != full);
-        let due = agent.defragmentation_duty(publishes);
-        duty.send_if_modified(|known| std::mem::replace(known, due.clone()) != due);
-        let wish = publishes.then(|| agent.workload.auth());
-        authentication.send_if_modified(|known| std::mem::replace(known, wish) != wish);
+        hand_to(&downgrade, agent.downgrade_step().filter(|_| publishes));
+        hand_to(&room, agent.note_room() && publishes);
+        hand_to(&duty, agent.defragmentation_duty(publishes));
+        hand_to(&authentication, publishes.then(|| agent.workload.auth()));
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);
         agent.send_events(&decision, now);
@@ -92,6 +87,11 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         let wait = with_jitter(agent.until(decision.next_check));
         wake_ups.wait(wait, &mut socket.leaves, &mut agent.hooks).await;
     }
+}
+
+/// Tells a task what it is to do; only a change wakes it.
+fn hand_to<T: PartialEq>(task: &watch::Sender<T>, duty: T) {
+    task.send_if_modified(|known| std::mem::replace(known, duty) != *known);
 }
 
 /// A pause, and if it has grown long a random part of it more: the agents of many clusters wait for one API server.
