@@ -192,6 +192,7 @@ async fn write(mut body: Incoming, part: &Path, expected: &Expected) -> Result<u
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
     let mut hash = SnapshotHash::default();
     let begin = Instant::now();
+    let mut written = Ok(());
     loop {
         let least = begin + SILENCE + Duration::from_secs(hash.received() / SLOWEST);
         let frame = timeout_at(least.min(Instant::now() + SILENCE), body.frame()).await;
@@ -200,9 +201,13 @@ async fn write(mut body: Incoming, part: &Path, expected: &Expected) -> Result<u
         };
         if let Ok(bytes) = frame.map_err(|_| NotTaken::Gone)?.into_data() {
             hash.push(&bytes);
-            file.write_all(&bytes).await?;
+            // After a failure the rest is read all the same: a connection that is closed with bytes unread loses its answer.
+            if written.is_ok() {
+                written = file.write_all(&bytes).await;
+            }
         }
     }
+    written?;
     let bytes = hash.received();
     hash.check()?;
     file.flush().await?;

@@ -8,7 +8,7 @@ use tokio::process::Command;
 use super::backups::{back_up, fill};
 use super::plugin::Plugin;
 use super::versions::apply;
-use crate::cluster::Cluster;
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::procs;
 use crate::scenario::{Scenario, scenario};
@@ -69,9 +69,11 @@ async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<(
             Ok(())
         }
     };
+    // The end of a pod that has the folder would take the mount with it.
+    small.scale(0, By::Patch).await?;
     on_node(r#"cd "$1"; mount -t tmpfs -o size=10m tmpfs "$1"; cp -a . "$1""#).await?;
     cx.at_end("the small volume", on_node(r#"umount --lazy "$1""#));
-    cx.kubectl.run_line("delete pod small-0").await?;
+    small.ask_size(1, By::Patch).await?;
     not_taken(plugin, &small, "No space left").await?;
     on_node(r#"mount -o remount,size=40m "$1""#).await?;
     plugin.tell("restore small demo.db").await?;
@@ -99,7 +101,7 @@ async fn damaged(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    waits(&cluster, "SHA-256").await
+    waits(&cluster, "is damaged in the store").await
 }
 
 /// Applies a cluster of one that is to begin with something.
