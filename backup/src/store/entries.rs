@@ -1,12 +1,14 @@
 //! The entries: which snapshots a store has.
 
+use backon::{ExponentialBuilder, Retryable as _};
 use chrono::{DateTime, SubsecRound as _, Utc};
 use futures::{StreamExt as _, TryStreamExt as _};
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
-use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode, PutOptions};
+use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode};
 
+use super::refusal::is_interrupted;
 use super::{ENTRY, SnapshotStore, begun_path, data_path, entry_path, refusal, split};
 use crate::cli::Choice;
 use crate::error::BackupError;
@@ -68,8 +70,12 @@ impl SnapshotStore {
 
     /// Writes a small file if there is none of its name; false if there is.
     async fn create(&self, path: Path, text: Vec<u8>) -> Result<bool, BackupError> {
-        let options = PutOptions::from(PutMode::Create);
-        let mut written = self.objects.put_opts(&path, text.clone().into(), options).await;
+        let put = || {
+            self.objects
+                .put_opts(&path, text.clone().into(), PutMode::Create.into())
+        };
+        // The library does not ask again where a request may have been carried out. The callers here bear that.
+        let mut written = put.retry(ExponentialBuilder::default()).when(is_interrupted).await;
         if matches!(written, Err(object_store::Error::NotImplemented { .. })) {
             // AWS_CONDITIONAL_PUT=disabled, for a store that does not know conditions: the next best is to look first.
             if self.has(&path).await? {

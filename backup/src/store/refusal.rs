@@ -24,6 +24,13 @@ pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError
     }
 }
 
+/// True if the connection was cut while a request was on its way.
+pub(super) fn is_interrupted(error: &object_store::Error) -> bool {
+    let causes = std::iter::successors(error.source(), |&cause| cause.source());
+    let mut of_http = causes.filter_map(|cause| cause.downcast_ref::<HttpError>());
+    of_http.any(|error| error.kind() == HttpErrorKind::Interrupted)
+}
+
 /// The store's own words, without the names of the libraries around them. Where there are none, the last cause says what
 /// happened: a refused connection, a certificate that nobody knows.
 fn words(error: &object_store::Error) -> String {
