@@ -20,7 +20,7 @@ mod confirm;
 mod defragmentation;
 mod departures;
 mod downgrade;
-pub(crate) mod first_start;
+mod first_start;
 mod http;
 pub(crate) mod install;
 mod learner_places;

@@ -94,7 +94,7 @@ pub(super) fn condition_is(pod: &Pod, kind: &str, status: &str) -> bool {
 }
 
 /// The pod's containers, those first that the others wait for.
-fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
+pub(super) fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     let status = pod.status.as_ref();
     let first = status.and_then(|status| status.init_container_statuses.as_ref());
     let others = status.and_then(|status| status.container_statuses.as_ref());
@@ -180,7 +180,7 @@ pub(crate) fn lacks_cause(obstacle: &Obstacle) -> bool {
 }
 
 /// The last time that the container ended.
-fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTerminated> {
+pub(super) fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTerminated> {
     let end = |state: &Option<ContainerState>| state.as_ref().is_some_and(|state| state.terminated.is_some());
     let state = [&container.state, &container.last_state]
         .into_iter()

@@ -5,7 +5,7 @@
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 
-use super::pod::{condition_is, unready_since};
+use super::pod::{condition_is, containers, is_ready, last_end, unready_since};
 use crate::build::pod::AGENT;
 
 /// A time in which nobody reports on a seat.
@@ -19,11 +19,7 @@ pub(crate) struct Silence {
 
 /// Returns the silence of a pod's agent; none while that runs, for all that Kubernetes knows.
 pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
-    let status = pod.status.as_ref();
-    let mut sidecars = status
-        .iter()
-        .flat_map(|status| status.init_container_statuses.iter().flatten());
-    let agent = sidecars.find(|container| container.name == AGENT);
+    let agent = containers(pod).find(|container| container.name == AGENT);
     let state = agent.and_then(|agent| agent.state.as_ref());
     if state.is_some_and(|state| state.running.is_some()) {
         // The kubelet changes both conditions. The controller that has lost a node changes only Ready.
@@ -32,12 +28,9 @@ pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
         let cause = "its node does not answer";
         return Some(Silence { since, cause });
     }
-    let mut states = agent
-        .iter()
-        .flat_map(|agent| agent.state.iter().chain(&agent.last_state));
-    let ended = states.find_map(|state| Some(state.terminated.as_ref()?.finished_at.as_ref()?.0));
+    let ended = agent.and_then(|agent| Some(last_end(agent)?.finished_at.as_ref()?.0));
     let created = pod.metadata.creation_timestamp.as_ref().map(|time| time.0);
-    let since = ended.or(created).filter(|_| !condition_is(pod, "Ready", "True"))?;
+    let since = ended.or(created).filter(|_| !is_ready(pod))?;
     let cause = "its agent does not run";
     Some(Silence { since, cause })
 }

@@ -90,12 +90,7 @@ async fn encrypted(cx: &Ctx) -> Result<()> {
         cx.kubectl.apply(&manifest).await?;
     }
     for (cluster, words) in [(&early, "cannot read it"), (&copy, "age-identity")] {
-        until(&format!("{} to say {words:?}", cluster.name()), secs(120), async || {
-            let said = cluster.condition("Ready").await?;
-            ensure!(said.contains(words), "Ready says {said:?}");
-            Ok(())
-        })
-        .await?;
+        cluster.says("Ready", words, secs(120)).await?;
     }
     cx.step("the Secret gets the key");
     secret(cx, "keys", &json!({ "age-identity": identity })).await?;

@@ -36,12 +36,7 @@ async fn samples(cx: &Ctx) -> Result<()> {
     for column in ["PHASE", "SIZE", "REVISION", "AGE", "Completed"] {
         ensure!(shown.contains(column), "no {column}: {shown}");
     }
-    until("the cluster to know of it", secs(20), async || {
-        let said = cluster.condition("BackedUp").await?;
-        ensure!(said.contains("once"), "{said:?}");
-        Ok(())
-    })
-    .await?;
+    cluster.says("BackedUp", "once", secs(20)).await?;
 
     cx.kubectl.apply(&volume("1Gi")).await?;
     apply(cx, "backup-schedule.yaml", str::to_owned).await?;

@@ -51,12 +51,7 @@ async fn upgrades(cx: &Ctx) -> Result<()> {
     let newest = version("newest-3.7")?;
     ask_version(&cluster, &newest).await?;
     for cause in ["begins when all members run", "which it cannot read"] {
-        until(&format!("status to say: {cause}"), secs(120), async || {
-            let said = cluster.condition("Ready").await?;
-            ensure!(said.contains(cause), "Ready says {said:?}");
-            Ok(())
-        })
-        .await?;
+        cluster.says("Ready", cause, secs(120)).await?;
     }
     runs(&cluster, &newest).await?;
     let after = cluster.converged(3, secs(120)).await?;
@@ -86,12 +81,7 @@ async fn downgrades(cx: &Ctx) -> Result<()> {
         &json!({ "version": middle, "repository": "muster.invalid/etcd" }),
     )
     .await?;
-    until("a pod that cannot start", secs(120), async || {
-        let said = cluster.condition("Ready").await?;
-        ensure!(said.contains("muster.invalid"), "Ready says {said:?}");
-        Ok(())
-    })
-    .await?;
+    cluster.says("Ready", "muster.invalid", secs(120)).await?;
     let ready = async || {
         let pods = cluster.pods().await?.into_values();
         anyhow::Ok(pods.filter(|pod| pod.ready).map(|pod| pod.uid).collect::<Vec<_>>())
