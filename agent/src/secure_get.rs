@@ -77,7 +77,10 @@ impl KeptConnections {
 }
 
 async fn connect(certificates: &Certificates, host: &str) -> anyhow::Result<HttpConnection> {
-    begin(certificates.connect(TcpStream::connect(host).await?).await?).await
+    let stream = TcpStream::connect(host).await?;
+    // Else the request waits behind the end of the handshake for an acknowledgement that is delayed by 40 ms.
+    stream.set_nodelay(true)?;
+    begin(certificates.connect(stream).await?).await
 }
 
 #[cfg(test)]

@@ -162,6 +162,7 @@ async fn attend<S, E, F, A>(
         async move { Ok::<_, Infallible>(answer.await.response()) }
     });
     let work = async {
+        stream.set_nodelay(true).map_err(|error| error.to_string())?;
         let stream = secure(stream).await.map_err(|error| error.to_string())?;
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())

@@ -54,6 +54,7 @@ pub(crate) fn connect(server: Option<&Uri>, clock: &ApiClock, counts: &RequestCo
 fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCounts) -> Client {
     let mut http = HttpConnector::new();
     http.enforce_http(false);
+    http.set_nodelay(true);
     let authorities = config.root_cert_file;
     let mut connector = TimeoutConnector::new(Connector { http, authorities });
     connector.set_connect_timeout(config.connect_timeout);

@@ -160,7 +160,7 @@ fn segments(data: &Path) -> Result<Vec<PathBuf>> {
 }
 
 fn read_segment(path: &Path) -> Result<Metadata> {
-    let mut head = Vec::new();
+    let mut head = Vec::with_capacity(HEAD as usize);
     File::open(path)
         .and_then(|file| file.take(HEAD).read_to_end(&mut head))
         .map_err(VolumeError::io("read", path))?;
