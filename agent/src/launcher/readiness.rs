@@ -149,7 +149,8 @@ async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
         if changes.wait_for(|now| now.runs.is_some()).await.is_err() {
             return;
         }
-        let ready = says_ok(etcd, "/readyz", ANSWER_TIMEOUT, &mut kept).await;
+        let was_ready = readiness.borrow().ready;
+        let ready = says_ready(etcd, was_ready, &mut kept).await;
         readiness.send_modify(|now| now.note_answer(ready && now.runs.is_some()));
         if readiness.borrow().ready {
             // The kubelet asks once a second. This process is awake then, and has the answer for the next time.
@@ -164,6 +165,13 @@ async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
             sleep(ASK_SOON).await;
         }
     }
+}
+
+/// Asks etcd whether it is ready. A first yes must be repeated: a joiner may check that it is no learner before it knows any member,
+/// then wait for its linearizable read, and say yes as a learner.
+async fn says_ready(etcd: SocketAddr, was_ready: bool, kept: &mut Option<HttpConnection>) -> bool {
+    says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await
+        && (was_ready || says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await)
 }
 
 /// Asks etcd for its health; one that takes longer than `within` does not say that it is well.
@@ -288,5 +296,20 @@ mod tests {
         kept = Some(ended);
         assert!(ask_etcd(etcd, "/readyz", &mut kept).await.unwrap());
         assert_eq!(made.load(Ordering::SeqCst), 2);
+    }
+
+    #[tokio::test]
+    async fn a_joiner_that_says_yes_once_is_not_ready() {
+        for (was_ready, yeses, ready) in [(false, 1, false), (false, 2, true), (true, 1, true)] {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let etcd = listener.local_addr().unwrap();
+            let asked = Arc::new(AtomicUsize::new(0));
+            let answer = move |_: &str| match asked.fetch_add(1, Ordering::SeqCst) < yeses {
+                true => Answer::text(StatusCode::OK, "ok"),
+                false => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "[-]non_learner failed"),
+            };
+            tokio::spawn(muster_http::serve(listener, answer));
+            assert_eq!(says_ready(etcd, was_ready, &mut None).await, ready, "{yeses}");
+        }
     }
 }
