@@ -1,14 +1,18 @@
-//! The pods of the other seats, from the EndpointSlices of the peer Service.
+//! The pods of the other seats, from the EndpointSlices of the peer Service, and the pods that clients are sent to.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use k8s_openapi::api::discovery::v1::{Endpoint as SliceEndpoint, EndpointSlice};
+use kube::ResourceExt;
 use kube::api::ListParams;
 use muster_membership::{Endpoint, Seat};
 
 use super::Kubernetes;
 use crate::config::Config;
+
+/// The label with the Service that a slice belongs to.
+const SERVICE: &str = "kubernetes.io/service-name";
 
 /// The address of a seat's pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +32,8 @@ pub(crate) struct Slices {
     pub(crate) own: Endpoint,
     /// True if Services may send new clients to this agent's own pod.
     pub(crate) own_serves: bool,
+    /// The same of the pod of any higher seat.
+    pub(crate) higher_serves: bool,
     /// True if this agent's own pod is being terminated.
     pub(crate) own_ends: bool,
     /// The pods of the other seats.
@@ -40,8 +46,9 @@ impl Kubernetes {
     /// # Errors
     /// The API server does not answer, or refuses.
     pub(crate) async fn read_slices(&self) -> Result<Slices, kube::Error> {
-        let service = self.config.names().peer_service();
-        let scope = ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
+        let names = self.config.names();
+        let (peers, clients) = (names.peer_service(), names.client_service());
+        let scope = ListParams::default().labels(&format!("{SERVICE} in ({peers},{clients})"));
         let list = self.slices.list(&scope).await?;
         Ok(read(&self.config, &list.items))
     }
@@ -52,14 +59,30 @@ impl Kubernetes {
 fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     let names = config.names();
     let own = config.addresses();
+    // The slices of two Services are written one by one, and either may be a second late.
+    let all = slices.iter().flat_map(|slice| &slice.endpoints);
+    let serving = all
+        .filter(|endpoint| serves(endpoint))
+        .filter_map(|endpoint| endpoint.target_ref.as_ref());
+    let highest = serving
+        .clone()
+        .filter_map(|pod| names.seat_of_pod(pod.name.as_deref()?))
+        .max();
     let mut found = Slices {
         own: Endpoint::Unpublished,
-        own_serves: false,
+        own_serves: serving.clone().any(|pod| pod.uid.as_ref() == Some(&config.pod_uid)),
+        higher_serves: highest > names.seat_of_pod(&config.pod),
         own_ends: false,
         peers: BTreeMap::new(),
     };
     let mut ranks = BTreeMap::new();
-    for endpoint in slices.iter().flat_map(|slice| &slice.endpoints) {
+    let of_peers = |slice: &&EndpointSlice| {
+        slice
+            .labels()
+            .get(SERVICE)
+            .is_none_or(|name| name != names.client_service())
+    };
+    for endpoint in slices.iter().filter(of_peers).flat_map(|slice| &slice.endpoints) {
         let Some(seat) = endpoint.hostname.as_deref().and_then(|host| names.seat_of_pod(host)) else {
             continue;
         };
@@ -70,11 +93,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
         if endpoint.hostname.as_deref() == Some(config.pod.as_str()) {
             if uid == Some(config.pod_uid.as_str()) && address.parse().is_ok_and(|ip| own.contains(&ip)) {
                 found.own = Endpoint::Published;
-                // `ready` is always true here: the Service publishes pods that are not.
-                let conditions = endpoint.conditions.as_ref();
-                let serving = conditions.and_then(|c| c.serving).unwrap_or(true);
-                found.own_ends |= conditions.and_then(|c| c.terminating).unwrap_or(false);
-                found.own_serves = serving && !found.own_ends;
+                found.own_ends |= ends(endpoint);
             }
             continue;
         }
@@ -88,6 +107,19 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     found
 }
 
+/// True if new clients may be sent there. `ready` does not say it: the peer Service publishes pods that are not.
+fn serves(endpoint: &SliceEndpoint) -> bool {
+    endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true) && !ends(endpoint)
+}
+
+fn ends(endpoint: &SliceEndpoint) -> bool {
+    endpoint
+        .conditions
+        .as_ref()
+        .and_then(|c| c.terminating)
+        .unwrap_or(false)
+}
+
 /// The place of an address among those of a pod that is published with two: first those of this pod's own first family,
 /// last those of a family that this pod has no address of.
 fn rank(address: &str, own: &[IpAddr]) -> usize {
@@ -97,7 +129,6 @@ fn rank(address: &str, own: &[IpAddr]) -> usize {
 }
 
 fn peer(endpoint: &SliceEndpoint, address: &str) -> PeerAddress {
-    let conditions = endpoint.conditions.as_ref();
     PeerAddress {
         host: if address.contains(':') {
             format!("[{address}]")
@@ -105,7 +136,7 @@ fn peer(endpoint: &SliceEndpoint, address: &str) -> PeerAddress {
             address.to_owned()
         },
         uid: endpoint.target_ref.as_ref().and_then(|target| target.uid.clone()),
-        terminating: conditions.and_then(|c| c.terminating).unwrap_or(false),
+        terminating: ends(endpoint),
     }
 }
 
@@ -215,5 +246,22 @@ mod tests {
             let only = &both()[1..];
             assert_eq!(read(&config, only).peers[&Seat(1)].host, "[fd00::6]");
         }
+    }
+
+    #[test]
+    fn the_client_service_says_who_serves_and_publishes_no_name() {
+        let config = config("10.0.0.5", "");
+        let mut peers = slice("IPv4", &[("c-0", "p", "10.0.0.5"), ("c-1", "u", "10.0.0.6")]);
+        let mut clients = peers.clone();
+        clients.labels_mut().insert(SERVICE.into(), "c".into());
+        for endpoint in &mut peers.endpoints {
+            endpoint.conditions = serde_json::from_value(json!({ "serving": false })).unwrap();
+        }
+        let late = read(&config, &[peers.clone(), clients.clone()]);
+        assert!(late.own_serves && late.higher_serves);
+        let drained = read(&config, &[peers]);
+        assert!(!drained.own_serves && !drained.higher_serves);
+        let unnamed = read(&config, &[clients]);
+        assert_eq!((unnamed.own, unnamed.peers.len()), (Endpoint::Unpublished, 0));
     }
 }

@@ -12,6 +12,7 @@ use muster_membership::{Action, Me, Memory, Observed, Reading, Seat, Time, Workl
 use tokio::sync::{Notify, watch};
 
 use super::comparison::ComparedData;
+use super::drain::DrainProgress;
 use super::learner_places::StartedPlaces;
 use super::observe::voters::VoterWatch;
 use super::snapshot_intake::SnapshotIntake;
@@ -71,8 +72,8 @@ pub(crate) struct Agent {
     pub(crate) data: watch::Sender<ComparedData>,
     /// Number of voters in the member list that was read last.
     pub(crate) voters_told: usize,
-    /// The time since which the EndpointSlices have said that this pod gets no new clients.
-    pub(crate) unserved_since: Option<Time>,
+    /// The progress of sending clients elsewhere.
+    pub(crate) drain: DrainProgress,
     /// The voters that the local etcd has shown.
     pub(crate) voters: VoterWatch,
     /// True if the logs of all other members have nothing of etcd 3.5, as far as their agents answered.
@@ -156,7 +157,7 @@ impl Agent {
             defragmentation: watch::Sender::default(),
             data: watch::Sender::default(),
             voters_told: 0,
-            unserved_since: None,
+            drain: DrainProgress::default(),
             voters: VoterWatch::default(),
             renewed_logs: false,
             started_places: None,

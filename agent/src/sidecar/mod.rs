@@ -20,6 +20,7 @@ mod confirm;
 mod defragmentation;
 mod departures;
 mod downgrade;
+mod drain;
 mod first_start;
 mod http;
 pub(crate) mod install;

@@ -78,13 +78,15 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);
         agent.send_events(&decision, now);
-        agent.tell_readiness(&decision);
+        agent.tell_readiness(&decision, now);
         agent.await_snapshot(&decision, any).await;
         agent.carry_out(&decision, &mut metrics, now).await;
         agent.restart_unpublished().await;
         tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?agent.observed.hint, "turn");
         needs = decision.needs;
-        let wait = with_jitter(agent.until(decision.next_check));
+        let drained = agent.drain.done_at().filter(|done| decision.drains && *done > now);
+        let next = drained.map_or(decision.next_check, |done| done.min(decision.next_check));
+        let wait = with_jitter(agent.until(next));
         wake_ups.wait(wait, &mut socket.leaves, &mut agent.hooks).await;
     }
 }
@@ -138,14 +140,6 @@ impl WakeUps {
 }
 
 impl Agent {
-    /// Has the launcher tell the kubelet whether Services may send new clients here.
-    fn tell_readiness(&self, decision: &Decision) {
-        if decision.phase.is_some() && decision.drains != self.launcher.state().draining {
-            // Without a launcher there is no etcd that could be ready.
-            _ = self.launcher.send_drain(decision.drains);
-        }
-    }
-
     /// Sends the Events that follow from the seat's state.
     fn send_events(&mut self, decision: &Decision, now: Time) {
         let Some(phase) = decision.phase else { return };

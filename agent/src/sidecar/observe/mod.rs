@@ -33,9 +33,6 @@ const STORED_TIMEOUT: Duration = Duration::from_millis(400);
 const API_TIMEOUT: Duration = Duration::from_millis(2_200);
 /// Time that the etcds and agents get together, which are asked after the API server.
 const ETCD_TIMEOUT: Duration = Duration::from_millis(1_800);
-/// Time after the EndpointSlices say that a pod gets no new clients until that is true on every node: kube-proxy may
-/// wait for a second between two writes of its rules (its `minSyncPeriod`).
-const DRAIN_LAG: Duration = Duration::from_secs(1);
 // The core's limit for a look: an answer that took longer would be asked for again, without end.
 const _: () = assert!(API_TIMEOUT.as_millis() + ETCD_TIMEOUT.as_millis() <= READ_TIMEOUT.as_millis());
 // The local etcd's ports are asked one after the other.
@@ -71,7 +68,7 @@ impl Agent {
         self.forget_failed_starts();
         self.look_for_snapshot();
         let now = self.now();
-        self.observed.drained = self.unserved_since.is_some_and(|since| now.since(since) >= DRAIN_LAG);
+        self.observed.drained = self.drain.done_at().is_some_and(|done| done <= now);
     }
 
     /// Notes at which of its listeners the operator wants this member to be reached.
@@ -123,8 +120,7 @@ impl Agent {
         match slices {
             Ok(slices) => {
                 self.observed.endpoint = Reading::saw(at, slices.own);
-                let last_read = self.addresses.as_ref().map(|(read, _)| *read);
-                self.unserved_since = unserved_since(self.unserved_since, last_read, slices.own_serves, at);
+                self.drain.note_slices(slices.own_serves, slices.higher_serves, at);
                 // An agent that was restarted after its hook had its answer does not know of the hook.
                 self.pod_ends |= slices.own_ends;
                 self.observed.container_ends |= self.pod_ends;
@@ -141,13 +137,6 @@ impl Agent {
             }
         }
     }
-}
-
-/// The time since which no Service has sent new clients to this pod, by a read of the EndpointSlices at `at`. What they
-/// said while etcd started does not count hours later: nobody reads them in between, and the pod has served since.
-fn unserved_since(before: Option<Time>, last_read: Option<Time>, serves: bool, at: Time) -> Option<Time> {
-    let lately = last_read.is_some_and(|read| at.since(read) <= FRESHNESS);
-    (!serves).then(|| before.filter(|_| lately).unwrap_or(at))
 }
 
 /// Notes since when the local etcd has shown the same members and the same leader; `before` is what it showed.
@@ -183,20 +172,7 @@ mod tests {
         ClusterId, EtcdStatus, Identity, Me, MemberId, MemberList, Observed, Reading, Seat, Time, Wanted, Workload,
     };
 
-    use super::{note_hint, note_view, unserved_since, view};
-
-    #[test]
-    fn a_pod_that_served_for_hours_is_not_drained_the_moment_it_ends() {
-        let (started, ended) = (Time(1_000), Time(3_600_000));
-        let since = unserved_since(None, None, false, started);
-        assert_eq!(since, Some(started));
-        // Nothing was due in between, so that the slices were not read.
-        let since = unserved_since(since, Some(started), false, ended);
-        assert_eq!(since, Some(ended));
-        let next = Time(ended.0 + 900);
-        assert_eq!(unserved_since(since, Some(ended), false, next), Some(ended));
-        assert_eq!(unserved_since(since, Some(ended), true, next), None);
-    }
+    use super::{note_hint, note_view, view};
 
     #[test]
     fn a_change_that_the_watch_tells_makes_the_last_read_old() {
