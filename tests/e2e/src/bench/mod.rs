@@ -40,7 +40,7 @@ pub(crate) struct Plan {
     /// The only subject to measure.
     #[arg(long)]
     only: Option<Subject>,
-    /// The time for which a cluster at rest is watched, in seconds.
+    /// The time for which a cluster at rest is watched, in seconds; 0 for the times of the steps alone.
     #[arg(long, default_value_t = 60)]
     rest: u64,
     /// The file for the results.
@@ -110,14 +110,15 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
         };
         let measures = |subject| plan.only.is_none_or(|only| only == subject);
         if measures(Subject::Floor) {
-            for size in [1, 3] {
+            for size in [1, 3, 5] {
                 for (step, seconds) in steps::floor(cx, &format!("floor{size}-{round}"), size).await? {
                     record(Subject::Floor, &step, seconds);
                 }
             }
         }
         if measures(Subject::Muster) {
-            let mut times = steps::walk(&cx.cluster(&format!("walk-{round}"))).await?;
+            let mut times = steps::walk(&cx.cluster(&format!("walk-{round}")), &[3, 5, 3, 1, 5]).await?;
+            times.extend(steps::walk(&cx.cluster(&format!("five-{round}")), &[5]).await?);
             times.extend(steps::create_3(&cx.cluster(&format!("three-{round}"))).await?);
             for (step, seconds) in times {
                 record(Subject::Muster, &step, seconds);
@@ -125,7 +126,10 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
         }
     }
     // What does not depend on DNS is measured once.
-    if plan.only.is_none_or(|only| only == Subject::Muster) && plan.dns.first().is_some_and(|first| first == dns) {
+    if plan.rest > 0
+        && plan.only.is_none_or(|only| only == Subject::Muster)
+        && plan.dns.first().is_some_and(|first| first == dns)
+    {
         results.add_gap(&cx.version, writing(cx).await?);
         let cluster = cx.cluster("rest");
         steps::create(&cluster, 3).await?;

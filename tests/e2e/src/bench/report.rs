@@ -29,13 +29,14 @@ impl fmt::Display for Subject {
 }
 
 /// The steps, in the order of the table, each with the floor it is held against.
-const STEPS: [(&str, Option<&str>); 13] = [
+const STEPS: [(&str, Option<&str>); 14] = [
     ("create 1", Some("create 1")),
     ("create 3", Some("create 3")),
     ("1→3", Some("create 3")),
     ("3→5", Some("create 3")),
     ("3→5, right after", Some("create 3")),
-    ("1→5", Some("create 3")),
+    ("1→5", Some("create 5")),
+    ("1→5, old volumes", Some("create 5")),
     ("5→3", None),
     ("5→3, right after", None),
     ("5→3, pods gone", None),
@@ -123,7 +124,7 @@ impl Results {
             let median = self.median(subject, dns, etcd, step);
             median.map_or_else(none, |seconds| format!("{seconds:.1}"))
         };
-        for step in ["create 1", "create 3", REPLACE, REPLACE_WATCHED] {
+        for step in ["create 1", "create 3", "create 5", REPLACE, REPLACE_WATCHED] {
             let floor = |etcd: &str, dns: &str| seconds(Subject::Floor, dns, etcd, step);
             text.push_str(&line(&format!("floor: {step}"), cells(&floor)));
         }

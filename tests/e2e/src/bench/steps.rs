@@ -29,16 +29,25 @@ pub(super) const REPLACE_WATCHED: &str = "another pod, with a watch";
 /// once would be charged for the one before it.
 const SETTLE: Duration = Duration::from_secs(6);
 
-/// create 1, 1→3, 3→5, 5→3, 3→1, 1→5 on one cluster, in seconds; each begins at rest.
-pub(super) async fn walk(cluster: &Cluster<'_>) -> Result<Vec<(String, f64)>> {
+/// Lets a cluster come to rest. A kubelet looks at its containers once a second, and the step before has ended with such a look: after
+/// whole seconds, every round would meet the same part of that second.
+async fn settle() {
+    tokio::time::sleep(SETTLE + secs(1).mul_f64(rand::random())).await;
+}
+
+/// Creates a cluster of one and gives it these sizes, each from rest; the seconds of each step.
+pub(super) async fn walk(cluster: &Cluster<'_>, sizes: &[u32]) -> Result<Vec<(String, f64)>> {
     let mut times = vec![("create 1".to_owned(), create(cluster, 1).await?)];
     // As in any cluster that is used: from 100 entries on, etcd 3.6 sends a joiner a snapshot instead of the log.
     for part in 0..10 {
         cluster.put_data(&part.to_string()).await?;
     }
-    for (from, to) in [(1, 3), (3, 5), (5, 3), (3, 1), (1, 5)] {
-        tokio::time::sleep(SETTLE).await;
-        times.extend(resize(cluster, from, to, "").await?);
+    let (mut from, mut most) = (1, 1);
+    for &to in sizes {
+        settle().await;
+        let volumes = if from < to && to <= most { ", old volumes" } else { "" };
+        times.extend(resize(cluster, from, to, volumes).await?);
+        (from, most) = (to, most.max(to));
     }
     remove(cluster).await?;
     Ok(times)
@@ -79,7 +88,7 @@ async fn replacements(cluster: &Cluster<'_>) -> Result<[(String, f64); 2]> {
 
 /// Deletes the pod of a follower; the seconds until the cluster is whole again.
 async fn replace(cluster: &Cluster<'_>, size: u32, watched: bool) -> Result<f64> {
-    tokio::time::sleep(SETTLE).await;
+    settle().await;
     let seat = (cluster.leader().await? + 1) % size;
     let pod = cluster.seat(seat);
     let _watch = match watched {
@@ -112,11 +121,15 @@ pub(super) async fn create(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
 /// The seconds of a change of size. A shrink has two ends: the members have left, and their pods are gone.
 async fn resize(cluster: &Cluster<'_>, from: u32, to: u32, when: &str) -> Result<Vec<(String, f64)>> {
     let patch = Patch::Merge(json!({ "spec": { "size": to } }));
+    let first = cluster.address(0).await?;
     let start = ask(cluster, &patch, PatchParams::default()).await?;
     let (mut step, mut times) = (format!("{from}→{to}{when}"), vec![]);
     if to < from {
         let seats: Vec<_> = (0..to).map(|seat| cluster.seat(seat)).collect();
         until_every("the members to leave", secs(240), LOOK, async || {
+            // The judge lists all pods: so often, it would take the cores from what it times.
+            let members = cluster.cx.world.etcd.fenced_view(&first).await?.members.len();
+            ensure!(members == seats.len(), "{members} members");
             judge::look_at(cluster, &seats).await?;
             let ready = cluster.pods().await?.into_values().filter(|pod| pod.ready).count();
             ensure!(ready == seats.len(), "{ready} pods are ready");
@@ -172,6 +185,6 @@ pub(super) async fn remove(cluster: &Cluster<'_>) -> Result<()> {
         ))
         .await?;
     // The kubelets are still busy for a moment after their pods are gone.
-    tokio::time::sleep(secs(3)).await;
+    tokio::time::sleep(secs(2) + secs(1).mul_f64(rand::random())).await;
     Ok(())
 }
