@@ -32,8 +32,8 @@ pub(crate) struct Slices {
     pub(crate) own: Endpoint,
     /// True if Services may send new clients to this agent's own pod.
     pub(crate) own_serves: bool,
-    /// The same of the pod of any higher seat.
-    pub(crate) higher_serves: bool,
+    /// Number of higher seats, up to the highest of which that is true.
+    pub(crate) higher_serving: u32,
     /// True if this agent's own pod is being terminated.
     pub(crate) own_ends: bool,
     /// The pods of the other seats.
@@ -71,7 +71,9 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     let mut found = Slices {
         own: Endpoint::Unpublished,
         own_serves: serving.clone().any(|pod| pod.uid.as_ref() == Some(&config.pod_uid)),
-        higher_serves: highest > names.seat_of_pod(&config.pod),
+        higher_serving: highest
+            .zip(names.seat_of_pod(&config.pod))
+            .map_or(0, |(highest, own)| highest.saturating_sub(own)),
         own_ends: false,
         peers: BTreeMap::new(),
     };
@@ -258,9 +260,9 @@ mod tests {
             endpoint.conditions = serde_json::from_value(json!({ "serving": false })).unwrap();
         }
         let late = read(&config, &[peers.clone(), clients.clone()]);
-        assert!(late.own_serves && late.higher_serves);
+        assert_eq!((late.own_serves, late.higher_serving), (true, 1));
         let drained = read(&config, &[peers]);
-        assert!(!drained.own_serves && !drained.higher_serves);
+        assert_eq!((drained.own_serves, drained.higher_serving), (false, 0));
         let unnamed = read(&config, &[clients]);
         assert_eq!((unnamed.own, unnamed.peers.len()), (Endpoint::Unpublished, 0));
     }

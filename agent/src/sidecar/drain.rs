@@ -15,9 +15,11 @@ use super::agent::Agent;
 /// Time after the EndpointSlices say that a pod gets no new clients until that is true on every node: kube-proxy may
 /// wait for a second between two writes of its rules (its `minSyncPeriod`).
 const PROXY_LAG: Duration = Duration::from_secs(1);
-/// Time that higher seats get to be shown as drained first. Kubernetes pauses for a second if a pod changes before it has
+/// Time that each higher seat gets to be shown as drained first. Kubernetes pauses for a second if a pod changes before it has
 /// seen its own last write of that slice (`endpointslice_controller.go`, `defaultSyncBackOff`).
 const TIME_TO_DRAIN_FIRST: Duration = Duration::from_millis(300);
+/// The same for all of them together: the core waits four seconds for a drain.
+const LONGEST_TURN: Duration = Duration::from_secs(1);
 
 /// The progress of a pod's drain.
 #[derive(Debug, Default)]
@@ -26,19 +28,19 @@ pub(crate) struct DrainProgress {
     read_at: Option<Time>,
     /// The time since which they have said that this pod gets no new clients.
     unserved_since: Option<Time>,
-    /// True if they say that the pod of a higher seat gets some.
-    higher_serves: bool,
-    /// The time since which the core has wanted the drain.
-    wanted_since: Option<Time>,
+    /// Number of higher seats that get some.
+    higher_serving: u32,
+    /// The latest beginning of a drain that the core wants.
+    begins_by: Option<Time>,
 }
 
 impl DrainProgress {
     /// Notes a read of the EndpointSlices. What they said while etcd started does not count hours later: nobody reads them in
     /// between, and the pod has served since.
-    pub(super) fn note_slices(&mut self, own_serves: bool, higher_serves: bool, at: Time) {
+    pub(super) fn note_slices(&mut self, own_serves: bool, higher_serving: u32, at: Time) {
         let lately = self.read_at.replace(at).is_some_and(|read| at.since(read) <= FRESHNESS);
         self.unserved_since = (!own_serves).then(|| self.unserved_since.filter(|_| lately).unwrap_or(at));
-        self.higher_serves = higher_serves;
+        self.higher_serving = higher_serving;
     }
 
     /// The time from which on no new client comes, if one is in sight.
@@ -48,10 +50,10 @@ impl DrainProgress {
 
     /// Notes whether the core wants the drain; true if it may begin.
     fn may_begin(&mut self, wanted: bool, phase: Phase, now: Time) -> bool {
-        self.wanted_since = wanted.then(|| self.wanted_since.unwrap_or(now));
-        let behind = phase == Phase::Leaving && self.higher_serves && self.unserved_since.is_none();
-        self.wanted_since
-            .is_some_and(|since| !behind || now.since(since) >= TIME_TO_DRAIN_FIRST)
+        let turn = (TIME_TO_DRAIN_FIRST * self.higher_serving).min(LONGEST_TURN);
+        self.begins_by = wanted.then(|| self.begins_by.unwrap_or(now.after(turn)));
+        let behind = phase == Phase::Leaving && self.higher_serving > 0;
+        self.begins_by.is_some_and(|latest| !behind || latest <= now)
     }
 }
 
@@ -82,7 +84,7 @@ mod tests {
             (3_600_900, false, Some(3_601_000)),
             (3_600_950, true, None),
         ] {
-            drain.note_slices(serves, false, Time(at));
+            drain.note_slices(serves, 0, Time(at));
             assert_eq!(drain.done_at(), done_at.map(Time), "{at}");
         }
     }
@@ -90,16 +92,17 @@ mod tests {
     #[test]
     fn a_seat_that_leaves_lets_higher_ones_drain_first_but_not_for_long() {
         let mut drain = DrainProgress::default();
-        for (at, wanted, phase, higher_serves, begins) in [
-            (0, true, Phase::Leaving, true, false),
-            (100, true, Phase::Leaving, false, true),
-            (200, false, Phase::Leaving, false, false),
-            (1_000, true, Phase::Leaving, true, false),
+        for (at, wanted, phase, higher_serving, begins) in [
+            (0, true, Phase::Leaving, 2, false),
+            (400, true, Phase::Leaving, 1, false),
+            (500, true, Phase::Leaving, 0, true),
+            (600, false, Phase::Leaving, 0, false),
+            (1_000, true, Phase::Leaving, 7, false),
             // A pod that is only replaced: the others stay.
-            (1_100, true, Phase::Voter, true, true),
-            (1_300, true, Phase::Leaving, true, true),
+            (1_100, true, Phase::Voter, 7, true),
+            (2_000, true, Phase::Leaving, 7, true),
         ] {
-            drain.note_slices(true, higher_serves, Time(at));
+            drain.note_slices(true, higher_serving, Time(at));
             assert_eq!(drain.may_begin(wanted, phase, Time(at)), begins, "{at}");
         }
     }

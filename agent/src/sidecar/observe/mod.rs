@@ -120,7 +120,7 @@ impl Agent {
         match slices {
             Ok(slices) => {
                 self.observed.endpoint = Reading::saw(at, slices.own);
-                self.drain.note_slices(slices.own_serves, slices.higher_serves, at);
+                self.drain.note_slices(slices.own_serves, slices.higher_serving, at);
                 // An agent that was restarted after its hook had its answer does not know of the hook.
                 self.pod_ends |= slices.own_ends;
                 self.observed.container_ends |= self.pod_ends;
