@@ -34,6 +34,8 @@ const _: () = assert!(
 /// Pause of a seat's news after its last, while the seat is on its way: a pod that joins goes through ten states in two seconds, and
 /// each write has the API server and the operator look at the whole cluster again.
 const PASSING: Duration = Duration::from_secs(1);
+/// The same of a seat that knows no voters yet, and says nothing of the quorum: most joins are over by then.
+const JOINING: Duration = Duration::from_secs(3);
 
 /// The members, as the leader's agent or a deputy publishes them.
 #[derive(Debug, Clone, PartialEq)]
@@ -171,6 +173,8 @@ fn pause(seat: &SeatStatus) -> Duration {
         || matches!(seat.phase, SeatPhase::Left | SeatPhase::Refused | SeatPhase::Lost);
     if rests || seat.outage.is_some() {
         Duration::ZERO
+    } else if seat.voters == 0 {
+        JOINING
     } else {
         PASSING
     }
@@ -342,9 +346,19 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn what_a_seat_passes_through_is_told_once_a_second_and_where_it_rests_at_once() {
+        assert_eq!(told_on_the_way(3).await, ["0 a", "1000 c", "1600 Serving"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quick_join_is_told_at_its_beginning_and_at_its_end() {
+        assert_eq!(told_on_the_way(0).await, ["0 a", "1600 Serving"]);
+    }
+
+    /// The milliseconds and reasons of the writes of a seat that knows so many voters, and has news every 400 ms.
+    async fn told_on_the_way(voters: u32) -> Vec<String> {
         let (publisher, mut server) = publisher();
         let seat = |phase: &str, reason: &str| {
-            let seat = serde_json::json!({ "name": "c-0", "phase": phase, "reason": reason });
+            let seat = serde_json::json!({ "name": "c-0", "phase": phase, "reason": reason, "voters": voters });
             serde_json::from_value::<SeatStatus>(seat).unwrap()
         };
         let start = Instant::now();
@@ -354,7 +368,7 @@ mod tests {
                 let body = request.into_body().collect_bytes().await.unwrap();
                 let patch: serde_json::Value = serde_json::from_slice(&body).unwrap();
                 let reason = patch["status"]["seats"][0]["reason"].as_str().unwrap().to_owned();
-                told.push((start.elapsed().as_millis(), reason));
+                told.push(format!("{} {reason}", start.elapsed().as_millis()));
                 accept(send);
             }
             told
@@ -364,9 +378,7 @@ mod tests {
             tokio::time::sleep(Duration::from_millis(400)).await;
         }
         publisher.seat.send_replace(Some(seat("Voter", Reason::Serving.name())));
-        let told = told.await.unwrap();
-        let told: Vec<_> = told.iter().map(|(at, reason)| (*at, reason.as_str())).collect();
-        assert_eq!(told, [(0, "a"), (1_000, "c"), (1_600, Reason::Serving.name())]);
+        told.await.unwrap()
     }
 
     #[tokio::test(start_paused = true)]
