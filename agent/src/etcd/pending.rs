@@ -8,6 +8,8 @@
 //! three seconds or so.
 
 use std::collections::BTreeMap;
+use std::future::pending;
+use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -60,6 +62,22 @@ impl<T: Send + 'static> Pending<T> {
         within: Duration,
         request: impl Future<Output = Result<T, Failure>> + Send + 'static,
     ) -> Result<(Instant, T), Failure> {
+        self.ask_until(url, within, pending(), request).await
+    }
+
+    /// The same as [`Self::ask`], but waits no longer than for `enough`.
+    ///
+    /// # Errors
+    /// As there.
+    pub(super) async fn ask_until(
+        &self,
+        url: &str,
+        within: Duration,
+        enough: impl Future<Output = ()>,
+        request: impl Future<Output = Result<T, Failure>> + Send + 'static,
+    ) -> Result<(Instant, T), Failure> {
+        // A task keeps its memory until its answer is taken, which may be never.
+        let request = Box::pin(request);
         let (queue, now) = (self.queue(url), tokio::time::Instant::now());
         let mut queue = queue.lock().await;
         let this = now.into_std();
@@ -70,7 +88,14 @@ impl<T: Send + 'static> Pending<T> {
         });
         let mut best = None;
         let mut until = now + within;
-        while let Ok(Some(ended)) = timeout_at(until, queue.sent.join_next()).await {
+        let mut enough = pin!(enough);
+        loop {
+            let next = tokio::select! {
+                biased;
+                next = timeout_at(until, queue.sent.join_next()) => next,
+                () = &mut enough => break,
+            };
+            let Ok(Some(ended)) = next else { break };
             match ended {
                 Ok((sent, Err(failure))) if sent == this => return Err(failure),
                 Ok((sent, Ok(answer))) if queue.last.is_none_or(|last| sent > last) && usable(sent) => {
@@ -189,5 +214,20 @@ mod tests {
         assert!(pending.ask("a", WITHIN, answers(1_500, 1)).await.is_err());
         pending.retain(|url| url != "a");
         assert!(pending.ask("a", WITHIN, answers(1_500, 2)).await.is_err());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_that_was_not_waited_for_counts_at_the_next_look() {
+        let requests = Pending::default();
+        let sleep = |millis| tokio::time::sleep(Duration::from_millis(millis));
+        for (look, expected) in [(1, None), (2, Some(1)), (3, Some(2))] {
+            let request = async move {
+                sleep(50).await;
+                Ok(look)
+            };
+            let answer = requests.ask_until("a", OLDEST, sleep(10), request).await;
+            assert_eq!(answer.ok().map(|(_, of_look)| of_look), expected);
+            sleep(100).await;
+        }
     }
 }

@@ -28,15 +28,26 @@ impl PendingRequests {
         }
     }
 
-    /// Status, and the moment at which it was asked for.
+    /// Status, and the moment at which it was asked for. It is not waited for once `enough` has come: an etcd that starts takes
+    /// connections long before it answers.
     ///
     /// # Errors
     /// No answer, not to an earlier request either.
-    pub(crate) async fn status(&self, url: &str, within: Duration) -> Result<(Instant, StatusAnswer), Failure> {
+    pub(crate) async fn status(
+        &self,
+        url: &str,
+        within: Duration,
+        enough: impl Future<Output = ()>,
+    ) -> Result<(Instant, StatusAnswer), Failure> {
         let (etcd, at) = (self.etcd.clone(), url.to_owned());
         let request = async move { etcd.status(&at, TIMEOUT).await };
         let began = tokio::time::Instant::now().into_std();
-        self.settled(url, began, self.statuses.ask(url, within, request).await)
+        self.settled(
+            url,
+            began,
+            within,
+            self.statuses.ask_until(url, within, enough, request).await,
+        )
     }
 
     /// A fenced member list, and the moment at which it was asked for.
@@ -55,20 +66,23 @@ impl PendingRequests {
                 .await
         };
         let began = tokio::time::Instant::now().into_std();
-        self.settled(url, began, self.lists.ask(url, within, request).await)
+        self.settled(url, began, within, self.lists.ask(url, within, request).await)
     }
 
-    /// Gives up the connection to an endpoint that does not answer, which may be dead: the next request makes another. Counts
+    /// Gives up the connection to an endpoint that has not answered `within` its time, which may be dead: the next request makes another. Counts
     /// an answer that is to a request from before `began`.
     fn settled<T>(
         &self,
         url: &str,
         began: Instant,
+        within: Duration,
         answer: Result<(Instant, T), Failure>,
     ) -> Result<(Instant, T), Failure> {
         match &answer {
             Ok((sent, _)) if *sent < began => _ = self.etcd.late_answers.inc(),
-            Err(Failure::Unknown(_)) => self.etcd.forget(url),
+            Err(Failure::Unknown(_)) if tokio::time::Instant::from_std(began).elapsed() >= within => {
+                self.etcd.forget(url)
+            }
             _ => {}
         }
         answer

@@ -11,7 +11,7 @@ use rustix::process::Pid;
 use tokio::time::Instant;
 
 /// Pause between two looks at its files.
-const LOOK: Duration = Duration::from_millis(20);
+const LOOK: Duration = Duration::from_millis(10);
 
 /// An etcd that was told to end.
 #[derive(Debug)]

@@ -13,19 +13,22 @@ use std::time::Duration;
 use muster_api::names::METRICS_PORT;
 use muster_membership::Launcher;
 use muster_membership::timing::{FRESHNESS, TIME_TO_PROMOTE};
+use tokio::time::sleep;
 
 use super::agent::Agent;
 use crate::pod_metrics::MetricsPage;
 
 /// Time that such an etcd gets for each answer. One that comes later counts at the next look.
-pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(200);
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
+/// The same for its metrics.
+const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Agent {
     /// True while the local etcd runs for the first time, has never answered, and is too young to be promoted by others.
     pub(super) fn has_just_joined(&self) -> bool {
         let young = self
             .joined_at
-            .is_some_and(|at| self.now().since(at) + ANSWER_TIMEOUT < TIME_TO_PROMOTE);
+            .is_some_and(|at| self.now().since(at) + METRICS_TIMEOUT < TIME_TO_PROMOTE);
         let observed = &self.observed;
         young && observed.launcher == Launcher::Running && observed.local.seen.is_none() && !observed.container_ends
     }
@@ -36,9 +39,13 @@ impl Agent {
             return;
         }
         let url = self.local_url();
-        let page = MetricsPage::read(&url, METRICS_PORT, ANSWER_TIMEOUT).await;
+        let page = MetricsPage::read(&url, METRICS_PORT, METRICS_TIMEOUT).await;
         if page.is_ok_and(|page| has_applied_snapshot(&page))
-            && self.etcd.status(&url, ANSWER_TIMEOUT).await.is_err()
+            && self
+                .requests
+                .status(&url, FRESHNESS, sleep(ANSWER_TIMEOUT))
+                .await
+                .is_err()
             && self.has_just_joined()
         {
             tracing::info!(

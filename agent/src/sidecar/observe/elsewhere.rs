@@ -24,7 +24,7 @@ impl Agent {
     /// Asks each for its Status, if that is `needed`.
     pub(super) async fn ask_elsewhere(&self, at: Time, needed: bool) -> ElsewhereAnswers {
         let asked = self.etcd.elsewhere().into_iter().filter(|_| needed).map(async |url| {
-            let answer = self.requests.status(&url, PEER_TIMEOUT).await;
+            let answer = self.requests.status(&url, PEER_TIMEOUT, std::future::pending()).await;
             (url, answer)
         });
         let mut answers = ElsewhereAnswers::default();

@@ -7,6 +7,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use muster_api::names::{METRICS_PORT, Names, PEER_PORT};
 use muster_membership::{ClusterId, EtcdStatus, Launcher, MemberList, Reading, Seat, Time, Unread};
+use tokio::time::sleep;
 
 use super::read::{read_if, timed};
 use super::unread::Cause;
@@ -83,13 +84,13 @@ impl Agent {
     async fn ask_local(&self) -> LocalEtcd {
         let running = self.observed.launcher == Launcher::Running;
         let url = self.local_url();
-        let within = if self.has_just_joined() {
+        let enough = if self.has_just_joined() {
             first_start::ANSWER_TIMEOUT
         } else {
-            PEER_TIMEOUT
+            ETCD_TIMEOUT
         };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
-            let (sent, answer) = self.requests.status(&url, within).await?;
+            let (sent, answer) = self.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
             let StatusAnswer { status, release, room } = answer;
             let members = if status.learner {
                 None
@@ -105,7 +106,8 @@ impl Agent {
             })
         });
         match status.await {
-            Some(Err(cause)) => LocalEtcd {
+            // Its other ports are slow to answer, too, and a joiner has no outage to tell of.
+            Some(Err(cause)) if !self.has_just_joined() => LocalEtcd {
                 status: Some(Err(cause)),
                 stored: Some(self.ask_stored().await),
             },

@@ -1,20 +1,23 @@
 //! The other seats: their addresses, their etcds' Status, their agents' reports.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use muster_api::names::{AGENT_PORT, REPORT_PORT};
+use muster_api::status::SeatPhase;
 use muster_api::status_report::StatusReport;
 use muster_api::transport::Transport;
 use muster_api::version::MinorVersion;
 use muster_membership::{AgentReport, ClusterId, EtcdStatus, Identity, MemberId, Peer, Reading, Seat, Time, Workload};
+use tokio::sync::Notify;
 
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
 use super::voters::settled_since;
 use crate::config::Config;
+use crate::etcd::{Failure, StatusAnswer};
 use crate::http_get::http_get;
 use crate::kubernetes::PeerAddress;
 use crate::secure_get::KeptConnections;
@@ -22,6 +25,8 @@ use crate::sidecar::agent::Agent;
 
 /// Seats that are asked by their names at least, where neither the API server nor a list tells how many there are.
 const GUESSED_SEATS: u32 = 9;
+/// Time that an etcd gets to answer after its agent has said that it is starting.
+const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
 /// Another seat, with what the core needs no knowledge of.
 #[derive(Debug, Default)]
@@ -79,13 +84,7 @@ impl Agent {
 
     async fn ask_peer(&self, at: Time, seat: Seat, address: &PeerAddress) -> OtherSeat {
         let url = self.client_url(address);
-        let (status, report) = tokio::join!(
-            timed("a peer's etcd", self.requests.status(&url, PEER_TIMEOUT)),
-            timed(
-                "a peer's agent",
-                fetch_report(&self.report_connections, &self.config, seat, address, PEER_TIMEOUT)
-            )
-        );
+        let (status, report) = self.ask_both(&url, seat, address).await;
         let mut peer = Peer {
             terminating: address.terminating,
             ..Peer::default()
@@ -124,6 +123,31 @@ impl Agent {
             version,
             settled,
         }
+    }
+
+    /// Asks a seat's etcd and its agent at the same time. A learner that starts would hold up every look of every other seat.
+    async fn ask_both(
+        &self,
+        url: &str,
+        seat: Seat,
+        address: &PeerAddress,
+    ) -> (Result<(Instant, StatusAnswer), Failure>, anyhow::Result<StatusReport>) {
+        let starts = Notify::new();
+        let enough = async {
+            starts.notified().await;
+            tokio::time::sleep(STARTING_TIMEOUT).await;
+        };
+        let report = async {
+            let report = fetch_report(&self.report_connections, &self.config, seat, address, PEER_TIMEOUT).await?;
+            if starts_as_learner(&report) {
+                starts.notify_one();
+            }
+            Ok(report)
+        };
+        tokio::join!(
+            timed("a peer's etcd", self.requests.status(url, PEER_TIMEOUT, enough)),
+            timed("a peer's agent", report)
+        )
     }
 
     /// The peers' addresses by the EndpointSlices, or by their names while the API server does not answer.
@@ -174,6 +198,11 @@ impl Agent {
         let address = self.known_addresses().remove(&seat)?;
         Some(self.client_url(&address))
     }
+}
+
+/// True of a seat whose etcd is being started as a learner. A voter is always waited for: its silence may allow a step.
+fn starts_as_learner(report: &StatusReport) -> bool {
+    report.phase == SeatPhase::Joining && report.join_attempts > 0
 }
 
 /// Reads the report of the agent at `host`, whoever that is.
@@ -248,7 +277,7 @@ fn is_of(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddre
 
 #[cfg(test)]
 mod tests {
-    use muster_api::status::{Quorum, SeatPhase};
+    use muster_api::status::Quorum;
     use serde::Serialize;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
@@ -342,6 +371,25 @@ mod tests {
         ];
         for other in others {
             assert!(!counted(&listener, Some("u"), &other).await, "{other:?}");
+        }
+    }
+
+    #[test]
+    fn a_voter_that_starts_again_is_waited_for() {
+        for (phase, join_attempts, starts) in [
+            (SeatPhase::Joining, 1, true),
+            (SeatPhase::Joining, 0, false),
+            (SeatPhase::Learner, 1, false),
+        ] {
+            assert_eq!(
+                starts_as_learner(&StatusReport {
+                    phase,
+                    join_attempts,
+                    ..report()
+                }),
+                starts,
+                "{phase:?}"
+            );
         }
     }
 }
