@@ -8,7 +8,7 @@ use crate::decision::{Action, ArchiveReason, Draft, Need, Phase, StartPlan, eith
 use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
 use crate::observed::{Endpoint, Freshness, Identity, Member, MemberList, Observed, Unread, Wanted};
-use crate::timing::{ASK_INTERVAL, BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL};
+use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::{advice, line, quorum};
 
 /// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
@@ -38,7 +38,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
     })?;
     if *endpoint == Endpoint::Unpublished {
         let why = "waiting for this pod's name to be published in the EndpointSlice";
-        return Err(wait(Reason::NameNotPublished, why, BUSY_INTERVAL).reading([Need::Peers]));
+        return Err(wait(Reason::NameNotPublished, why, TURN_INTERVAL).reading([Need::Peers]));
     }
     if matches!(observed.list.check(now), Freshness::Failed(_)) {
         // What was on its way before may be carried out when there is a leader again.
@@ -57,7 +57,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         _ if !formed => wait(
             Reason::WaitingForFounder,
             format!("waiting for cluster {cluster}, which was claimed, to be formed by its founder"),
-            ASK_INTERVAL,
+            TURN_INTERVAL,
         )
         .reading([Need::Birth, Need::Peers, list]),
         // Another cluster answers at a re-used address.

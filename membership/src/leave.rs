@@ -12,7 +12,8 @@ use crate::observed::{
     Demand, EtcdStatus, Freshness, Identity, Launcher, Live, MemberList, Observed, Peer, Wanted, Workload,
 };
 use crate::timing::{
-    BUSY_INTERVAL, RETRY_INTERVAL, TIME_TO_DRAIN, TIME_TO_GO_FIRST, TIME_TO_HAND_OVER, TIME_TO_SETTLE, TURN_INTERVAL,
+    BUSY_INTERVAL, LEAVE_INTERVAL, RETRY_INTERVAL, TIME_TO_DRAIN, TIME_TO_GO_FIRST, TIME_TO_HAND_OVER, TIME_TO_SETTLE,
+    TURN_INTERVAL,
 };
 use crate::{quorum, resume};
 
@@ -189,8 +190,9 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     let first = go_first(observed, members, &live, wanted, now);
     let patience = TIME_TO_GO_FIRST * (1 + u32::try_from(first.len()).unwrap_or(u32::MAX));
     if let Some(first) = first.last().filter(|_| now.since(since) < patience) {
+        let imminent = observed.drained && now.since(since) < TIME_TO_DRAIN;
         return wait(Reason::AwaitingTurn, format!("{first} goes first"))
-            .within(TURN_INTERVAL)
+            .within(if imminent { LEAVE_INTERVAL } else { TURN_INTERVAL })
             .reading(again);
     }
     // Before the quorum is counted: if the removal has to wait for other members to go, the agent of a wanted seat

@@ -20,7 +20,7 @@ use crate::decision::{Draft, Need, Phase};
 use crate::ids::{Seat, Time};
 use crate::memory::{Line, Memory};
 use crate::observed::{AgentReport, Member, MemberList, Observed, Wanted};
-use crate::timing::{BUSY_INTERVAL, TIME_TO_JOIN_FIRST, TIME_TO_SETTLE};
+use crate::timing::{TIME_TO_JOIN_FIRST, TIME_TO_SETTLE, TURN_INTERVAL};
 
 /// Places for learners in a cluster that is founded with etcd 3.6 or later.
 pub const LEARNER_PLACES: u32 = 8;
@@ -52,7 +52,7 @@ pub(crate) fn wait_in_line(
         return Err(unknown(list));
     };
     let wait = |reason, why: String| {
-        let draft = Draft::wait(Phase::Waiting, reason, why, BUSY_INTERVAL).reading([Need::List(Some(list.cluster))]);
+        let draft = Draft::wait(Phase::Waiting, reason, why, TURN_INTERVAL).reading([Need::List(Some(list.cluster))]);
         match places {
             Places::One => draft,
             // It counts which seats are to come, and what the newest member says.
@@ -107,7 +107,7 @@ pub(crate) fn wait_in_line(
 /// The wait of a seat that cannot know how many places for learners its etcd is to have.
 pub(crate) fn unknown(list: &MemberList) -> Draft {
     let why = "waiting for the agent of a member to say how many learners the members have places for";
-    Draft::wait(Phase::Waiting, Reason::NoMemberAnswers, why, BUSY_INTERVAL)
+    Draft::wait(Phase::Waiting, Reason::NoMemberAnswers, why, TURN_INTERVAL)
         .reading([Need::Peers, Need::List(Some(list.cluster))])
 }
 

@@ -6,7 +6,7 @@ use crate::decision::{Action, Draft, Need, Phase, either};
 use crate::ids::Time;
 use crate::memory::Memory;
 use crate::observed::{EtcdStatus, Identity, Observed};
-use crate::timing::{BUSY_INTERVAL, PROMOTION_LAG, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_HOLD};
+use crate::timing::{PROMOTION_LAG, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_HOLD, TURN_INTERVAL};
 use crate::{line, quorum};
 
 /// Decides beside the local etcd while it is a learner.
@@ -104,5 +104,5 @@ fn lag_behind_leader(observed: &Observed, learner: &EtcdStatus, now: Time) -> Op
 }
 
 fn wait(reason: Reason, why: impl Into<String>) -> Draft {
-    Draft::wait(Phase::Learner, reason, why, BUSY_INTERVAL)
+    Draft::wait(Phase::Learner, reason, why, TURN_INTERVAL)
 }

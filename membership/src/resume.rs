@@ -1,5 +1,7 @@
 //! A WAL is on the volume: start from it, unless it is certain that it must not start.
 
+use std::time::Duration;
+
 use muster_reasons::Reason;
 
 use crate::decision::{Action, ArchiveReason, Draft, Need, Phase, StartPlan, either};
@@ -71,7 +73,9 @@ fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft
             wal.member
         ),
         [Action::Archive(ArchiveReason::Removed)],
-    ))
+    )
+    .within(Duration::ZERO)
+    .reading([Need::Birth, Need::Workload, Need::Peers, Need::List(Some(wal.cluster))]))
 }
 
 /// The cluster on this volume goes on as another one, by the order of a person: this seat joins that.

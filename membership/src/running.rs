@@ -6,7 +6,7 @@ use crate::decision::{Action, Draft, Need, Phase};
 use crate::ids::Time;
 use crate::memory::{Attempts, Memory};
 use crate::observed::{Demand, EtcdStatus, Observed, Workload};
-use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL};
+use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::{address, birth_record, housekeeping, leave, moving, outage, promote, publication, recovery};
 
 /// Decides beside a running etcd.
@@ -54,7 +54,7 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
                 Phase::Joining,
                 Reason::EtcdStarting,
                 "etcd is starting and does not answer yet",
-                BUSY_INTERVAL,
+                TURN_INTERVAL,
             ),
             // Stuck, or slower than a look waits: it answered since it started.
             Some((_, last)) => Draft::wait(

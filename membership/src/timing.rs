@@ -16,12 +16,14 @@ pub const REST_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause before a read that failed (API server, peers) is tried again.
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// Pause before etcd is asked again for what it refused ("unhealthy cluster", no leader), and between
-/// two looks at a founding that others must do first.
+/// two looks at a founding that another seat has yet to claim.
 pub const ASK_INTERVAL: Duration = Duration::from_millis(200);
 /// Pause after a step that somebody waits for.
 pub const BUSY_INTERVAL: Duration = Duration::from_millis(100);
-/// Pause of a seat that leaves and waits for its turn.
+/// Pause of a seat on its way in or out: the seats behind it wait for each of its steps.
 pub const TURN_INTERVAL: Duration = Duration::from_millis(50);
+/// Pause of a seat that has just been drained, and leaves as soon as the higher ones have.
+pub const LEAVE_INTERVAL: Duration = Duration::from_millis(25);
 
 /// Part of the time that a seat has waited which the pause to its next look may be: a wait grows longer by this part
 /// at most, and is looked at ever more seldom.
