@@ -4,8 +4,9 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
-use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -95,11 +96,11 @@ async fn replace(cluster: &Cluster<'_>, size: u32, watched: bool) -> Result<f64>
         true => Some(connect(&cluster.address(seat).await?).await?.watch("any", None).await?),
         false => None,
     };
-    let uid = async || anyhow::Ok(cluster.pods().await?.remove(&pod).map(|pod| pod.uid));
+    let pods: Api<Pod> = Api::namespaced(cluster.cx.world.client.clone(), &cluster.cx.namespace);
+    let uid = async || anyhow::Ok(pods.get_metadata_opt(&pod).await?.and_then(|pod| pod.metadata.uid));
     let before = uid().await?;
     let start = Instant::now();
-    let delete = format!("delete pod {pod} --wait=false");
-    cluster.cx.kubectl.run_line(&delete).await?;
+    pods.delete(&pod, &DeleteParams::default()).await?;
     until_every("another pod", secs(120), LOOK, async || {
         let now = uid().await?;
         ensure!(now.is_some() && now != before, "{pod} is still the old one");
