@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use crate::context::Context;
 use crate::error::{ReconcileError, named};
 use crate::reconcile::reconcile;
+use crate::service::turns::gather_news;
 use crate::sources::Sources;
 
 /// An EtcdCluster in the queue: its name. [`Watched`](crate::watched::Watched) has the rest.
@@ -69,7 +70,7 @@ pub(crate) async fn run(
 
 async fn timed(cluster: Arc<ClusterKey>, context: Arc<Context>) -> Result<Action, ReconcileError> {
     let started = Instant::now();
-    let _place = context.vitals.metrics.queued();
+    let place = context.vitals.metrics.queued();
     let result = reconcile(&cluster, &context).await;
     let name = named(&*cluster);
     let label = match &result {
@@ -87,6 +88,10 @@ async fn timed(cluster: Arc<ClusterKey>, context: Arc<Context>) -> Result<Action
         }
     };
     context.vitals.metrics.reconciled(label, started.elapsed());
+    drop(place);
+    if result.is_ok() {
+        gather_news(|| context.watched.has_changed(&name)).await;
+    }
     result
 }
 

@@ -13,6 +13,9 @@ const OTHERS: usize = 12;
 const LOOKS: usize = 2;
 /// The interval at which a waiting reconciliation looks whether its cluster's spec has changed meanwhile.
 const LOOK: Duration = Duration::from_millis(500);
+/// Pause after a reconciliation, and the interval at which it looks whether the spec has changed.
+const GATHERING: Duration = Duration::from_millis(250);
+const GATHERING_LOOK: Duration = Duration::from_millis(50);
 
 /// The turns.
 #[derive(Debug)]
@@ -46,6 +49,17 @@ impl Turns {
             None => self.changed.acquire().await.ok(),
         }
     }
+}
+
+/// Lets a cluster's news gather before its next reconciliation, unless its spec changes. While seats join there are twenty a second,
+/// and each reconciliation reads all of the cluster.
+pub(crate) async fn gather_news(has_changed: impl Fn() -> bool) {
+    let changed = async {
+        while !has_changed() {
+            tokio::time::sleep(GATHERING_LOOK).await;
+        }
+    };
+    _ = tokio::time::timeout(GATHERING, changed).await;
 }
 
 /// Waits for one of these turns until the cluster's spec has changed.
@@ -104,5 +118,14 @@ mod tests {
         assert!(tokio::time::timeout(LOOK * 10, &mut waiting).await.is_err());
         changed.set(true);
         assert!(tokio::time::timeout(LOOK * 2, &mut waiting).await.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn news_gather_until_the_spec_changes() {
+        for (changes_after, pause) in [(0, 0), (70, 100), (9_000, 250)] {
+            let start = tokio::time::Instant::now();
+            gather_news(|| start.elapsed().as_millis() >= changes_after).await;
+            assert_eq!(start.elapsed().as_millis(), pause);
+        }
     }
 }
