@@ -3,10 +3,12 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams};
+use kube::runtime::wait::await_condition;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -131,8 +133,8 @@ async fn resize(cluster: &Cluster<'_>, from: u32, to: u32, when: &str) -> Result
             // The judge lists all pods: so often, it would take the cores from what it times.
             let members = cluster.cx.world.etcd.fenced_view(&first).await?.members.len();
             ensure!(members == seats.len(), "{members} members");
-            judge::look_at(cluster, &seats).await?;
-            let ready = cluster.pods().await?.into_values().filter(|pod| pod.ready).count();
+            let (_, pods) = tokio::try_join!(judge::look_at(cluster, &seats), cluster.pods())?;
+            let ready = pods.into_values().filter(|pod| pod.ready).count();
             ensure!(ready == seats.len(), "{ready} pods are ready");
             Ok(())
         })
@@ -160,6 +162,16 @@ async fn ask(cluster: &Cluster<'_>, patch: &Patch<Value>, how: PatchParams) -> R
 /// Waits for the judge, at the benchmark's resolution.
 async fn wait(cluster: &Cluster<'_>, size: u32) -> Result<()> {
     let what = format!("{} to have {size} members", cluster.name());
+    // By a watch: asking all the time would take a fifth of a core from what is timed.
+    let sets = Api::namespaced(cluster.cx.world.client.clone(), &cluster.cx.namespace);
+    let pods = i32::try_from(size)?;
+    let ready = await_condition(sets, cluster.name(), |set: Option<&StatefulSet>| {
+        let status = set.and_then(|set| set.status.as_ref());
+        status.is_some_and(|status| status.replicas == pods && status.ready_replicas == Some(pods))
+    });
+    tokio::time::timeout(secs(240), ready)
+        .await
+        .with_context(|| format!("waiting for {what}"))??;
     until_every(&what, secs(240), LOOK, async || judge::look(cluster, size).await).await?;
     Ok(())
 }
