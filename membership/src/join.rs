@@ -137,6 +137,7 @@ fn step(
     if let Some(join) = registered {
         memory.line = None;
         let learner_places = line::places_of_members(observed, list, now).ok_or_else(|| line::unknown(list))?;
+        line::wait_to_start(observed, list, memory, now)?;
         return Ok(Draft::act(
             Phase::Joining,
             Reason::Joining,
@@ -166,6 +167,8 @@ fn step(
     };
     Ok(Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
         .within(pause(observed))
+        // While etcd refuses, the pod of a lower seat may come.
+        .reading(observed.refusal.as_ref().map(|_| Need::Peers))
         .reading([again]))
 }
 

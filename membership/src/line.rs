@@ -20,7 +20,7 @@ use crate::decision::{Draft, Need, Phase};
 use crate::ids::{Seat, Time};
 use crate::memory::{Line, Memory};
 use crate::observed::{AgentReport, Member, MemberList, Observed, Wanted};
-use crate::timing::{TIME_TO_JOIN_FIRST, TIME_TO_SETTLE, TURN_INTERVAL};
+use crate::timing::{TIME_TO_HOLD, TIME_TO_JOIN_FIRST, TIME_TO_SETTLE, TURN_INTERVAL};
 
 /// Places for learners in a cluster that is founded with etcd 3.6 or later.
 pub const LEARNER_PLACES: u32 = 8;
@@ -102,6 +102,27 @@ pub(crate) fn wait_in_line(
         }
         _ => Ok(()),
     }
+}
+
+/// Lets the etcd of this seat, which is added, start, unless a lower seat was added at the same time. Two that start together ask
+/// each other for their versions before either answers, and wait seven seconds (etcd `cluster_util.go`, `getMembersVersions`).
+pub(crate) fn wait_to_start(
+    observed: &Observed,
+    list: &MemberList,
+    memory: &mut Memory,
+    now: Time,
+) -> Result<(), Draft> {
+    let unstarted = list.learners().filter(|(_, member)| !member.started());
+    let first = unstarted.filter_map(|(_, member)| member.seat).min();
+    if let Some(seat) = first.filter(|seat| *seat < observed.me.seat)
+        && now.since(*memory.held_since.get_or_insert(now)) < TIME_TO_HOLD
+    {
+        let why = format!("this seat is registered; waiting for {seat}, whose etcd starts first");
+        let draft = Draft::wait(Phase::Waiting, Reason::LearnerSlotTaken, why, TURN_INTERVAL);
+        return Err(draft.reading([Need::List(Some(list.cluster))]));
+    }
+    memory.held_since = None;
+    Ok(())
 }
 
 /// The wait of a seat that cannot know how many places for learners its etcd is to have.

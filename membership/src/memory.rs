@@ -96,7 +96,7 @@ pub struct Memory {
     pub prune_attempts: Option<Attempts>,
     /// The place in the line, while this seat is to join and members have places for several learners.
     pub line: Option<Line>,
-    /// The time since which this learner has left its vote until others are added.
+    /// The time since which this learner has waited for other joiners: with its start, or with its vote.
     pub held_since: Option<Time>,
     /// The attempts to write the birth record.
     pub record_attempts: Option<Attempts>,

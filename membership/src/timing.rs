@@ -48,7 +48,7 @@ pub const TIME_TO_SETTLE: Duration = Duration::from_secs(20);
 pub const TIME_TO_HAND_OVER: Duration = Duration::from_secs(3);
 /// Time that a lower seat whose pod is there gets to be added as a learner first, where there may be several.
 pub const TIME_TO_JOIN_FIRST: Duration = Duration::from_secs(3);
-/// Time that a learner gives other seats to be added before it gets its vote.
+/// Time that a learner gives lower ones to start before it does, and other seats to be added before it gets its vote.
 pub const TIME_TO_HOLD: Duration = Duration::from_secs(3);
 /// Time that the leader's agent gets for due work before the deputy takes over.
 pub const TIME_TO_DEPUTISE: Duration = Duration::from_secs(30);
