@@ -56,13 +56,7 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
                 "etcd is starting and does not answer yet",
                 TURN_INTERVAL,
             ),
-            // Stuck, or slower than a look waits: it answered since it started.
-            Some((_, last)) => Draft::wait(
-                last_phase(observed, last, memory),
-                Reason::EtcdNotAnswering,
-                "etcd runs and does not answer at the moment: it is stuck or slow",
-                RETRY_INTERVAL,
-            ),
+            Some((_, last)) => fallen_silent(observed, last, memory),
         },
     };
     if observed.hook_waits {
@@ -70,6 +64,27 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     } else {
         draft
     }
+}
+
+/// etcd has answered since it started, and does not now. One that ends closes its port first, which is no fault.
+fn fallen_silent(observed: &Observed, last: &EtcdStatus, memory: &Memory) -> Draft {
+    let (reason, why) = if observed.disk.tombstone == Some(last.identity) {
+        (
+            Reason::Leaving,
+            "this seat's member is removed; waiting for its etcd to end",
+        )
+    } else if observed.container_ends && !observed.hook_waits {
+        (
+            Reason::PodEnding,
+            "waiting for etcd to end, which gives clients that watch about seven seconds to go",
+        )
+    } else {
+        (
+            Reason::EtcdNotAnswering,
+            "etcd runs and does not answer at the moment: it is stuck or slow",
+        )
+    };
+    Draft::wait(last_phase(observed, last, memory), reason, why, RETRY_INTERVAL)
 }
 
 fn last_phase(observed: &Observed, last: &EtcdStatus, memory: &Memory) -> Phase {

@@ -6,7 +6,7 @@
 //! ```text
 //! seat: 1                             whose agent decides; forgets everything else
 //! etcd: absent | blocked | lock fails some words | awaits a plan | awaits a plan, corrupt | runs
-//! hook: waits | no
+//! hook: waits | answered | no
 //! volume: empty | join a1@c1, wal a1@c1, wal seen, leftovers, tombstone a1@c1, once v9, corrupt before, unreadable
 //! volume: …, snapshot for t                                      a snapshot was handed in under the claim of that token
 //! volume: …, foreign                                            its data came from elsewhere, and may only begin a cluster
