@@ -152,7 +152,7 @@ impl Objects {
         }))
     }
 
-    /// The EndpointSlice of the peer Service.
+    /// The EndpointSlices of the client Service and the peer Service.
     pub(crate) fn endpoint_slices(&self) -> Value {
         let pods = self.pods.borrow();
         let endpoints: Vec<_> = pods
@@ -167,13 +167,24 @@ impl Objects {
                 })
             })
             .collect();
+        let of_clients = endpoints.iter().cloned().map(|mut endpoint| {
+            endpoint["hostname"] = Value::Null;
+            let conditions = &mut endpoint["conditions"];
+            conditions["ready"] = json!(conditions["serving"] == true && conditions["terminating"] == false);
+            endpoint
+        });
+        let slice = |service: &str, endpoints: Vec<Value>| {
+            let labels = json!({ "kubernetes.io/service-name": service });
+            json!({
+                "metadata": { "name": format!("{service}-1"), "namespace": NAMESPACE, "labels": labels },
+                "addressType": "IPv4", "endpoints": endpoints, "ports": [],
+            })
+        };
+        let clients = slice(self.names.client_service(), of_clients.collect());
         json!({
             "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSliceList",
             "metadata": { "resourceVersion": self.list_version() },
-            "items": [{
-                "metadata": { "name": format!("{}-1", self.names.peer_service()), "namespace": NAMESPACE },
-                "addressType": "IPv4", "endpoints": endpoints, "ports": [],
-            }],
+            "items": [clients, slice(&self.names.peer_service(), endpoints)],
         })
     }
 
