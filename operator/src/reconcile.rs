@@ -79,19 +79,24 @@ pub(crate) async fn reconcile(cluster: &ClusterKey, context: &Context) -> Result
     let name = named(cluster);
     let has_changed = || context.watched.has_changed(&name);
     let look = context.turns.look(has_changed).await;
-    let (seen, now) = (context.watched.seen(&name), Timestamp::now());
-    let noted = seen.as_ref().and_then(|seen| Noted::on(&seen.set));
-    if seen.is_some_and(|seen| at_rest(seen, &context.agent_image, now)) {
+    if let Some(next) = resting(&name, context) {
         context.refusals.ended(&name);
         context.waits.ended(&name);
-        let next = noted.and_then(|noted| noted.next(now));
-        return Ok(next.map_or_else(Action::await_change, |at| Action::requeue(until(at, now))));
+        return Ok(next);
     }
     drop(look);
     let _turn = context.turns.take(has_changed).await;
     // On the heap: thousands may wait for their turn, and this is large.
     let work = Box::pin(tokio::time::timeout(DEADLINE, work(cluster, context)));
     work.await.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)))
+}
+
+/// The next look at a cluster that is at rest. Apart, so that those who wait for a turn keep no room for a decoded cluster.
+fn resting(name: &str, context: &Context) -> Option<Action> {
+    let (seen, now) = (context.watched.seen(name)?, Timestamp::now());
+    let next = Noted::on(&seen.set).and_then(|noted| noted.next(now));
+    at_rest(seen, &context.agent_image, now)
+        .then(|| next.map_or_else(Action::await_change, |at| Action::requeue(until(at, now))))
 }
 
 /// Reads the cluster freshly, and brings it one step closer to its spec.

@@ -153,3 +153,13 @@ async fn a_claim_that_cannot_be_given_up_hides_no_other_cause() {
         assert_eq!(status["whenDeleted"], "Delete");
     }
 }
+
+#[tokio::test]
+async fn a_cluster_that_waits_for_its_turn_takes_little_memory() {
+    let (service, _server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+    let key: ClusterKey = serde_json::from_value(stored(&json!({ "size": 3 }))).unwrap();
+    let context = context(Client::new(service, "ns"));
+    // After a restart all of them wait.
+    let bytes = size_of_val(&reconcile(&key, &context));
+    assert!(bytes < 1024, "{bytes}");
+}

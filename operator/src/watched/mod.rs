@@ -45,7 +45,7 @@ pub(crate) struct Watched {
 }
 
 /// The objects of one cluster.
-#[derive(Debug, Default, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ClusterEntry {
     cluster: Option<Packed<DynamicObject>>,
     /// True if the spec has changed since the operator acted on it last.
@@ -80,14 +80,14 @@ impl Watched {
         if !self.is_complete() {
             return None;
         }
-        let clusters = self.lock();
-        let entry = clusters.get(cluster)?;
+        // Decoded without the lock, which all watches and reconciliations need.
+        let entry = self.lock().get(cluster)?.clone();
         Some(SeenCluster {
-            cluster: entry.cluster.as_ref()?.unpack()?,
-            set: entry.set.as_ref()?.unpack()?,
-            record: entry.record.as_ref()?.unpack()?,
-            pods: entry.pods.clone(),
-            claims: entry.claims.clone(),
+            cluster: entry.cluster?.unpack()?,
+            set: entry.set?.unpack()?,
+            record: entry.record?.unpack()?,
+            pods: entry.pods,
+            claims: entry.claims,
             dependents: entry.dependents,
         })
     }

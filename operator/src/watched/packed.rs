@@ -1,4 +1,4 @@
-//! An object as text: a third of the memory that it takes as a value, and decoded only when its cluster is looked at.
+//! An object as compressed text: a small part of the memory that it takes as a value, and decoded only when its cluster is looked at.
 
 use std::marker::PhantomData;
 
@@ -28,14 +28,15 @@ impl<K: Serialize + DeserializeOwned> Packed<K> {
             text = digest(object).into_bytes();
         }
         Some(Self {
-            text: text.into_boxed_slice(),
+            // A copy: thousands of buffers that were cut down would leave the heap full of holes.
+            text: lz4_flex::compress_prepend_size(&text).as_slice().into(),
             kind: PhantomData,
         })
     }
 
     /// The object; none if it was too long.
     pub(super) fn unpack(&self) -> Option<K> {
-        serde_json::from_slice(&self.text).ok()
+        serde_json::from_slice(&lz4_flex::decompress_size_prepended(&self.text).ok()?).ok()
     }
 }
 
