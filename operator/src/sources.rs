@@ -26,8 +26,8 @@ use kube::{Api, Client, Resource};
 use muster_api::cluster::EtcdCluster;
 use muster_api::names::CLUSTER_LABEL;
 use serde::de::DeserializeOwned;
-use tokio::sync::watch;
-use tokio::task::{JoinSet, coop};
+use tokio::sync::{Mutex, watch};
+use tokio::task::{JoinSet, yield_now};
 
 use crate::answers::{PAGE, is_too_long};
 use crate::context::Context;
@@ -59,6 +59,8 @@ impl Backoff for Pause {
 
 /// The pause after one of the first failures.
 const SHORT: Duration = Duration::from_millis(500);
+/// Longest wait of a first list for those of other kinds.
+const LONGEST_WAIT: Duration = Duration::from_secs(15);
 
 /// The watches of one term.
 pub(crate) struct Sources {
@@ -68,6 +70,8 @@ pub(crate) struct Sources {
     context: Arc<Context>,
     /// True once the first list of EtcdClusters is complete.
     listed: watch::Sender<bool>,
+    /// The turn of the other first lists.
+    listing: Arc<Mutex<()>>,
 }
 
 impl Sources {
@@ -77,6 +81,7 @@ impl Sources {
             namespace: namespace.map(str::to_owned),
             context,
             listed: watch::Sender::new(false),
+            listing: Arc::default(),
         }
     }
 
@@ -130,10 +135,12 @@ impl Sources {
         };
         let (context, mut listed) = (self.context.clone(), self.listed.subscribe());
         let mut feed = Feed::new(&context.watched);
+        let listing = self.listing.clone();
         async move {
             // An error means that nobody lists the EtcdClusters any more.
             let _ = listed.wait_for(|listed| *listed).await;
-            let mut events = std::pin::pin!(events(api, watcher::Config::default().labels(CLUSTER_LABEL)));
+            let events = events(api, watcher::Config::default().labels(CLUSTER_LABEL));
+            let mut events = std::pin::pin!(in_turn(events, listing).await);
             while let Some(event) = events.next().await {
                 match event {
                     Ok(event) => {
@@ -145,10 +152,24 @@ impl Sources {
                     Err(error) => note_failure(&context, &error),
                 }
                 // A list of many thousands lets others run.
-                coop::consume_budget().await;
+                yield_now().await;
             }
         }
     }
+}
+
+/// Waits for a watch's turn, which it has until its first list is complete or fails. Ten long lists at once leave the API server
+/// no time for the cluster that somebody has just changed, and are not done sooner.
+async fn in_turn<K, S>(events: S, listing: Arc<Mutex<()>>) -> impl Stream<Item = S::Item>
+where
+    S: Stream<Item = watcher::Result<Event<K>>>,
+{
+    let mut turn = tokio::time::timeout(LONGEST_WAIT, listing.lock_owned()).await.ok();
+    events.inspect(move |event| {
+        if matches!(event, Ok(Event::InitDone) | Err(_)) {
+            drop(turn.take());
+        }
+    })
 }
 
 /// A kind of object that can be watched.
@@ -259,5 +280,21 @@ mod tests {
         let (events, requests) = first_list(vec![busy, end]).await;
         assert_eq!(events.last().unwrap(), "InitDone", "{events:?}");
         assert!(requests[1].contains("sendInitialEvents=true"), "{requests:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_first_list_waits_for_the_one_before_unless_that_fails_or_hangs() {
+        for (last, waits) in [
+            (Ok(Event::InitApply(())), LONGEST_WAIT),
+            (Ok(Event::InitDone), Duration::ZERO),
+            (Err(watcher::Error::NoResourceVersion), Duration::ZERO),
+        ] {
+            let listing = Arc::new(Mutex::new(()));
+            let mut before = in_turn(stream::iter([last]), listing.clone()).await;
+            before.next().await;
+            let start = tokio::time::Instant::now();
+            let _next = in_turn::<(), _>(stream::empty(), listing).await;
+            assert_eq!(start.elapsed(), waits);
+        }
     }
 }
