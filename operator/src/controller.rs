@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures::{Future, StreamExt, TryStreamExt, future, stream};
+use futures::{Future, StreamExt, stream};
 use kube::Client;
 use kube::api::PartialObjectMeta;
 use kube::runtime::controller::{Action, Error as ControllerError};
-use kube::runtime::{Controller, WatchStreamExt, reflector};
+use kube::runtime::{Controller, reflector};
 use muster_api::cluster::EtcdCluster;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -33,11 +33,7 @@ pub(crate) async fn run(
 ) {
     let sources = Sources::new(watching, namespace, context.clone());
     let (reader, writer) = reflector::store();
-    let clusters = sources.clusters().reflect(writer).applied_objects();
-    // All clusters are looked at when the watches have brought everything. Until then only who waits for the operator is.
-    let watched = context.watched.clone();
-    let clusters =
-        clusters.try_filter(move |cluster| future::ready(watched.has_begun() || watched.has_changed(&named(cluster))));
+    let clusters = sources.clusters(writer).map(Ok);
     let mut watches = JoinSet::new();
     let changes = sources.objects(&mut watches);
     // The lists of one kind come after those of another: a cluster is looked at once, when all of it is known.

@@ -59,7 +59,7 @@ use crate::validate::{self, ValidatedCluster};
 use crate::written::Written;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 /// The pause of looks at a cluster whose pods have not been ready for half a minute.
 const LONG_PAUSE: Duration = Duration::from_secs(15);

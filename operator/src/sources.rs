@@ -20,6 +20,7 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::api::{ApiResource, DynamicObject, PartialObjectMeta};
 use kube::runtime::WatchStreamExt;
 use kube::runtime::reflector::ObjectRef;
+use kube::runtime::reflector::store::Writer;
 use kube::runtime::utils::Backoff;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Api, Client, Resource};
@@ -32,9 +33,12 @@ use tokio::task::{JoinSet, yield_now};
 use crate::answers::{PAGE, is_too_long};
 use crate::context::Context;
 use crate::controller::ClusterKey;
+use crate::error::named;
 use crate::readable::{self, Readable};
-use crate::watched::feed::Feed;
+use crate::watched::feed::{Feed, key};
 use crate::watched::part::Part;
+
+mod meanwhile;
 
 /// The pause of a watch that failed so many times in a row. It grows late and little: with the usual pauses, which grow
 /// to half a minute and more, the operator saw nothing for four minutes after ten seconds without API server.
@@ -85,13 +89,34 @@ impl Sources {
         }
     }
 
-    /// The EtcdClusters: whole ones go to the store, and their names to the queue.
-    pub(crate) fn clusters(&self) -> impl Stream<Item = watcher::Result<Event<ClusterKey>>> + Send + use<> {
+    /// The EtcdClusters that are to be looked at. Whole ones go to the store, and the names of all to `queue`.
+    pub(crate) fn clusters(&self, mut queue: Writer<ClusterKey>) -> impl Stream<Item = ClusterKey> + Send + use<> {
         let kind = ApiResource::erase::<EtcdCluster>(&());
         let api: Api<Readable<DynamicObject>> = match &self.namespace {
             Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &kind),
             None => Api::all_with(self.client.clone(), &kind),
         };
+        let mut listed = self.listed.subscribe();
+        let end_of_list = async move { _ = listed.wait_for(|listed| *listed).await };
+        let meanwhile = meanwhile::new_specs(api.clone()).take_until(end_of_list);
+        // `flatten` drops a stream that has ended, and with it the request.
+        let meanwhile = stream::iter([meanwhile]).flatten();
+        let meanwhile = meanwhile.map(|cluster| (Event::Apply(key(&cluster)), true));
+        let all = self.names(api).map(|event| (event, false));
+        let watched = self.context.watched.clone();
+        stream::select(all, meanwhile).filter_map(move |(event, changed)| {
+            queue.apply_watcher_event(&event);
+            // All clusters are looked at when the watches have brought everything. Until then only who waits for the operator is.
+            let is_due = |cluster| changed || watched.has_begun() || watched.has_changed(&named(cluster));
+            future::ready(match &event {
+                Event::Apply(cluster) if is_due(cluster) => Some(cluster.clone()),
+                _ => None,
+            })
+        })
+    }
+
+    /// Watches the EtcdClusters for the store; returns what that says of their names.
+    fn names(&self, api: Api<Readable<DynamicObject>>) -> impl Stream<Item = Event<ClusterKey>> + Send + use<> {
         let mut feed = Feed::new(&self.context.watched);
         let (context, listed) = (self.context.clone(), self.listed.clone());
         let names = events(api, watcher::Config::default()).flat_map(move |event| {
@@ -101,10 +126,10 @@ impl Sources {
             if complete {
                 listed.send_replace(true);
             }
-            stream::iter(names.into_iter().flatten().map(Ok))
+            stream::iter(names.into_iter().flatten())
         });
         // The queue acts on nothing before the end of a first list: here it is an empty one.
-        stream::iter([Ok(Event::Init), Ok(Event::InitDone)]).chain(names)
+        stream::iter([Event::Init, Event::InitDone]).chain(names)
     }
 
     /// Watches the objects of the clusters for as long as the tasks live, and sends the clusters of which one says
@@ -296,5 +321,39 @@ mod tests {
             let _next = in_turn::<(), _>(stream::empty(), listing).await;
             assert_eq!(start.elapsed(), waits);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_spec_that_changes_does_not_wait_for_the_first_list() {
+        let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+        let client = Client::new(service, "ns");
+        let context = Arc::new(crate::reconcile::tests::context(client.clone()));
+        let modified = |name: &str, generation: i64| {
+            let metadata = json!({ "name": name, "namespace": "ns", "generation": generation });
+            let object = json!({ "metadata": metadata, "status": { "observedGeneration": 1 } });
+            format!(r#"{{"type":"MODIFIED","object":{object}}}"#)
+        };
+        tokio::spawn(async move {
+            let mut unanswered = Vec::new();
+            while let Some((request, send)) = server.next_request().await {
+                let query = request.uri().to_string();
+                let answer = if query.contains("limit=1") {
+                    json!({ "metadata": { "resourceVersion": "7" }, "items": [] }).to_string()
+                } else if query.contains("resourceVersion=7") {
+                    format!("{}\n{}\n", modified("same", 1), modified("scaled", 2))
+                } else {
+                    unanswered.push(send);
+                    continue;
+                };
+                send.send_response(Response::new(Body::from(answer.into_bytes())));
+            }
+        });
+        let (queue, writer) = kube::runtime::reflector::store();
+        let clusters = Sources::new(client, None, context).clusters(writer);
+        let due = clusters
+            .take_until(tokio::time::sleep(SHORT))
+            .map(|cluster| named(&cluster));
+        assert_eq!(due.collect::<Vec<_>>().await, ["ns/scaled"]);
+        assert!(queue.get(&ObjectRef::new("scaled").within("ns")).is_some());
     }
 }

@@ -40,7 +40,7 @@ async fn writes(spec: Value) -> Vec<Write> {
 }
 
 /// An operator that has begun.
-fn context(client: Client) -> Context {
+pub(crate) fn context(client: Client) -> Context {
     let context = Context {
         events: EventRecorder::new(client.clone(), "me"),
         client,

@@ -115,7 +115,7 @@ impl Feed<DynamicObject> {
 }
 
 /// An EtcdCluster for the queue: its name alone.
-fn key(cluster: &ObjectMeta) -> ClusterKey {
+pub(crate) fn key(cluster: &ObjectMeta) -> ClusterKey {
     let metadata = ObjectMeta {
         name: cluster.name.clone(),
         namespace: cluster.namespace.clone(),

@@ -58,6 +58,11 @@ fn insert<T: PartialEq, Key: Ord>(list: &mut Vec<T>, view: T, key: impl Fn(&T) -
     }
 }
 
+/// True if an EtcdCluster's spec has changed since the operator acted on it last.
+pub(crate) fn has_new_spec(cluster: &DynamicObject) -> bool {
+    cluster.metadata.generation != cluster.data["status"]["observedGeneration"].as_i64()
+}
+
 impl Part for DynamicObject {
     fn put(entry: &mut ClusterEntry, _: &Names, _: &str, object: Option<Self>) -> bool {
         let object = object.map(|mut object| {
@@ -68,10 +73,7 @@ impl Part for DynamicObject {
             object
         });
         let status = object.as_ref().map(|object| &object.data["status"]);
-        let acted_on = status.and_then(|status| status["observedGeneration"].as_i64());
-        entry.changed = object
-            .as_ref()
-            .is_some_and(|object| object.metadata.generation != acted_on);
+        entry.changed = object.as_ref().is_some_and(has_new_spec);
         entry.conditions = status.map(told).unwrap_or_default();
         let taken = status.and_then(|status| status["lastBackup"]["takenAt"].as_str());
         let taken = taken.and_then(|time| time.parse::<Timestamp>().ok());
