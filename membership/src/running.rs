@@ -1,5 +1,7 @@
 //! etcd runs: become a voter, leave when the seat is not wanted, look after the cluster, or rest.
 
+use std::time::Duration;
+
 use muster_reasons::Reason;
 
 use crate::decision::{Action, Draft, Need, Phase};
@@ -8,6 +10,9 @@ use crate::memory::{Attempts, Memory};
 use crate::observed::{Demand, EtcdStatus, Observed, Workload};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::{address, birth_record, housekeeping, leave, moving, outage, promote, publication, recovery};
+
+/// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
+const TIME_TO_END: Duration = Duration::from_secs(15);
 
 /// Decides beside a running etcd.
 pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
@@ -56,7 +61,7 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
                 "etcd is starting and does not answer yet",
                 TURN_INTERVAL,
             ),
-            Some((_, last)) => fallen_silent(observed, last, memory),
+            Some((at, last)) => fallen_silent(observed, last, now.since(*at), memory),
         },
     };
     if observed.hook_waits {
@@ -67,13 +72,13 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
 }
 
 /// etcd has answered since it started, and does not now. One that ends closes its port first, which is no fault.
-fn fallen_silent(observed: &Observed, last: &EtcdStatus, memory: &Memory) -> Draft {
+fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memory: &Memory) -> Draft {
     let (reason, why) = if observed.disk.tombstone == Some(last.identity) {
         (
             Reason::Leaving,
             "this seat's member is removed; waiting for its etcd to end",
         )
-    } else if observed.container_ends && !observed.hook_waits {
+    } else if observed.container_ends && !observed.hook_waits && silence < TIME_TO_END {
         (
             Reason::PodEnding,
             "waiting for etcd to end, which gives clients that watch about seven seconds to go",
