@@ -246,16 +246,16 @@ pub(crate) fn cut_short(observed: &Observed, memory: &Memory, now: Time) -> Opti
     if observed.disk.tombstone == Some(wal) || observed.disk.foreign || observed.disk.unreadable.is_some() {
         return None;
     }
-    match observed.launcher {
-        Launcher::AwaitingPlan { .. } => {}
+    let corrupt = match observed.launcher {
+        Launcher::AwaitingPlan { corrupt } => corrupt,
         // Between the end of etcd and the question for the next plan.
         Launcher::Absent => return Some(wait(Reason::Leaving, "its removal did not succeed")),
         _ => return None,
-    }
+    };
     let removed = |members: &MemberList| members.cluster == wal.cluster && !members.members.contains_key(&wal.member);
     // If it did succeed, there is nothing to leave.
     let stays = !observed.list.fresh(now).is_some_and(removed);
-    stays.then(|| resume::resume(observed, wal, false, memory, now))
+    stays.then(|| resume::resume(observed, wal, corrupt, memory, now))
 }
 
 /// True if no voter is new that somebody may still take for a learner which has to be evicted. Its removal would be one

@@ -238,7 +238,7 @@ fn excuse(model: &Model, s: &State) -> Option<&'static str> {
     if !etcd::has_quorum(config, live, 0) {
         return Some("the volumes of a quorum are gone");
     }
-    let stuck = |seat: &Seat| seat.pod == Pod::Up && seat.corrupt && seat.corrupt_before;
+    let stuck = |seat: &Seat| seat.pod != Pod::Gone && seat.corrupt && seat.corrupt_before;
     s.seats
         .iter()
         .any(stuck)
