@@ -93,7 +93,11 @@ async fn full(cx: &Ctx) -> Result<()> {
     let last = last.header().context("an answer without a header")?.revision();
     client.compact(last, None).await?;
     for seat in 0..3 {
-        let defrag = format!("exec {} -c etcd -- etcdctl defrag", cluster.seat(seat));
+        // It waits for the compaction, and etcdctl would give up after five seconds.
+        let defrag = format!(
+            "exec {} -c etcd -- etcdctl defrag --command-timeout=60s",
+            cluster.seat(seat)
+        );
         cx.kubectl.run_line(&defrag).await?;
     }
     until("writes again", secs(120), async || write(&mut client).await).await?;
