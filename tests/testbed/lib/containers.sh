@@ -31,7 +31,8 @@ find_container() { find_task "$1" container "$2" || die "no running container $2
 container_pids() {
 	local top
 	read -r top _ <<<"$(placing_hierarchies)"
-	find "$top/$PREFIX" -type d -name "$1" -exec find {} -name cgroup.procs \; | xargs -r cat
+	# The cgroups of other pods vanish meanwhile: find goes on, but ends with an error.
+	{ find "$top/$PREFIX" -type d -name "$1" -exec find {} -name cgroup.procs \; 2>/dev/null || true; } | xargs -r cat
 }
 
 # signal_container NAMESPACE/POD CONTAINER SIGNAL [main]
