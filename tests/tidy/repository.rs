@@ -14,6 +14,7 @@ const PRODUCT: &[&str] = &[
     "operator/src/",
     "plugin/src/",
     "backup/src/",
+    "snapshot/src/",
 ];
 
 /// A file of the repository.
