@@ -142,9 +142,9 @@ spec:
                 type: object
               bootstrap:
                 description: |-
-                  Origin of the data of a new cluster. It cannot change, but for join.retire, and
-                  the rest counts only until the cluster is formed. Default: the cluster begins
-                  empty.
+                  Origin of the data of a new cluster. It cannot change, except for join.retire,
+                  and can be removed once status.bootstrapped is true. Default: the cluster
+                  starts empty.
                 nullable: true
                 properties:
                   join:
@@ -261,18 +261,27 @@ spec:
                             type: array
                         type: object
                       key:
-                        description: "Name of the snapshot in the store: status.snapshot.key of an EtcdBackup."
+                        description: |-
+                          Name of the snapshot in the store: status.snapshot.key of an EtcdBackup, or
+                          the path of a snapshot that another tool has stored, compressed or not.
                         maxLength: 512
                         minLength: 1
                         nullable: true
                         type: string
                       latestOf:
-                        description: Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME.
+                        description: |-
+                          Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME. It is
+                          resolved once. The restore stops if an earlier snapshot may be the better one.
                         maxLength: 320
                         minLength: 3
                         nullable: true
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         type: string
+                      skipHashCheck:
+                        description: |-
+                          True to accept an object at key whose hash is missing or wrong, such as a copy
+                          of member/snap/db. Default: false.
+                        type: boolean
                       store:
                         description: |-
                           Store with the snapshot, for example one that another Kubernetes cluster writes
@@ -329,10 +338,14 @@ spec:
                     x-kubernetes-validations:
                     - message: restore has one of backupName, fromFile, and store with key or latestOf
                       rule: "[has(self.backupName), has(self.store), has(self.fromFile) && self.fromFile].filter(named, named).size() == 1 && (has(self.store) ? has(self.key) != has(self.latestOf) : !has(self.key) && !has(self.latestOf))"
+                    - message: >-
+                        restore.skipHashCheck needs store and key; for a file, pass --skip-hash-check
+                        to kubectl muster restore
+                      rule: "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)"
                   volumes:
                     description: |-
-                      Set, as {}, if the volume claims of the cluster's name hold clones or
-                      snapshots of another cluster's volumes: a new cluster begins with their data.
+                      Set, as {}, if the PVCs of the cluster's name hold the data of another etcd
+                      cluster, such as clones or those of a Helm chart: a new cluster starts from it.
                       Default: such volumes are refused.
                     nullable: true
                     type: object
@@ -384,6 +397,12 @@ spec:
                     - schedule
                     type: object
                 type: object
+              deletionProtection:
+                description: |-
+                  True to make the API server refuse the deletion of this EtcdCluster. It needs
+                  the admission policies, and does not protect against the deletion of the
+                  namespace or the CRD. Default: false.
+                type: boolean
               etcdOptions:
                 description: |-
                   Additional etcd flags, each written as --flag or --flag=value. Flags
@@ -2937,6 +2956,490 @@ spec:
                       x-kubernetes-int-or-string: true
                     type: object
                 type: object
+              scheduling:
+                description: |-
+                  Deprecated: set these fields in podTemplate.spec. A field that is set in both
+                  places is refused.
+                nullable: true
+                properties:
+                  affinity:
+                    description: Deprecated alias of podTemplate.spec.affinity.
+                    nullable: true
+                    properties:
+                      nodeAffinity:
+                        properties:
+                          preferredDuringSchedulingIgnoredDuringExecution:
+                            items:
+                              properties:
+                                preference:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchFields:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                  type: object
+                                weight:
+                                  format: int32
+                                  maximum: 2147483647.0
+                                  minimum: -2147483648.0
+                                  type: integer
+                              required:
+                              - preference
+                              - weight
+                              type: object
+                            type: array
+                          requiredDuringSchedulingIgnoredDuringExecution:
+                            properties:
+                              nodeSelectorTerms:
+                                items:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchFields:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                  type: object
+                                type: array
+                            required:
+                            - nodeSelectorTerms
+                            type: object
+                        type: object
+                      podAffinity:
+                        properties:
+                          preferredDuringSchedulingIgnoredDuringExecution:
+                            items:
+                              properties:
+                                podAffinityTerm:
+                                  properties:
+                                    labelSelector:
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                type: string
+                                              operator:
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                type: array
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      items:
+                                        type: string
+                                      type: array
+                                    mismatchLabelKeys:
+                                      items:
+                                        type: string
+                                      type: array
+                                    namespaceSelector:
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                type: string
+                                              operator:
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                type: array
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      items:
+                                        type: string
+                                      type: array
+                                    topologyKey:
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                weight:
+                                  format: int32
+                                  maximum: 2147483647.0
+                                  minimum: -2147483648.0
+                                  type: integer
+                              required:
+                              - podAffinityTerm
+                              - weight
+                              type: object
+                            type: array
+                          requiredDuringSchedulingIgnoredDuringExecution:
+                            items:
+                              properties:
+                                labelSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                matchLabelKeys:
+                                  items:
+                                    type: string
+                                  type: array
+                                mismatchLabelKeys:
+                                  items:
+                                    type: string
+                                  type: array
+                                namespaceSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                namespaces:
+                                  items:
+                                    type: string
+                                  type: array
+                                topologyKey:
+                                  type: string
+                              required:
+                              - topologyKey
+                              type: object
+                            type: array
+                        type: object
+                      podAntiAffinity:
+                        properties:
+                          preferredDuringSchedulingIgnoredDuringExecution:
+                            items:
+                              properties:
+                                podAffinityTerm:
+                                  properties:
+                                    labelSelector:
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                type: string
+                                              operator:
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                type: array
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      items:
+                                        type: string
+                                      type: array
+                                    mismatchLabelKeys:
+                                      items:
+                                        type: string
+                                      type: array
+                                    namespaceSelector:
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                type: string
+                                              operator:
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                type: array
+                                            required:
+                                            - key
+                                            - operator
+                                            type: object
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      items:
+                                        type: string
+                                      type: array
+                                    topologyKey:
+                                      type: string
+                                  required:
+                                  - topologyKey
+                                  type: object
+                                weight:
+                                  format: int32
+                                  maximum: 2147483647.0
+                                  minimum: -2147483648.0
+                                  type: integer
+                              required:
+                              - podAffinityTerm
+                              - weight
+                              type: object
+                            type: array
+                          requiredDuringSchedulingIgnoredDuringExecution:
+                            items:
+                              properties:
+                                labelSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                matchLabelKeys:
+                                  items:
+                                    type: string
+                                  type: array
+                                mismatchLabelKeys:
+                                  items:
+                                    type: string
+                                  type: array
+                                namespaceSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                namespaces:
+                                  items:
+                                    type: string
+                                  type: array
+                                topologyKey:
+                                  type: string
+                              required:
+                              - topologyKey
+                              type: object
+                            type: array
+                        type: object
+                    type: object
+                  nodeSelector:
+                    additionalProperties:
+                      type: string
+                    description: Deprecated alias of podTemplate.spec.nodeSelector.
+                    type: object
+                  priorityClassName:
+                    description: Deprecated alias of podTemplate.spec.priorityClassName.
+                    nullable: true
+                    type: string
+                  tolerations:
+                    description: Deprecated alias of podTemplate.spec.tolerations.
+                    items:
+                      properties:
+                        effect:
+                          type: string
+                        key:
+                          type: string
+                        operator:
+                          type: string
+                        tolerationSeconds:
+                          format: int64
+                          maximum: 9.223372036854775e+18
+                          minimum: -9.223372036854775e+18
+                          type: integer
+                        value:
+                          type: string
+                      type: object
+                    type: array
+                  topologySpreadConstraints:
+                    description: Deprecated alias of podTemplate.spec.topologySpreadConstraints.
+                    items:
+                      properties:
+                        labelSelector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                        matchLabelKeys:
+                          items:
+                            type: string
+                          type: array
+                        maxSkew:
+                          format: int32
+                          maximum: 2147483647.0
+                          minimum: -2147483648.0
+                          type: integer
+                        minDomains:
+                          format: int32
+                          maximum: 2147483647.0
+                          minimum: -2147483648.0
+                          type: integer
+                        nodeAffinityPolicy:
+                          type: string
+                        nodeTaintsPolicy:
+                          type: string
+                        topologyKey:
+                          type: string
+                        whenUnsatisfiable:
+                          type: string
+                      required:
+                      - maxSkew
+                      - topologyKey
+                      - whenUnsatisfiable
+                      type: object
+                    type: array
+                type: object
               service:
                 description: Additions to the Service that clients use, in the form of a Service.
                 nullable: true
@@ -3078,7 +3581,6 @@ spec:
                 type: string
               storage:
                 default:
-                  whenDeleted: Retain
                   whenScaled: Retain
                 description: |-
                   Storage of the members' data. It cannot change between volume claims
@@ -3119,6 +3621,13 @@ spec:
                           refused.
                         type: object
                     type: object
+                  retention:
+                    description: Retention policy for volumes.
+                    enum:
+                    - Retain
+                    - Delete
+                    nullable: true
+                    type: string
                   size:
                     description: |-
                       Size of each volume, as a Kubernetes quantity. It can grow while the
@@ -3138,14 +3647,11 @@ spec:
                     nullable: true
                     type: string
                   whenDeleted:
-                    default: Retain
-                    description: |-
-                      Retention policy for all volumes when the EtcdCluster is deleted. With
-                      Retain, a new EtcdCluster of the same name resumes the cluster from
-                      them. Default: Retain.
+                    description: Retention policy for volumes.
                     enum:
                     - Retain
                     - Delete
+                    nullable: true
                     type: string
                   whenScaled:
                     default: Retain
@@ -3169,6 +3675,8 @@ spec:
                   rule: >-
                     has(self.metadata) == has(oldSelf.metadata) && (!has(self.metadata) ||
                     self.metadata == oldSelf.metadata)
+                - message: "storage.retention is a deprecated alias of storage.whenDeleted, and they differ: remove one by setting it to null"
+                  rule: "!has(self.retention) || !has(self.whenDeleted) || self.retention == self.whenDeleted"
               tls:
                 description: |-
                   TLS between clients, members and agents. A cluster that runs is switched on
@@ -3208,6 +3716,13 @@ spec:
                       rule: >-
                         self.all(name,
                         name.matches('^([*][.])?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$'))
+                  holdRotation:
+                    description: Step before which a CA rotation waits.
+                    enum:
+                    - BeforeSigning
+                    - BeforeRetiring
+                    nullable: true
+                    type: string
                   ipAddresses:
                     description: Further IP addresses under which clients reach etcd.
                     items:
@@ -3338,16 +3853,10 @@ spec:
               rule: "!(has(self.auth) && self.auth.enabled && has(self.tls) && (self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted')))"
             - message: "set image or repository, not both: image is a complete reference"
               rule: "!(has(self.image) && has(self.repository))"
-            - message: "bootstrap cannot change after the cluster was created, but for join.retire: create another EtcdCluster"
-              rule: >-
-                has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap) ||
-                (has(self.bootstrap.restore) == has(oldSelf.bootstrap.restore) &&
-                (!has(self.bootstrap.restore) || self.bootstrap.restore == oldSelf.bootstrap.restore) &&
-                has(self.bootstrap.join) == has(oldSelf.bootstrap.join) && (!has(self.bootstrap.join) ||
-                self.bootstrap.join.endpoints == oldSelf.bootstrap.join.endpoints) &&
-                has(self.bootstrap.volumes) == has(oldSelf.bootstrap.volumes)))
             - message: bootstrap has one of restore, join and volumes
               rule: "!has(self.bootstrap) || [has(self.bootstrap.restore), has(self.bootstrap.join), has(self.bootstrap.volumes)].filter(named, named).size() <= 1"
+            - message: "scheduling is a deprecated alias of podTemplate.spec, and both set the same field: remove it from scheduling"
+              rule: "!has(self.scheduling) || !has(self.podTemplate) || !has(self.podTemplate.spec) || !((has(self.scheduling.nodeSelector) && has(self.podTemplate.spec.nodeSelector)) || (has(self.scheduling.tolerations) && has(self.podTemplate.spec.tolerations)) || (has(self.scheduling.affinity) && has(self.podTemplate.spec.affinity)) || (has(self.scheduling.topologySpreadConstraints) && has(self.podTemplate.spec.topologySpreadConstraints)) || (has(self.scheduling.priorityClassName) && has(self.podTemplate.spec.priorityClassName)))"
           status:
             description: The observed state of an etcd cluster.
             nullable: true
@@ -3369,6 +3878,11 @@ spec:
                 required:
                 - enabled
                 type: object
+              bootstrapped:
+                description: |-
+                  True once spec.bootstrap has done its work and may be removed: the cluster has
+                  formed, and the old members of a migration have left.
+                type: boolean
               clusterID:
                 description: |-
                   ID of the etcd cluster, in hexadecimal digits. The agent beside the
@@ -3380,9 +3894,10 @@ spec:
                 description: |-
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded,
                   QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
-                  CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored, PlainText,
-                  EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
-                  VolumesOutdated and VolumesTooSmall.
+                  CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored,
+                  PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
+                  VolumesOutdated and VolumesTooSmall. Progressing is a deprecated alias of
+                  Reconciling.
                 items:
                   properties:
                     lastTransitionTime:
@@ -3418,9 +3933,21 @@ spec:
                   BackedUp tells if a later one has failed.
                 nullable: true
                 properties:
+                  clusterID:
+                    description: ID of the etcd cluster that it was taken from, in hexadecimal digits.
+                    nullable: true
+                    pattern: ^[0-9a-f]{16}$
+                    type: string
                   name:
                     description: Name of the EtcdBackup.
                     type: string
+                  revision:
+                    description: Revision of etcd in the snapshot.
+                    format: int64
+                    maximum: 9.223372036854775e+18
+                    minimum: -9.223372036854775e+18
+                    nullable: true
+                    type: integer
                   takenAt:
                     description: Time at which the snapshot was taken, in the format of RFC 3339.
                     type: string
@@ -3514,6 +4041,45 @@ spec:
                 minimum: -2147483648.0
                 nullable: true
                 type: integer
+              restoredFrom:
+                description: |-
+                  Data that the cluster started from, at its last restore or recovery. Absent if
+                  it started empty.
+                nullable: true
+                properties:
+                  clusterID:
+                    description: |-
+                      ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
+                      a snapshot of another tool, which does not record it.
+                    nullable: true
+                    pattern: ^[0-9a-f]{16}$
+                    type: string
+                  doubtful:
+                    description: True if no quorum confirmed the snapshot, so that it may lack writes.
+                    type: boolean
+                  key:
+                    description: Key of the snapshot in its store, or the name of the file.
+                    nullable: true
+                    type: string
+                  revision:
+                    description: Last revision in the data, as read from the database itself.
+                    format: int64
+                    maximum: 9.223372036854775e+18
+                    minimum: -9.223372036854775e+18
+                    nullable: true
+                    type: integer
+                  source:
+                    description: |-
+                      Source as it was requested: the snapshot in spec.bootstrap.restore, or the
+                      pod whose volume the cluster was recovered from.
+                    type: string
+                  takenAt:
+                    description: |-
+                      Time at which the snapshot was taken, in RFC 3339 format. For a snapshot of
+                      another tool, the time at which its file was last modified.
+                    nullable: true
+                    type: string
+                type: object
               seats:
                 description: |-
                   State of each seat (pod ordinal). Each seat's own agent publishes it. The
@@ -3575,6 +4141,15 @@ spec:
                     name:
                       description: Name of the seat's pod.
                       type: string
+                    oldMembersLive:
+                      description: |-
+                        Number of the old members of a migration that answer this seat and have a
+                        leader. Absent when there are no old members.
+                      format: int32
+                      maximum: 2147483647.0
+                      minimum: -2147483648.0
+                      nullable: true
+                      type: integer
                     outage:
                       description: |-
                         Name of the time for which the seat's member has known no leader, while
@@ -3636,6 +4211,10 @@ spec:
                 description: Label selector of the cluster's pods, for the scale subresource.
                 nullable: true
                 type: string
+              summary:
+                description: Deprecated alias of phase.
+                nullable: true
+                type: string
               targetVersion:
                 description: etcd version that the members are to run; absent while it is version.
                 nullable: true
@@ -3672,6 +4251,23 @@ spec:
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
+        - message: "spec.bootstrap cannot change, except for join.retire: create another EtcdCluster. It can be removed once status.bootstrapped is true, which for join is when the old members have left"
+          rule: >-
+            (((has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) ==
+            (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.restore)) &&
+            (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) || self.spec.bootstrap.restore ==
+            oldSelf.spec.bootstrap.restore)) && ((has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.join)) == (has(oldSelf.spec.bootstrap) &&
+            has(oldSelf.spec.bootstrap.join)) && (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ||
+            self.spec.bootstrap.join.endpoints == oldSelf.spec.bootstrap.join.endpoints)) &&
+            (has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) ==
+            (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.volumes))) || (has(oldSelf.status) &&
+            ((!(has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) &&
+            !(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) && !(has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.volumes)) && has(oldSelf.status.bootstrapped) &&
+            oldSelf.status.bootstrapped) || ((has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
+            !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) &&
+            oldSelf.status.reason == 'SeatRefused')))
     served: true
     storage: true
     subresources:
@@ -3913,6 +4509,9 @@ spec:
                     description: ID of the etcd cluster that it was taken from, in hexadecimal digits.
                     pattern: ^[0-9a-f]{16}$
                     type: string
+                  doubtful:
+                    description: True if no quorum confirmed it, so that it may lack writes.
+                    type: boolean
                   encrypted:
                     default: false
                     description: True if it is encrypted with age.
@@ -4347,35 +4946,40 @@ spec:
       (!has(object.spec.clusterDomain) || object.spec.clusterDomain ==
       oldObject.spec.clusterDomain) && has(object.spec.defragmentation) == has(oldObject.spec.defragmentation) &&
       (!has(object.spec.defragmentation) || object.spec.defragmentation ==
-      oldObject.spec.defragmentation) && has(object.spec.etcdOptions) ==
-      has(oldObject.spec.etcdOptions) && (!has(object.spec.etcdOptions) || object.spec.etcdOptions ==
-      oldObject.spec.etcdOptions) && has(object.spec.image) == has(oldObject.spec.image) &&
-      (!has(object.spec.image) || object.spec.image == oldObject.spec.image) &&
-      has(object.spec.imagePullSecrets) == has(oldObject.spec.imagePullSecrets) &&
-      (!has(object.spec.imagePullSecrets) || object.spec.imagePullSecrets ==
-      oldObject.spec.imagePullSecrets) && has(object.spec.network) == has(oldObject.spec.network) &&
-      (!has(object.spec.network) || object.spec.network == oldObject.spec.network) &&
-      has(object.spec.paused) == has(oldObject.spec.paused) && (!has(object.spec.paused) ||
-      object.spec.paused == oldObject.spec.paused) && has(object.spec.podDisruptionBudget) ==
-      has(oldObject.spec.podDisruptionBudget) && (!has(object.spec.podDisruptionBudget)
-      || object.spec.podDisruptionBudget == oldObject.spec.podDisruptionBudget) &&
-      has(object.spec.podTemplate) == has(oldObject.spec.podTemplate) &&
-      (!has(object.spec.podTemplate) || object.spec.podTemplate == oldObject.spec.podTemplate) &&
-      has(object.spec.repository) == has(oldObject.spec.repository) &&
-      (!has(object.spec.repository) || object.spec.repository == oldObject.spec.repository) &&
-      has(object.spec.resources) == has(oldObject.spec.resources) && (!has(object.spec.resources) ||
-      object.spec.resources == oldObject.spec.resources) && has(object.spec.service) ==
-      has(oldObject.spec.service) && (!has(object.spec.service) || object.spec.service
-      == oldObject.spec.service) && has(object.spec.serviceAccount) ==
-      has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount) ||
-      object.spec.serviceAccount == oldObject.spec.serviceAccount) && has(object.spec.statefulSetScalePolicy)
-      == has(oldObject.spec.statefulSetScalePolicy) &&
+      oldObject.spec.defragmentation) && has(object.spec.deletionProtection) ==
+      has(oldObject.spec.deletionProtection) && (!has(object.spec.deletionProtection) ||
+      object.spec.deletionProtection == oldObject.spec.deletionProtection) &&
+      has(object.spec.etcdOptions) == has(oldObject.spec.etcdOptions) && (!has(object.spec.etcdOptions) ||
+      object.spec.etcdOptions == oldObject.spec.etcdOptions) && has(object.spec.image) ==
+      has(oldObject.spec.image) && (!has(object.spec.image) || object.spec.image ==
+      oldObject.spec.image) && has(object.spec.imagePullSecrets) ==
+      has(oldObject.spec.imagePullSecrets) && (!has(object.spec.imagePullSecrets) ||
+      object.spec.imagePullSecrets == oldObject.spec.imagePullSecrets) && has(object.spec.network) ==
+      has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
+      oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused) &&
+      (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
+      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
+      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
+      oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
+      oldObject.spec.podTemplate) && has(object.spec.repository) ==
+      has(oldObject.spec.repository) && (!has(object.spec.repository) || object.spec.repository ==
+      oldObject.spec.repository) && has(object.spec.resources) == has(oldObject.spec.resources) &&
+      (!has(object.spec.resources) || object.spec.resources == oldObject.spec.resources)
+      && has(object.spec.scheduling) == has(oldObject.spec.scheduling) &&
+      (!has(object.spec.scheduling) || object.spec.scheduling == oldObject.spec.scheduling) &&
+      has(object.spec.service) == has(oldObject.spec.service) && (!has(object.spec.service)
+      || object.spec.service == oldObject.spec.service) &&
+      has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount) ||
+      object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
+      has(object.spec.statefulSetScalePolicy) == has(oldObject.spec.statefulSetScalePolicy) &&
       (!has(object.spec.statefulSetScalePolicy) || object.spec.statefulSetScalePolicy ==
-      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) == has(oldObject.spec.storage) &&
-      (!has(object.spec.storage) || object.spec.storage == oldObject.spec.storage) &&
-      has(object.spec.tls) == has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls
-      == oldObject.spec.tls) && has(object.spec.version) ==
-      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version == oldObject.spec.version)
+      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
+      has(oldObject.spec.storage) && (!has(object.spec.storage) || object.spec.storage ==
+      oldObject.spec.storage) && has(object.spec.tls) == has(oldObject.spec.tls) &&
+      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) && has(object.spec.version) ==
+      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
+      oldObject.spec.version)
     message: of an EtcdCluster's spec the operator changes the size and nothing else
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -4408,7 +5012,9 @@ spec:
       resources:
       - etcdclusters
   validations:
-  - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete') || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
+  - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))"
+    message: "spec.deletionProtection is true: set it to false before you delete this EtcdCluster"
+  - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && (has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete' || has(oldObject.spec.storage.retention) && oldObject.spec.storage.retention == 'Delete')) || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
     message: "the volumes would be deleted, although storage.whenDeleted is Retain: the operator has not acted on that yet. Try again when status.whenDeleted is Retain; without an operator, --cascade=orphan deletes the EtcdCluster alone"
   - expression: "!(!(namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) && !(has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')) || !(has(oldObject.spec.bootstrap) && has(oldObject.spec.bootstrap.join) && has(oldObject.status) && has(oldObject.status.members)) || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() == 0 || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() > oldObject.status.members.filter(member, member.role == 'Voter' && member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size()"
     message: "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, and wait until the other seats have left (docs/moving-in.md, \"The way back\"). If both are to go, or the old members are gone already: delete it with --cascade=orphan, and then its StatefulSet"
@@ -4509,7 +5115,7 @@ spec:
       - roles
       - rolebindings
   validations:
-  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/cluster' in it.metadata.labels) || (has(it.metadata.ownerReferences) && it.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('etcd.etcd.io/'))))"
+  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/cluster' in it.metadata.labels) || (has(it.metadata.ownerReferences) && it.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('etcd.etcd.io/')))) || (object != null && oldObject != null && request.resource.resource == 'configmaps' && has(oldObject.metadata.labels) && 'app.kubernetes.io/managed-by' in oldObject.metadata.labels && oldObject.metadata.labels['app.kubernetes.io/managed-by'] == 'muster' && 'app.kubernetes.io/instance' in oldObject.metadata.labels && oldObject.metadata.name == oldObject.metadata.labels['app.kubernetes.io/instance'] + '-birth')"
     message: >-
       the operator writes only objects with the label etcd.etcd.io/cluster, or with
       an EtcdCluster as owner
@@ -5293,7 +5899,12 @@ spec:
       (has(oldObject.metadata.labels) && 'etcd.etcd.io/cluster' in
       oldObject.metadata.labels) || (has(oldObject.metadata.ownerReferences) &&
       oldObject.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' &&
-      owner.apiVersion.startsWith('etcd.etcd.io/')))
+      owner.apiVersion.startsWith('etcd.etcd.io/'))) || (object != null && has(oldObject.metadata.labels) &&
+      oldObject.metadata.labels.size() == 2 && 'app.kubernetes.io/name' in
+      oldObject.metadata.labels && oldObject.metadata.labels['app.kubernetes.io/name'] == 'etcd' &&
+      'app.kubernetes.io/instance' in oldObject.metadata.labels && ['0', '1', '2', '3',
+      '4', '5', '6', '7', '8'].exists(seat, oldObject.metadata.name == 'data-' +
+      oldObject.metadata.labels['app.kubernetes.io/instance'] + '-' + seat))
     message: >-
       the operator writes only volume claims that have the label etcd.etcd.io/cluster
       already, or an EtcdCluster as owner

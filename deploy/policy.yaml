@@ -44,35 +44,40 @@ spec:
       (!has(object.spec.clusterDomain) || object.spec.clusterDomain ==
       oldObject.spec.clusterDomain) && has(object.spec.defragmentation) == has(oldObject.spec.defragmentation) &&
       (!has(object.spec.defragmentation) || object.spec.defragmentation ==
-      oldObject.spec.defragmentation) && has(object.spec.etcdOptions) ==
-      has(oldObject.spec.etcdOptions) && (!has(object.spec.etcdOptions) || object.spec.etcdOptions ==
-      oldObject.spec.etcdOptions) && has(object.spec.image) == has(oldObject.spec.image) &&
-      (!has(object.spec.image) || object.spec.image == oldObject.spec.image) &&
-      has(object.spec.imagePullSecrets) == has(oldObject.spec.imagePullSecrets) &&
-      (!has(object.spec.imagePullSecrets) || object.spec.imagePullSecrets ==
-      oldObject.spec.imagePullSecrets) && has(object.spec.network) == has(oldObject.spec.network) &&
-      (!has(object.spec.network) || object.spec.network == oldObject.spec.network) &&
-      has(object.spec.paused) == has(oldObject.spec.paused) && (!has(object.spec.paused) ||
-      object.spec.paused == oldObject.spec.paused) && has(object.spec.podDisruptionBudget) ==
-      has(oldObject.spec.podDisruptionBudget) && (!has(object.spec.podDisruptionBudget)
-      || object.spec.podDisruptionBudget == oldObject.spec.podDisruptionBudget) &&
-      has(object.spec.podTemplate) == has(oldObject.spec.podTemplate) &&
-      (!has(object.spec.podTemplate) || object.spec.podTemplate == oldObject.spec.podTemplate) &&
-      has(object.spec.repository) == has(oldObject.spec.repository) &&
-      (!has(object.spec.repository) || object.spec.repository == oldObject.spec.repository) &&
-      has(object.spec.resources) == has(oldObject.spec.resources) && (!has(object.spec.resources) ||
-      object.spec.resources == oldObject.spec.resources) && has(object.spec.service) ==
-      has(oldObject.spec.service) && (!has(object.spec.service) || object.spec.service
-      == oldObject.spec.service) && has(object.spec.serviceAccount) ==
-      has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount) ||
-      object.spec.serviceAccount == oldObject.spec.serviceAccount) && has(object.spec.statefulSetScalePolicy)
-      == has(oldObject.spec.statefulSetScalePolicy) &&
+      oldObject.spec.defragmentation) && has(object.spec.deletionProtection) ==
+      has(oldObject.spec.deletionProtection) && (!has(object.spec.deletionProtection) ||
+      object.spec.deletionProtection == oldObject.spec.deletionProtection) &&
+      has(object.spec.etcdOptions) == has(oldObject.spec.etcdOptions) && (!has(object.spec.etcdOptions) ||
+      object.spec.etcdOptions == oldObject.spec.etcdOptions) && has(object.spec.image) ==
+      has(oldObject.spec.image) && (!has(object.spec.image) || object.spec.image ==
+      oldObject.spec.image) && has(object.spec.imagePullSecrets) ==
+      has(oldObject.spec.imagePullSecrets) && (!has(object.spec.imagePullSecrets) ||
+      object.spec.imagePullSecrets == oldObject.spec.imagePullSecrets) && has(object.spec.network) ==
+      has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
+      oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused) &&
+      (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
+      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
+      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
+      oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
+      oldObject.spec.podTemplate) && has(object.spec.repository) ==
+      has(oldObject.spec.repository) && (!has(object.spec.repository) || object.spec.repository ==
+      oldObject.spec.repository) && has(object.spec.resources) == has(oldObject.spec.resources) &&
+      (!has(object.spec.resources) || object.spec.resources == oldObject.spec.resources)
+      && has(object.spec.scheduling) == has(oldObject.spec.scheduling) &&
+      (!has(object.spec.scheduling) || object.spec.scheduling == oldObject.spec.scheduling) &&
+      has(object.spec.service) == has(oldObject.spec.service) && (!has(object.spec.service)
+      || object.spec.service == oldObject.spec.service) &&
+      has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount) ||
+      object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
+      has(object.spec.statefulSetScalePolicy) == has(oldObject.spec.statefulSetScalePolicy) &&
       (!has(object.spec.statefulSetScalePolicy) || object.spec.statefulSetScalePolicy ==
-      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) == has(oldObject.spec.storage) &&
-      (!has(object.spec.storage) || object.spec.storage == oldObject.spec.storage) &&
-      has(object.spec.tls) == has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls
-      == oldObject.spec.tls) && has(object.spec.version) ==
-      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version == oldObject.spec.version)
+      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
+      has(oldObject.spec.storage) && (!has(object.spec.storage) || object.spec.storage ==
+      oldObject.spec.storage) && has(object.spec.tls) == has(oldObject.spec.tls) &&
+      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) && has(object.spec.version) ==
+      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
+      oldObject.spec.version)
     message: of an EtcdCluster's spec the operator changes the size and nothing else
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -105,7 +110,9 @@ spec:
       resources:
       - etcdclusters
   validations:
-  - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete') || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
+  - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))"
+    message: "spec.deletionProtection is true: set it to false before you delete this EtcdCluster"
+  - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && (has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete' || has(oldObject.spec.storage.retention) && oldObject.spec.storage.retention == 'Delete')) || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
     message: "the volumes would be deleted, although storage.whenDeleted is Retain: the operator has not acted on that yet. Try again when status.whenDeleted is Retain; without an operator, --cascade=orphan deletes the EtcdCluster alone"
   - expression: "!(!(namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) && !(has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')) || !(has(oldObject.spec.bootstrap) && has(oldObject.spec.bootstrap.join) && has(oldObject.status) && has(oldObject.status.members)) || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() == 0 || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() > oldObject.status.members.filter(member, member.role == 'Voter' && member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size()"
     message: "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, and wait until the other seats have left (docs/moving-in.md, \"The way back\"). If both are to go, or the old members are gone already: delete it with --cascade=orphan, and then its StatefulSet"
@@ -206,7 +213,7 @@ spec:
       - roles
       - rolebindings
   validations:
-  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/cluster' in it.metadata.labels) || (has(it.metadata.ownerReferences) && it.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('etcd.etcd.io/'))))"
+  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/cluster' in it.metadata.labels) || (has(it.metadata.ownerReferences) && it.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('etcd.etcd.io/')))) || (object != null && oldObject != null && request.resource.resource == 'configmaps' && has(oldObject.metadata.labels) && 'app.kubernetes.io/managed-by' in oldObject.metadata.labels && oldObject.metadata.labels['app.kubernetes.io/managed-by'] == 'muster' && 'app.kubernetes.io/instance' in oldObject.metadata.labels && oldObject.metadata.name == oldObject.metadata.labels['app.kubernetes.io/instance'] + '-birth')"
     message: >-
       the operator writes only objects with the label etcd.etcd.io/cluster, or with
       an EtcdCluster as owner
@@ -990,7 +997,12 @@ spec:
       (has(oldObject.metadata.labels) && 'etcd.etcd.io/cluster' in
       oldObject.metadata.labels) || (has(oldObject.metadata.ownerReferences) &&
       oldObject.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' &&
-      owner.apiVersion.startsWith('etcd.etcd.io/')))
+      owner.apiVersion.startsWith('etcd.etcd.io/'))) || (object != null && has(oldObject.metadata.labels) &&
+      oldObject.metadata.labels.size() == 2 && 'app.kubernetes.io/name' in
+      oldObject.metadata.labels && oldObject.metadata.labels['app.kubernetes.io/name'] == 'etcd' &&
+      'app.kubernetes.io/instance' in oldObject.metadata.labels && ['0', '1', '2', '3',
+      '4', '5', '6', '7', '8'].exists(seat, oldObject.metadata.name == 'data-' +
+      oldObject.metadata.labels['app.kubernetes.io/instance'] + '-' + seat))
     message: >-
       the operator writes only volume claims that have the label etcd.etcd.io/cluster
       already, or an EtcdCluster as owner

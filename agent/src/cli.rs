@@ -36,3 +36,13 @@ pub(crate) enum Command {
         target: std::path::PathBuf,
     },
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn released_commands_and_flags_stay() {
+        muster_test_compatibility::assert_commands_kept("muster-agent", &super::Options::command());
+    }
+}

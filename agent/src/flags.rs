@@ -8,7 +8,7 @@
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
-//! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise |
+//! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise or a migration is under way |
 //! | the further options | as the EtcdCluster's spec has them |
 //! | `--initial-cluster` | the plan's: this seat alone, or the members that this one joins |
 //! | `--initial-cluster-state` | the plan's: `new` once in the life of a cluster, else `existing` |
@@ -24,10 +24,6 @@ use muster_api::names::{CLIENT_PORT, Certificate, METRICS_PORT};
 use muster_membership::StartPlan;
 
 use crate::certificates::Certificates;
-
-/// Revisions by which a restored cluster is ahead of its snapshot. A client that has seen later ones than the snapshot must not
-/// take the present for the past: a watch from an old revision ends, and the client lists again.
-const REVISIONS_AHEAD: u64 = 1_000_000_000;
 
 /// The beginning of the flags by which etcd forgets old revisions.
 const COMPACTION: &str = "--auto-compaction-";
@@ -51,6 +47,8 @@ pub(crate) struct SeatFlags<'a> {
     pub(crate) certificates: &'a Certificates,
     /// The common name that the certificate of every member has; none while members that run elsewhere are there.
     pub(crate) common_name: Option<&'a str>,
+    /// True while the old members of a migration are there.
+    pub(crate) migrating: bool,
     /// Further flags, of the EtcdCluster's spec.
     pub(crate) options: &'a [String],
 }
@@ -82,7 +80,8 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     }
     // Whoever only names the usual mode has not asked to keep everything.
     let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
-    if !seat.options.iter().any(differs) {
+    // The leader compacts for all members, and the old cluster may keep its history on purpose.
+    if !seat.migrating && !seat.options.iter().any(differs) {
         flags.extend(USUAL_COMPACTION.map(str::to_owned));
     }
     flags.extend_from_slice(seat.options);
@@ -112,8 +111,8 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
 }
 
 /// The arguments of `etcdutl` that make a data directory from a snapshot. The member and the cluster in it have the IDs that
-/// etcd itself gives them when it starts with the same URL and token.
-pub(crate) fn restore_args(seat: SeatFlags<'_>, token: &str, snapshot: &Path, made: &Path) -> Vec<String> {
+/// etcd itself gives them when it starts with the same URL and token. `bump` is added to its revision.
+pub(crate) fn restore_args(seat: SeatFlags<'_>, token: &str, snapshot: &Path, made: &Path, bump: u64) -> Vec<String> {
     let SeatFlags { name, peer_url, .. } = seat;
     // The database of a member has no hash at its end, by which `etcdutl` would know a snapshot that was handed in.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
@@ -127,7 +126,7 @@ pub(crate) fn restore_args(seat: SeatFlags<'_>, token: &str, snapshot: &Path, ma
         format!("--initial-cluster={name}={peer_url}"),
         format!("--initial-cluster-token={token}"),
         format!("--initial-advertise-peer-urls={peer_url}"),
-        format!("--bump-revision={REVISIONS_AHEAD}"),
+        format!("--bump-revision={bump}"),
         "--mark-compacted".into(),
     ]
 }
@@ -193,6 +192,7 @@ mod tests {
             data_dir: Path::new("/var/lib/etcd/data"),
             peer_url: PEER_URL,
             ipv6: false,
+            migrating: false,
             options: &[],
         }
     }
@@ -384,5 +384,14 @@ mod tests {
     fn the_host_of_a_peer_url_may_be_an_address_of_ipv6() {
         assert_eq!(host_of("http://[fd00::1]:2380"), "[fd00::1]");
         assert_eq!(host_of("nonsense"), "");
+    }
+
+    #[test]
+    fn a_seat_does_not_compact_the_history_of_a_cluster_that_it_migrates() {
+        let compacts = |migrating| {
+            let flags = start_flags(SeatFlags { migrating, ..seat() }, &StartPlan::Resume);
+            flags.iter().any(|flag| flag.starts_with(COMPACTION))
+        };
+        assert!(compacts(false) && !compacts(true));
     }
 }

@@ -32,6 +32,7 @@ mod logs;
 mod one_line;
 mod pod_metrics;
 mod request_counts;
+mod revision;
 mod runtime;
 mod secure_get;
 mod sidecar;

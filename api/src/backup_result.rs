@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::id::HexId;
+use crate::snapshot_source::SnapshotSource;
 
 /// Bytes that the kubelet passes on (`MaxContainerTerminationMessageLength`).
 pub const LONGEST_RESULT: usize = 4096;
@@ -17,6 +18,10 @@ pub enum BackupResult {
     Saved(SavedSnapshot),
     /// The agent of the founding seat has the snapshot, whole.
     HandedIn(SavedSnapshot),
+    /// The agent of the founding seat has a snapshot that another tool wrote.
+    Imported(SnapshotSource),
+    /// This is the snapshot that `--latest-of` stands for.
+    Resolved(SavedSnapshot),
     /// Nothing that looks whole was left behind.
     Failed(BackupFailure),
 }
@@ -54,6 +59,9 @@ pub struct SavedSnapshot {
     /// The schedule that it belongs to; retention counts within it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
+    /// The UID of the EtcdCluster that it was taken from. A copy of a cluster has the same cluster ID, and another UID.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instance: Option<String>,
     /// Seconds that it took.
     #[serde(default)]
     pub seconds: u64,
@@ -122,6 +130,7 @@ mod tests {
             verified: false,
             doubtful: false,
             schedule: Some("nightly".to_owned()),
+            instance: None,
             seconds: 1,
             pruned: (0..pruned)
                 .map(|number| format!("prod/db/20260101T000000Z-{number}"))

@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 
 use crate::id::HexId;
+use crate::snapshot_source::SnapshotSource;
 use crate::transport::Transport;
 
 #[cfg(test)]
@@ -46,6 +47,16 @@ pub mod key {
     /// The snapshot that the cluster is to be formed from, as people call it; absent if it begins empty.
     pub const SNAPSHOT: &str = "snapshot";
 
+    /// The snapshot that the EtcdCluster's spec names. If the cluster is abandoned, the next one starts from it.
+    pub const RESTORE: &str = "restore";
+    /// The key that `restore.latestOf` was resolved to, so that every attempt restores the same snapshot.
+    pub const RESOLVED: &str = "resolved";
+    /// The data that the formed cluster started from, as JSON.
+    pub const RESTORED_FROM: &str = "restoredFrom";
+    /// The ID of a cluster that had formed before the present EtcdCluster was created.
+    pub const INHERITED: &str = "inherited";
+    /// The namespace in which the operator saw the record first. A record in another one is a copy.
+    pub const HOME: &str = "home";
     /// The outage in which a person has ordered to go on from one seat's data: `status.seats[].outage` of that seat.
     pub const RECOVER: &str = "recover";
     /// The IDs of the clusters with whose data this one and those before it began, after such orders: the last one before it is
@@ -62,7 +73,7 @@ pub mod key {
     /// The value of [`VOLUME`] while no volume has the claim: its last one gave it back.
     pub const NO_VOLUME: &str = "none";
 
-    /// The keys that this release knows; others are kept as they are.
+    /// The keys that are fields of a record. Others, such as those that only the operator reads, are kept as they are.
     pub const KNOWN: &[&str] = &[
         PHASE,
         OWNER,
@@ -76,6 +87,8 @@ pub mod key {
         VERSION,
         TLS,
         SNAPSHOT,
+        RESTORE,
+        RESTORED_FROM,
         RECOVER,
         PREDECESSORS,
         BEGUN,
@@ -102,6 +115,10 @@ pub struct BirthRecord {
     pub transport: Transport,
     /// The snapshot that the cluster is to be formed from, as people call it: its founder waits until somebody hands it in.
     pub snapshot: Option<String>,
+    /// The snapshot that the EtcdCluster's spec names.
+    pub restore: Option<String>,
+    /// The data that the formed cluster started from.
+    pub restored_from: Option<SnapshotSource>,
     /// The outage in which a person has ordered to go on from one seat's data.
     pub recover: Option<String>,
     /// The clusters that went on as this one, after such orders; the last one is the one whose data it began with.
@@ -186,6 +203,8 @@ impl BirthRecord {
             version: None,
             transport: Transport::Plain,
             snapshot: None,
+            restore: None,
+            restored_from: None,
             recover: None,
             predecessors: vec![],
             begun: false,
@@ -232,14 +251,15 @@ impl BirthRecord {
     }
 
     /// The record in effect: a cluster that a person gave up leaves it
-    /// unclaimed, and then nobody attests that older volumes are absent. If it was formed, the snapshot that it began
-    /// with is long past.
+    /// unclaimed, and then nobody attests that older volumes are absent. The next cluster starts from the snapshot in the spec,
+    /// or from one that was still awaited; never from the data of the abandoned one.
     pub fn effective(&self) -> Self {
         if self.is_given_up() {
-            let formed = matches!(self.phase, Founding::Formed(_));
+            let awaited = matches!(self.phase, Founding::Claimed(_)) && self.predecessors.is_empty();
             Self {
                 no_older_volumes: false,
-                snapshot: self.snapshot.clone().filter(|_| !formed),
+                snapshot: self.restore.clone().or(self.snapshot.clone().filter(|_| awaited)),
+                restored_from: None,
                 phase: Founding::Unclaimed,
                 ..self.clone()
             }
@@ -262,6 +282,11 @@ impl BirthRecord {
             version: read.text(key::VERSION),
             transport: transport(read.text(key::TLS).as_deref()),
             snapshot: read.text(key::SNAPSHOT),
+            restore: read.text(key::RESTORE),
+            // No decision depends on it, so it is no reason to refuse the record.
+            restored_from: read
+                .text(key::RESTORED_FROM)
+                .and_then(|json| serde_json::from_str(&json).ok()),
             recover: read.text(key::RECOVER),
             predecessors: read.ids(key::PREDECESSORS)?,
             begun: read.text(key::BEGUN).as_deref() == Some("true"),
@@ -284,20 +309,23 @@ impl BirthRecord {
         put(key::PHASE, phase.to_owned());
         put(key::OWNER, self.owner.clone());
         put(key::NO_OLDER_VOLUMES, self.no_older_volumes.to_string());
-        if let Some(namespace) = &self.namespace {
-            put(key::NAMESPACE, namespace.clone());
-        }
-        if let Some(version) = &self.version {
-            put(key::VERSION, version.clone());
-        }
-        if let Some(text) = transport_text(self.transport) {
-            put(key::TLS, text.to_owned());
-        }
-        if let Some(snapshot) = &self.snapshot {
-            put(key::SNAPSHOT, snapshot.clone());
-        }
-        if let Some(outage) = &self.recover {
-            put(key::RECOVER, outage.clone());
+        let restored_from = self.restored_from.as_ref();
+        let texts = [
+            (key::NAMESPACE, self.namespace.clone()),
+            (key::VERSION, self.version.clone()),
+            (key::TLS, transport_text(self.transport).map(str::to_owned)),
+            (key::SNAPSHOT, self.snapshot.clone()),
+            (key::RESTORE, self.restore.clone()),
+            (
+                key::RESTORED_FROM,
+                restored_from.and_then(|source| serde_json::to_string(source).ok()),
+            ),
+            (key::RECOVER, self.recover.clone()),
+        ];
+        for (key, text) in texts {
+            if let Some(text) = text {
+                put(key, text);
+            }
         }
         if !self.predecessors.is_empty() {
             let ids: Vec<_> = self.predecessors.iter().map(ToString::to_string).collect();

@@ -16,6 +16,7 @@ use crate::backup::restore::Bootstrap;
 use crate::backup::rules::{one_origin, same_bootstrap};
 use crate::bounds::MAX_SIZE;
 use crate::defragmentation::Defragmentation;
+use crate::deprecated::{Scheduling, one_placement, one_retention};
 use crate::network::Network;
 use crate::rules;
 use crate::status::EtcdClusterStatus;
@@ -48,9 +49,10 @@ use crate::tls::Tls;
     printcolumn(name = "Status", type_ = "string", json_path = ".status.phase", description = "State of the cluster in one word, for example Ready, Growing or QuorumLost"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Cause of what is out of order in one word, for example Unschedulable; empty while nothing is"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdCluster was created"),
-    validation = rules::name()
+    validation = rules::name(),
+    validation = same_bootstrap()
 )]
-#[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = same_bootstrap(), validation = one_origin())]
+#[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterSpec {
     /// Desired number of members, from 0 to 9. Prefer an odd number: an even
@@ -66,6 +68,12 @@ pub struct EtcdClusterSpec {
     /// leave as before. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
+
+    /// True to make the API server refuse the deletion of this EtcdCluster. It needs
+    /// the admission policies, and does not protect against the deletion of the
+    /// namespace or the CRD. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deletion_protection: bool,
 
     /// Policy for a StatefulSet that somebody scales past the EtcdCluster, as
     /// kubectl scale statefulset does. With Adopt its replicas become the size;
@@ -132,6 +140,11 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
 
+    /// Deprecated: set these fields in podTemplate.spec. A field that is set in both
+    /// places is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scheduling: Option<Scheduling>,
+
     /// Additions to the Service that clients use, in the form of a Service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceTemplate>,
@@ -169,9 +182,9 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defragmentation: Option<Defragmentation>,
 
-    /// Origin of the data of a new cluster. It cannot change, but for join.retire, and
-    /// the rest counts only until the cluster is formed. Default: the cluster begins
-    /// empty.
+    /// Origin of the data of a new cluster. It cannot change, except for join.retire,
+    /// and can be removed once status.bootstrapped is true. Default: the cluster
+    /// starts empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bootstrap: Option<Bootstrap>,
 }
@@ -263,7 +276,8 @@ impl LogLevel {
 #[x_kube(
     validation = rules::ephemeral_without_claim(),
     validation = rules::same_kind_of_storage(),
-    validation = rules::same_volume_metadata()
+    validation = rules::same_volume_metadata(),
+    validation = one_retention()
 )]
 #[serde(rename_all = "camelCase")]
 pub struct Storage {
@@ -284,11 +298,15 @@ pub struct Storage {
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,
 
-    /// Retention policy for all volumes when the EtcdCluster is deleted. With
-    /// Retain, a new EtcdCluster of the same name resumes the cluster from
-    /// them. Default: Retain.
-    #[serde(default)]
-    pub when_deleted: Retention,
+    /// Retention policy for all volumes, the TLS Secrets and the root password when
+    /// the EtcdCluster is deleted. With Retain, a new EtcdCluster of the same name
+    /// resumes the cluster from them. Default: Retain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when_deleted: Option<Retention>,
+
+    /// Deprecated alias of whenDeleted. Different values in both are refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention: Option<Retention>,
 
     /// Retention policy for the volume of a seat (pod ordinal) that was scaled
     /// away. With Delete, it is deleted once the member has left and the pod is
@@ -355,6 +373,8 @@ impl EtcdClusterSpec {
         Self {
             size,
             paused: false,
+            deletion_protection: false,
+            scheduling: None,
             stateful_set_scale_policy: StatefulSetScalePolicy::default(),
             version: None,
             repository: None,

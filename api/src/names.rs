@@ -48,6 +48,8 @@ pub const BACKUP_OF: &str = "etcd.etcd.io/backup-of";
 pub const BACKUP_SCHEDULE: &str = "etcd.etcd.io/backup-schedule";
 /// Label of EtcdBackups that have ended, and of their Jobs: the phase. The operator does not watch them any more.
 pub const BACKUP_ENDED: &str = "etcd.etcd.io/backup-ended";
+/// Annotation of an EtcdBackup that has finished: a copy of its status, as JSON.
+pub const BACKUP_RESULT: &str = "etcd.etcd.io/backup-result";
 /// Annotation of a schedule's Jobs: the spec of the EtcdBackup that each of them is.
 pub const BACKUP_SPEC: &str = "etcd.etcd.io/backup-spec";
 
@@ -273,8 +275,7 @@ impl Names {
 
     /// [`Self::selector`] as a label selector's text.
     pub fn selector_text(&self) -> String {
-        let pairs: Vec<_> = self.selector().iter().map(|(k, v)| format!("{k}={v}")).collect();
-        pairs.join(",")
+        selector_text(&self.selector())
     }
 
     /// The labels of every object of this cluster. Those of `app.kubernetes.io` are for people. `instance` is not
@@ -310,6 +311,12 @@ pub fn search_domain<'a>(resolv_conf: &'a str, namespace: &str) -> Option<&'a st
         .flat_map(str::split_whitespace)
         .find_map(|entry| entry.strip_prefix(prefix.as_str()))
         .map(|domain| domain.trim_end_matches('.'))
+}
+
+/// The label selector that matches these labels, as text.
+pub fn selector_text(labels: &BTreeMap<String, String>) -> String {
+    let pairs: Vec<_> = labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    pairs.join(",")
 }
 
 /// The field manager with which the agent in `pod` publishes its own status.

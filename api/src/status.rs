@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::auth::AuthStatus;
 use crate::id::HexId;
+use crate::snapshot_source::SnapshotSource;
 
 /// The observed state of an etcd cluster.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
@@ -26,6 +27,10 @@ pub struct EtcdClusterStatus {
     /// Blocked, Refused or Invalid. The conditions have the details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
+
+    /// Deprecated alias of phase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
     /// Cause of what is out of order, in one CamelCase word of a fixed list
     /// (docs/operations.md), for example Unschedulable or ImagePullBackOff;
     /// absent while nothing is. The condition Degraded or Stalled has the
@@ -34,9 +39,10 @@ pub struct EtcdClusterStatus {
     pub reason: Option<String>,
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded,
     /// QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
-    /// CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored, PlainText,
-    /// EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
-    /// VolumesOutdated and VolumesTooSmall.
+    /// CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored,
+    /// PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
+    /// VolumesOutdated and VolumesTooSmall. Progressing is a deprecated alias of
+    /// Reconciling.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,
@@ -68,6 +74,16 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32))]
     pub volume_size: Option<String>,
+
+    /// True once spec.bootstrap has done its work and may be removed: the cluster has
+    /// formed, and the old members of a migration have left.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bootstrapped: bool,
+
+    /// Data that the cluster started from, at its last restore or recovery. Absent if
+    /// it started empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_from: Option<SnapshotSource>,
     /// ID of the etcd cluster, in hexadecimal digits. The agent beside the
     /// leader publishes it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
@@ -100,6 +116,15 @@ pub struct EtcdClusterStatus {
     pub seats: Vec<SeatStatus>,
 }
 
+impl EtcdClusterStatus {
+    /// The pods whose data was found to differ from that of most members.
+    #[must_use]
+    pub fn differing_seats(&self) -> Vec<String> {
+        let differing = self.seats.iter().filter(|seat| seat.differs_at.is_some());
+        differing.map(|seat| seat.name.clone()).collect()
+    }
+}
+
 /// The last good backup of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -108,6 +133,12 @@ pub struct LastBackup {
     pub name: String,
     /// Time at which the snapshot was taken, in the format of RFC 3339.
     pub taken_at: String,
+    /// Revision of etcd in the snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<i64>,
+    /// ID of the etcd cluster that it was taken from, in hexadecimal digits.
+    #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<HexId>,
 }
 
 /// An entry of etcd's member list.
@@ -213,6 +244,10 @@ pub struct SeatStatus {
     /// (docs/recovery.md).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<String>,
+    /// Number of the old members of a migration that answer this seat and have a
+    /// leader. Absent when there are no old members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub old_members_live: Option<i32>,
 }
 
 /// Phase of a seat.

@@ -73,6 +73,9 @@ pub struct StatusReport {
     /// Number of learners that were added for the seat since it voted last: each gets twice the patience of the one before.
     #[serde(default)]
     pub join_attempts: u32,
+    /// Revision of the data on a volume that is to be adopted; none for any other volume.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub adoptable_revision: Option<u64>,
     /// True if the API server has not answered the agent lately.
     #[serde(default)]
     pub cut_off: bool,
@@ -152,6 +155,7 @@ mod tests {
                 since: -1,
                 hash: 7,
             }],
+            adoptable_revision: None,
         };
         let expected = serde_json::json!({
             "cluster": "db", "namespace": "ns", "seat": 1, "pod": "db-1", "podUID": "u", "volume": "v", "hasData": true,

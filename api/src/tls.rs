@@ -67,6 +67,22 @@ pub struct Tls {
     #[schemars(length(max = 7), regex(pattern = rules::DURATION_FORM))]
     #[x_kube(validation = rules::certificate_duration())]
     pub certificate_duration: Option<String>,
+
+    /// Step before which a CA rotation waits. BeforeSigning: etcd keeps its certificate
+    /// of the old CA, so clients need not trust the new one yet. BeforeRetiring: etcd
+    /// still accepts client certificates of the old CA. A hold ends when a certificate
+    /// would otherwise expire. Default: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_rotation: Option<RotationHold>,
+}
+
+/// Step before which a CA rotation waits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum RotationHold {
+    /// The new CA does not sign. If it signs already, the old CA is not retired.
+    BeforeSigning,
+    /// The old CA stays trusted.
+    BeforeRetiring,
 }
 
 /// Source of a cluster's certificates.

@@ -81,6 +81,9 @@ pub const DEFRAGMENTATION: &str = "etcd.etcd.io/defragmentation";
 /// and they outlive it here: members of those clusters may come back at any time, and must not serve beside this one.
 pub const PREDECESSORS: &str = "etcd.etcd.io/predecessors";
 
+/// Annotation: the pods whose data differs from that of most members. A change makes the operator update the cluster's
+/// CronJobs, which must not take snapshots from them.
+pub const DIFFERING: &str = "etcd.etcd.io/differing";
 /// Annotation: the time at which the operator last missed a pod; see `plan/missing_pods.rs` there.
 pub const PODS_MISSED: &str = "etcd.etcd.io/pods-missed";
 
@@ -103,6 +106,7 @@ pub const ANNOTATIONS: &[&str] = &[
     RETIRE,
     DEFRAGMENTATION,
     PREDECESSORS,
+    DIFFERING,
 ];
 
 /// The operator's intention to shrink from one number of seats to a smaller

@@ -189,3 +189,46 @@ fn both_checks_of_etcd_options_agree() {
         assert_eq!(here, there, "{option}");
     }
 }
+
+#[test]
+fn a_deprecated_alias_is_refused_only_if_it_conflicts() {
+    let placed = |field: &str, value: Value| {
+        let pod = json!({ "spec": { field: value } });
+        new(json!({ "size": 3, "scheduling": { "nodeSelector": { "a": "b" } }, "podTemplate": pod }))
+    };
+    assert_eq!(placed("priorityClassName", json!("high")), [""; 0]);
+    assert!(placed("nodeSelector", json!({ "c": "d" }))[0].contains("remove it from scheduling"));
+    let retained =
+        |policy: &str| new(json!({ "size": 3, "storage": { "retention": "Delete", "whenDeleted": policy } }));
+    assert_eq!(retained("Delete"), [""; 0]);
+    assert!(retained("Retain")[0].contains("they differ"));
+}
+
+#[test]
+fn bootstrap_is_removed_only_when_it_is_done_and_replaced_only_for_refused_volumes() {
+    let object = |bootstrap: &Value, status: &Value| {
+        let spec = json!({ "size": 3, "version": "3.6.16", "storage": {}, "bootstrap": bootstrap });
+        json!({ "metadata": { "name": "db" }, "spec": spec, "status": status })
+    };
+    let (restore, volumes, none) = (
+        json!({ "restore": { "backupName": "b" } }),
+        json!({ "volumes": {} }),
+        json!({}),
+    );
+    let (done, refused) = (
+        json!({ "bootstrapped": true, "clusterID": "1" }),
+        json!({ "reason": "SeatRefused" }),
+    );
+    let serves = json!({ "reason": "SeatRefused", "clusterID": "1" });
+    for (before, after, status, accepted) in [
+        (&restore, &none, &done, true),
+        (&restore, &none, &serves, false),
+        (&none, &restore, &done, false),
+        (&none, &volumes, &refused, true),
+        (&none, &volumes, &serves, false),
+        (&restore, &volumes, &done, false),
+    ] {
+        let said = said_of(&object(after, status), Some(&object(before, status)));
+        assert_eq!(said.is_empty(), accepted, "{before} to {after} with {status}: {said:?}");
+    }
+}

@@ -30,6 +30,8 @@ pub(crate) enum BackupCommand {
     Save(SaveArguments),
     /// Give a saved snapshot to the seat that founds a new cluster from it
     Restore(RestoreArguments),
+    /// Print the key of the snapshot that --latest-of stands for
+    Resolve(ResolveArguments),
     /// Copy this program and age to a folder, for a container with etcd's image: `save --verify` needs both
     Install {
         /// The folder; it has to exist
@@ -80,7 +82,7 @@ pub(crate) struct ResultArguments {
 #[derive(Debug, Clone, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Choice {
-    /// The key of a snapshot, as `list` shows it
+    /// The key of a snapshot, as `list` shows it, or the path of a snapshot that another tool has stored
     #[arg(long)]
     pub(crate) key: Option<String>,
     /// The newest snapshot of this cluster
@@ -112,6 +114,12 @@ pub(crate) struct SaveArguments {
     /// The schedule that the snapshot belongs to
     #[arg(long, value_name = "NAME")]
     pub(crate) schedule: Option<String>,
+    /// The UID of the EtcdCluster; retention deletes no snapshot of another one
+    #[arg(long, value_name = "UID")]
+    pub(crate) instance: Option<String>,
+    /// Mark the snapshot as doubtful, because the members' data differs and no majority agrees
+    #[arg(long)]
+    pub(crate) doubtful: bool,
     #[command(flatten)]
     pub(crate) keep: Keep,
     #[command(flatten)]
@@ -145,6 +153,9 @@ pub(crate) struct RestoreArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
+    /// Accept a snapshot of another tool whose hash is missing or wrong, such as a copy of member/snap/db
+    #[arg(long, conflicts_with = "latest_of")]
+    pub(crate) skip_hash_check: bool,
     /// URL of the founding seat that takes the snapshot, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,
@@ -157,6 +168,18 @@ pub(crate) struct RestoreArguments {
     pub(crate) result: ResultArguments,
 }
 
+/// The arguments of `resolve`.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ResolveArguments {
+    #[command(flatten)]
+    pub(crate) store: StoreArguments,
+    /// The cluster whose newest snapshot is meant
+    #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
+    pub(crate) latest_of: String,
+    #[command(flatten)]
+    pub(crate) result: ResultArguments,
+}
+
 /// The arguments of `fetch`.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct FetchArguments {
@@ -164,6 +187,9 @@ pub(crate) struct FetchArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
+    /// Accept a snapshot of another tool whose hash is missing or wrong, such as a copy of member/snap/db
+    #[arg(long, conflicts_with = "latest_of")]
+    pub(crate) skip_hash_check: bool,
     /// The file to write; there must be none of this name
     pub(crate) file: PathBuf,
 }
@@ -231,5 +257,10 @@ mod tests {
         ] {
             assert!(parse(line).is_err(), "{line}");
         }
+    }
+
+    #[test]
+    fn released_commands_and_flags_stay() {
+        muster_test_compatibility::assert_commands_kept("muster-backup", &Invocation::command());
     }
 }

@@ -4,22 +4,21 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::time::Duration;
 
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::snapshot_source::SnapshotSource;
 
 use crate::cli::FetchArguments;
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
-use crate::stored::pass_on;
 
 /// Carries the command out.
 ///
 /// # Errors
 /// There is such a file, it cannot be written, or the store does not give the snapshot.
-pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Result<SavedSnapshot, BackupError> {
+pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Result<SnapshotSource, BackupError> {
     let path = &arguments.file;
     let unwritten = |error: io::Error| BackupError::setting(format!("{} cannot be written: {error}", path.display()));
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let snapshot = store.chosen(&arguments.choice).await?;
+    let snapshot = store.chosen(&arguments.choice, arguments.skip_hash_check).await?;
     if path.exists() {
         return Err(unwritten(io::ErrorKind::AlreadyExists.into()));
     }
@@ -27,11 +26,10 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
     // Only its owner may read it: it has all keys and values.
     let mut file = tempfile::NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).map_err(unwritten)?;
     let settings = arguments.store.settings.as_deref();
-    pass_on(&store, settings, &snapshot, async |part| {
-        file.write_all(&part).map_err(unwritten)
-    })
-    .await?;
+    snapshot
+        .pass_on(&store, settings, async |part| file.write_all(&part).map_err(unwritten))
+        .await?;
     file.as_file().sync_all().map_err(unwritten)?;
     file.persist_noclobber(path).map_err(|error| unwritten(error.error))?;
-    Ok(snapshot)
+    Ok(snapshot.source())
 }

@@ -8,7 +8,16 @@ use crate::cli::ListArguments;
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
 
-const HEAD: [&str; 6] = ["KEY", "TAKEN AT", "REVISION", "SIZE", "STORED", "ETCD"];
+const HEAD: [&str; 8] = [
+    "KEY",
+    "TAKEN AT",
+    "REVISION",
+    "SIZE",
+    "STORED",
+    "ETCD",
+    "CLUSTER ID",
+    "NOTE",
+];
 
 /// Carries the command out, and returns the table.
 ///
@@ -29,6 +38,8 @@ fn table(entries: &[SavedSnapshot]) -> String {
             size(entry.size),
             size(entry.stored_size),
             entry.etcd_version.clone(),
+            entry.cluster_id.to_string(),
+            if entry.doubtful { "doubtful: no quorum" } else { "" }.to_owned(),
         ]
     };
     let rows: Vec<_> = [HEAD.map(str::to_owned)]

@@ -9,12 +9,14 @@
 //! a snapshot without its entry does not exist, and the last bytes are passed on only when all others were right.
 
 mod age;
+mod chosen;
 mod cli;
 mod error;
 mod etcd;
 mod fetch;
 mod install;
 mod interrupt;
+mod latest;
 mod list;
 mod restore;
 mod retention;
@@ -31,6 +33,7 @@ use std::time::Duration;
 
 use clap::Parser as _;
 use muster_api::backup_result::BackupResult;
+use muster_api::snapshot_source::SnapshotSource;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -38,6 +41,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use cli::{BackupCommand, Invocation, TERMINATION_LOG};
 use error::BackupError;
 use interrupt::unless;
+use store::SnapshotStore;
 
 fn main() -> ExitCode {
     let options = match Invocation::try_parse() {
@@ -67,7 +71,10 @@ fn start(options: Invocation) -> Result<(), BackupError> {
         .enable_all()
         .build()
         .map_err(unusable)?;
-    runtime.block_on(run(options.command, Duration::from_secs(options.patience)))
+    let done = runtime.block_on(run(options.command, Duration::from_secs(options.patience)));
+    // A thread that unpacks may wait for the store, which nothing drives any more.
+    runtime.shutdown_background();
+    done
 }
 
 async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupError> {
@@ -79,17 +86,27 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
         }
         BackupCommand::Restore(arguments) => {
             let handed_in = unless(&told, restore::run(&arguments, patience)).await;
-            conclude(&arguments.result.file, handed_in.map(BackupResult::HandedIn))
+            conclude(&arguments.result.file, handed_in)
+        }
+        BackupCommand::Resolve(arguments) => {
+            let latest = async {
+                let store = SnapshotStore::open(&arguments.store, patience)?;
+                store.latest(&arguments.latest_of).await
+            };
+            let latest = unless(&told, latest).await;
+            if let Ok(snapshot) = &latest {
+                _ = writeln!(io::stdout(), "{}", snapshot.key);
+            }
+            conclude(&arguments.result.file, latest.map(BackupResult::Resolved))
         }
         BackupCommand::Install { folder } => install::run(&folder),
         BackupCommand::Fetch(arguments) => {
             let fetched = unless(&told, fetch::run(&arguments, patience)).await?;
-            tracing::info!(
-                "{}: {} bytes of {}",
-                arguments.file.display(),
-                fetched.size,
-                fetched.key
-            );
+            let source = SnapshotSource {
+                source: arguments.file.display().to_string(),
+                ..fetched
+            };
+            tracing::info!("wrote {}", source.describe());
             Ok(())
         }
         BackupCommand::List(arguments) => {

@@ -12,14 +12,14 @@ use http_body_util::{BodyExt as _, Empty};
 use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::backup_result::{BackupResult, SavedSnapshot};
 use muster_api::version::Version;
 
+use crate::chosen::ChosenSnapshot;
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::seat::{Body, Broken, FoundingSeat};
 use crate::store::SnapshotStore;
-use crate::stored::pass_on;
 
 /// Pause before the seat is asked again.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -42,17 +42,25 @@ enum Setback {
 ///
 /// # Errors
 /// The seat does not take the snapshot, or the store does not give it.
-pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<SavedSnapshot, BackupError> {
+pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
-    let snapshot = store.chosen(&arguments.choice).await?;
-    is_readable_for(&snapshot, arguments.etcd_version)?;
-    tracing::info!("the snapshot {} goes to {}", snapshot.key, arguments.to);
+    let snapshot = store.chosen(&arguments.choice, arguments.skip_hash_check).await?;
+    let result = match &snapshot {
+        ChosenSnapshot::Own(saved) => {
+            is_readable_for(saved, arguments.etcd_version)?;
+            BackupResult::HandedIn(saved.clone())
+        }
+        // The seat reads its version from the database.
+        ChosenSnapshot::Foreign { .. } => BackupResult::Imported(snapshot.source()),
+    };
+    let key = snapshot.source().key.unwrap_or_default();
+    tracing::info!("the snapshot {key} goes to {}", arguments.to);
     let mut left = MORE_ATTEMPTS;
     loop {
         wait_for(&seat, patience).await?;
         match hand_in(&seat, &store, &snapshot, arguments, patience).await {
-            Ok(()) => return Ok(snapshot),
+            Ok(()) => return Ok(result),
             Err(Setback::Busy) => tracing::info!("the seat is receiving another snapshot"),
             Err(Setback::Passing(error)) if left > 0 => {
                 tracing::warn!("{error}; once more");
@@ -110,7 +118,7 @@ async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupE
 async fn hand_in(
     seat: &FoundingSeat,
     store: &SnapshotStore,
-    snapshot: &SavedSnapshot,
+    snapshot: &ChosenSnapshot,
     arguments: &RestoreArguments,
     patience: Duration,
 ) -> Result<(), Setback> {
@@ -118,8 +126,9 @@ async fn hand_in(
     let mut connection = seat.connect().await.map_err(broken)?;
     let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
     let body: Body = body.boxed();
-    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some(snapshot.size), body));
-    let feed = pass_on(store, arguments.store.settings.as_deref(), snapshot, async |part| {
+    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some(snapshot), body));
+    // It owns the sender: a body of unknown length ends when that is dropped.
+    let feed = snapshot.pass_on(store, arguments.store.settings.as_deref(), async move |part| {
         let sent = tokio::time::timeout(patience, parts.send_data(part)).await;
         match sent {
             Ok(Ok(())) => Ok(()),
@@ -178,6 +187,7 @@ mod tests {
                 verified: false,
                 doubtful: false,
                 schedule: None,
+                instance: None,
                 seconds: 0,
                 pruned: vec![],
             };

@@ -10,9 +10,17 @@ use crate::cli::Keep;
 /// The snapshots of `new`'s schedule that nothing keeps, the oldest first. Doubtful ones are worth nothing once `new` has all writes, and
 /// take no place of another one. `new` stays, and so does one whose time cannot be read,
 /// or is later: a clock was wrong, and it must take no other's place. Snapshots of an earlier cluster of the same name may be
-/// the last that are left of it.
+/// the last that are left of it. A cluster whose volumes were copied or rolled back has the same cluster ID as the original,
+/// so snapshots of another EtcdCluster stay, too, and so do those with writes that `new` lacks.
 pub(crate) fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
-    let ours = |entry: &SavedSnapshot| entry.schedule == new.schedule && entry.cluster_id == new.cluster_id;
+    let ours = |entry: &SavedSnapshot| {
+        // Entries of format version 2 name no instance.
+        let same_instance = entry.instance.is_none() || entry.instance == new.instance;
+        entry.schedule == new.schedule
+            && entry.cluster_id == new.cluster_id
+            && same_instance
+            && entry.revision <= new.revision
+    };
     let of_schedule = entries
         .into_iter()
         .filter(|entry| ours(entry) && entry.taken_at <= new.taken_at);
@@ -118,6 +126,7 @@ mod tests {
             schedule: schedule.map(str::to_owned),
             seconds: 0,
             pruned: vec![],
+            instance: None,
         };
         let entry = |hour: u32, schedule: Option<&str>| of_cluster(hour, schedule, 1);
         // A clock that was wrong: the newest by its time is not the new one.

@@ -11,6 +11,7 @@ use hyper::client::conn::http1::SendRequest;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
+use muster_api::snapshot_source::SOURCE_HEADER;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -18,6 +19,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use url::Url;
 
+use crate::chosen::ChosenSnapshot;
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
 
@@ -113,21 +115,24 @@ async fn begin(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> 
 }
 
 impl SeatConnection {
-    /// Makes a request whose body has `length` bytes, if it has any. Returns the answer's code and its sentence.
+    /// Makes a request whose body is `snapshot`, if it has one. Returns the answer's code and its sentence.
     ///
     /// # Errors
     /// There is no answer.
     pub(crate) async fn ask(
         &mut self,
         method: Method,
-        length: Option<u64>,
+        snapshot: Option<&ChosenSnapshot>,
         body: Body,
     ) -> Result<(StatusCode, String), Broken> {
         let mut request = Request::builder()
             .method(method)
             .uri(&self.path)
             .header(HOST, &self.host);
-        if let Some(length) = length {
+        if let Some(snapshot) = snapshot {
+            request = request.header(SOURCE_HEADER, snapshot.source().to_header());
+        }
+        if let Some(length) = snapshot.and_then(ChosenSnapshot::size) {
             request = request.header(CONTENT_LENGTH, length);
         }
         let answer = self

@@ -1,7 +1,7 @@
 //! Volumes that came from elsewhere, by a clone or a snapshot, and that the spec wants taken over: a new cluster begins with
 //! their data, and the original, which may still run, notices nothing.
 //!
-//! The data never starts as it is. The lowest seat that has some founds a cluster with its database, as after a lost quorum
+//! The data never starts as it is. The seat with the highest revision founds a cluster with its database, as after a lost quorum
 //! ([`recovery`]); the others set theirs aside and join.
 
 use muster_reasons::Reason;
@@ -58,7 +58,8 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
     }
 }
 
-/// The lowest seat with data founds. One that has not reported may have some.
+/// The seat with the highest revision founds, and of several the lowest: a volume may be of a member that was behind. A seat
+/// that has not reported may have more.
 fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft> {
     let again = |reason, why: String| wait_to_bootstrap(reason, &why).reading([Need::Peers]);
     let peers = observed
@@ -66,7 +67,7 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
         .need(now, &[Need::Peers, Need::Birth, Need::Workload], |cause| {
             unread(cause, "whether a lower seat has data is not known").reading([Need::Peers])
         })?;
-    for seat in wanted.seats().take_while(|seat| *seat < observed.me.seat) {
+    for seat in wanted.seats().filter(|seat| *seat != observed.me.seat) {
         match peers.get(&seat).and_then(|peer| peer.agent.fresh(now)) {
             None => {
                 return Err(again(
@@ -75,8 +76,14 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
                 ));
             }
             Some(report) if report.has_data => {
-                let why = format!("{seat} has data, too, and goes first");
-                return Err(again(Reason::WaitingForFounder, why));
+                let Some(revision) = report.foreign_revision else {
+                    let why = format!("{seat} has data, too, and has not reported its revision");
+                    return Err(again(Reason::OlderDataPossible, why));
+                };
+                if (revision, observed.me.seat) > (observed.disk.foreign_revision, seat) {
+                    let why = format!("{seat} has data up to revision {revision}, and goes first");
+                    return Err(again(Reason::WaitingForFounder, why));
+                }
             }
             Some(_) => {}
         }

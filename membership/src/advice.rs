@@ -20,10 +20,15 @@ fn kubectl(me: &Me) -> String {
     }
 }
 
-/// The command that gives a lost cluster up, so that its seats found an empty one.
-pub(crate) fn start_over(me: &Me, cluster: ClusterId) -> String {
+/// The command that gives a lost cluster up, so that its seats bootstrap another: from `restore`, the snapshot in the
+/// spec, or empty.
+pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> String {
+    let aim = match restore {
+        Some(snapshot) => format!("to restore from {snapshot}"),
+        None => "to start over with an empty store".to_owned(),
+    };
     format!(
-        "to start over with an empty store: {} patch configmap {}-birth --type merge -p '{{\"data\":{{\"abandoned\":\"{cluster}\"}}}}'",
+        "{aim}: {} patch configmap {}-birth --type merge -p '{{\"data\":{{\"abandoned\":\"{cluster}\"}}}}'",
         kubectl(me),
         me.cluster_name(),
     )

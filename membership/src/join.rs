@@ -70,6 +70,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
 
 /// Every volume that could be asked is empty. Only a person can know that none is left elsewhere.
 fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
+    let restore = observed.known_record().and_then(|birth| birth.restore.as_deref());
     let what = if formed {
         "was formed"
     } else {
@@ -80,7 +81,7 @@ fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
         Reason::ClusterLost,
         format!(
             "no volume of the wanted seats holds data of cluster {cluster}, which {what}: it is lost, unless a volume comes back or a higher seat that is not wanted now has one (then scale up to it); {}",
-            advice::start_over(&observed.me, cluster)
+            advice::start_over(&observed.me, cluster, restore)
         ),
         REST_INTERVAL,
     )
@@ -157,6 +158,8 @@ fn step(
             [Action::Archive(ArchiveReason::Leftovers)],
         ));
     }
+    // The old cluster's database may have grown since the first seat joined.
+    crate::moving::limits_fit(observed)?;
     line::wait_in_line(observed, list, wanted, memory, now)?;
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (

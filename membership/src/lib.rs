@@ -82,6 +82,6 @@ pub use line::LEARNER_PLACES;
 pub use memory::{Attempts, LearnerWatch, Line, Memory, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{
-    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, Freshness, Identity, Launcher, Live, Me,
-    Member, MemberList, Observed, Peer, Published, Reading, Unread, VersionGap, Wanted, Workload,
+    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, Freshness, Identity, Launcher, LimitGap,
+    Live, Me, Member, MemberList, Observed, Peer, Published, Reading, Unread, VersionGap, Wanted, Workload,
 };

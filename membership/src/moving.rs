@@ -16,6 +16,7 @@ use crate::decision::{Action, Draft, Need, Phase};
 use crate::deputy::is_deputy;
 use crate::housekeeping;
 use crate::ids::Time;
+use crate::observed::LimitGap;
 use crate::observed::{Birth, EtcdStatus, Freshness, MemberList, Observed, VersionGap};
 use crate::quorum;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
@@ -49,6 +50,7 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
             format!("the cluster that the seats are to join runs etcd {there}, and they would run {here}: {remedy}");
         return Err(Draft::wait(Phase::Refused, Reason::VersionMismatch, why, REST_INTERVAL).reading(all));
     }
+    limits_fit(observed).map_err(|refusal| refusal.reading(all))?;
     let list = observed.list.need(now, &all, |cause| {
         wait(
             Reason::NoMemberAnswers,
@@ -86,6 +88,24 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     );
     let named = Action::RepublishBirth { cluster: list.cluster };
     Ok(Draft::act(Phase::Joining, Reason::Joining, why, [named]).reading([Need::Birth]))
+}
+
+/// Returns only if a member with this seat's limits harms neither the old cluster nor its clients.
+pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
+    let Some(LimitGap { flag, here, needed }) = observed.limit_gap.as_ref().filter(|_| observed.moves_in()) else {
+        return Ok(());
+    };
+    let why = match needed {
+        Some(needed) => format!(
+            "a member with {flag}={here} could make the old cluster refuse all writes: set {flag}={needed} in spec.etcdOptions, \
+             or the old members' value if that is higher"
+        ),
+        None => format!(
+            "the old cluster accepts requests that a member with {flag}={here} would refuse: copy {flag} from the old members \
+             to spec.etcdOptions"
+        ),
+    };
+    Err(Draft::wait(Phase::Refused, Reason::LimitTooLow, why, REST_INTERVAL).reading([Need::Birth, Need::Peers]))
 }
 
 /// The clause about a member that gave no Status. Later releases of etcd ask for a user even for that.

@@ -57,7 +57,9 @@ pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(
         }
         Some(_) => {
             let adopt = advice::adopt(&observed.me, wal.cluster);
-            let clause = format!("the birth record names no cluster: {own_volume}; {adopt}");
+            let clause = format!(
+                "the birth record names no cluster: {own_volume}, or start a new cluster from this data with spec.bootstrap.volumes; {adopt}"
+            );
             Err(refused(wal, unknown(wal, &clause)))
         }
     }

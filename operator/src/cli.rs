@@ -67,6 +67,9 @@ pub struct Settings {
     /// The namespaces to look after, separated by commas. Default: all.
     #[arg(long = "namespaces", env = "MUSTER_NAMESPACES", value_delimiter = ',')]
     named_namespaces: Vec<String>,
+    /// Deprecated: one more namespace for --namespaces.
+    #[arg(long, env = "MUSTER_NAMESPACE", hide = true)]
+    namespace: Option<String>,
     /// Namespace of the Lease that elects one operator.
     #[arg(long, env = "POD_NAMESPACE", default_value = "muster-system")]
     pub lease_namespace: String,
@@ -91,7 +94,11 @@ pub struct Settings {
 impl Settings {
     /// The namespaces to look after, each once; none if it is all of them.
     pub(crate) fn namespaces(&self) -> Vec<String> {
-        let named = self.named_namespaces.iter().map(|name| name.trim());
+        let named = self
+            .named_namespaces
+            .iter()
+            .chain(&self.namespace)
+            .map(|name| name.trim());
         let named: BTreeSet<_> = named.filter(|name| !name.is_empty()).collect();
         named.into_iter().map(str::to_owned).collect()
     }
@@ -140,6 +147,8 @@ pub struct Generate {
 pub enum Manifest {
     /// The definition of EtcdCluster.
     Crd,
+    /// Everything that an installation needs.
+    Install,
     /// The operator for all namespaces.
     Operator,
     /// The operator for the namespace that it is installed in.
@@ -183,5 +192,11 @@ mod tests {
         for arguments in [&[][..], &["--namespaces", ""][..]] {
             assert!(namespaces(arguments).is_empty());
         }
+    }
+
+    #[test]
+    fn released_commands_and_flags_stay() {
+        let command = <Arguments as clap::CommandFactory>::command();
+        muster_test_compatibility::assert_commands_kept("muster-operator", &command);
     }
 }

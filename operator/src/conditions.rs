@@ -11,6 +11,8 @@ pub(crate) const READY: &str = "Ready";
 pub(crate) const AVAILABLE: &str = "Available";
 /// The cluster is changing towards its spec. Tools that follow kstatus know this type and [`STALLED`].
 pub(crate) const RECONCILING: &str = "Reconciling";
+/// The deprecated alias of [`RECONCILING`], from format version 1.
+pub(crate) const PROGRESSING: &str = "Progressing";
 /// Something that should work does not.
 pub(crate) const DEGRADED: &str = "Degraded";
 /// The cluster does not serve.
@@ -23,6 +25,8 @@ pub(crate) const PAUSED: &str = "Paused";
 pub(crate) const BACKED_UP: &str = "BackedUp";
 /// A warning: agents are of an earlier release than the operator.
 pub(crate) const AGENTS_OUTDATED: &str = "AgentsOutdated";
+/// A warning: the CA is being rotated, and clients must reload their files.
+pub(crate) const CA_ROTATION: &str = "CARotation";
 /// A warning: certificates were not renewed, and end soon.
 pub(crate) const CERTIFICATES_EXPIRING: &str = "CertificatesExpiring";
 /// A warning: a database comes near its quota.
@@ -59,6 +63,7 @@ const TYPES: &[&str] = &[
     PAUSED,
     BACKED_UP,
     AGENTS_OUTDATED,
+    CA_ROTATION,
     CERTIFICATES_EXPIRING,
     CLOCK_SKEW,
     DATABASE_NEARLY_FULL,
@@ -198,5 +203,11 @@ mod tests {
         let expected = [["Ready", "True", "MembersReady"], ["Degraded", "False", "Unknown"]];
         assert_eq!(words.collect::<Vec<_>>(), expected);
         assert!(told(&Value::Null).is_empty());
+    }
+
+    #[test]
+    fn released_conditions_stay() {
+        let present = TYPES.iter().chain(&[PROGRESSING]).map(ToString::to_string);
+        muster_test_compatibility::assert_kept("conditions.txt", &present.collect());
     }
 }

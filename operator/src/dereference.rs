@@ -9,7 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::cluster::EtcdCluster;
-use muster_api::names::Names;
+use muster_api::names::{Names, selector_text};
 use muster_api::status::EtcdClusterStatus;
 
 pub(crate) use self::claims::ClaimView;
@@ -17,6 +17,7 @@ pub(crate) use self::obstacles::of_job;
 pub(crate) use self::volumes::VolumeView;
 use crate::answers;
 use crate::error::ReconcileError;
+use crate::legacy;
 use crate::obstacle::silence::{Silence, silence};
 use crate::obstacle::{self, Obstacle};
 use crate::ownership;
@@ -46,6 +47,8 @@ pub(crate) struct ObservedCluster {
     pub(crate) revision: Option<ControllerRevision>,
     /// The obstacles that keep wanted pods from running, by seat.
     pub(crate) obstacles: BTreeMap<u32, Obstacle>,
+    /// True if its pods are selected by the labels of format version 1; see [`legacy`].
+    pub(crate) legacy_selector: bool,
 }
 
 /// A pod of the cluster.
@@ -94,7 +97,7 @@ pub(crate) async fn dereference(
 
     let selected = ListParams::default().labels(&names.selector_text());
     let record = names.birth_record();
-    let (cluster, set, record, pods) = futures::try_join!(
+    let (cluster, set, record, found) = futures::try_join!(
         clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
         sets.get_opt(names.stateful_set())
             .map_err(ReconcileError::reading("StatefulSet")),
@@ -108,11 +111,19 @@ pub(crate) async fn dereference(
         return Ok(None);
     };
     let cluster = stored::read(cluster.0)?;
-    let (mut pods, found): (Vec<PodView>, Vec<Pod>) = pods.into_iter().unzip();
+    let has_selector = set.as_ref().is_some_and(|set| legacy::has_selector(set, &names));
+    let is_legacy = |record: &ConfigMap| legacy::is_labelled(&record.metadata, &names);
+    let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
+    // Without a StatefulSet, pods of the old one may still run.
+    let (found, legacy_selector) = match has_selector || was_legacy && set.is_none() {
+        true => with_legacy_pods(&pods, &names, found, has_selector).await?,
+        false => (found, false),
+    };
+    let (mut pods, found): (Vec<PodView>, Vec<Pod>) = found.into_iter().unzip();
     pods.sort_by_key(|pod| pod.seat);
     let all = set.is_none() || record.is_none();
     let mut claims = if all || cluster.spec.storage.ephemeral.is_none() {
-        claims::read(client, namespace, &names, &pods, all).await?
+        claims::read(client, namespace, &names, &pods, all || has_selector, was_legacy).await?
     } else {
         Vec::new()
     };
@@ -140,7 +151,24 @@ pub(crate) async fn dereference(
         claims,
         revision,
         obstacles,
+        legacy_selector,
     }))
+}
+
+/// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need its selector.
+async fn with_legacy_pods(
+    api: &Api<Readable<Pod>>,
+    names: &Names,
+    mut pods: Vec<(PodView, Pod)>,
+    has_selector: bool,
+) -> Result<(Vec<(PodView, Pod)>, bool), ReconcileError> {
+    let selected = ListParams::default().labels(&selector_text(&names.legacy_labels()));
+    let listed = answers::list(api, &selected, |pod| seen(names, pod.0)).await;
+    let mut listed = listed.map_err(ReconcileError::reading("pods"))?;
+    listed.retain(|(view, _)| pods.iter().all(|(known, _)| known.seat != view.seat));
+    let needs_selector = has_selector || listed.iter().any(|(view, _)| !view.terminating);
+    pods.extend(listed);
+    Ok((pods, needs_selector))
 }
 
 /// A view of a seat's pod, and the pod without what may be large and says nothing of an obstacle.

@@ -24,6 +24,7 @@ mod dereference;
 mod error;
 mod events;
 pub mod generate;
+mod legacy;
 mod managed_fields;
 mod obstacle;
 mod ownership;

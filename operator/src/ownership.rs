@@ -13,7 +13,9 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::Reason;
 use muster_api::cluster::is_etcd_cluster;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::names::{CLUSTER_LABEL, Names};
+
+use crate::legacy;
 
 /// The EtcdCluster on whose behalf objects are looked at.
 #[derive(Debug, Clone, Copy)]
@@ -90,10 +92,13 @@ pub(crate) fn is_stateful_set(owner: &OwnerReference, name: &str) -> bool {
     owner.kind == "StatefulSet" && owner.api_version.starts_with("apps/") && owner.name == name
 }
 
-/// True if an object has the label of the cluster of that name.
+/// True if an object has the label of the cluster of that name, or only the labels of format version 1.
 pub(crate) fn is_labelled(metadata: &ObjectMeta, cluster: &str) -> bool {
     let label = metadata.labels.as_ref().and_then(|labels| labels.get(CLUSTER_LABEL));
-    label.is_some_and(|name| name == cluster)
+    label.map_or_else(
+        || legacy::is_labelled(metadata, &Names::new(cluster)),
+        |name| name == cluster,
+    )
 }
 
 #[cfg(test)]

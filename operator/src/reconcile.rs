@@ -37,7 +37,7 @@ use muster_api::status::EtcdClusterStatus;
 
 use crate::apply::evict::Eviction;
 use crate::apply::{Applied, Target};
-use crate::backup::{restore, upgrade};
+use crate::backup::{restore, revive, upgrade};
 use crate::build::prepared::{Prepared, prepare};
 use crate::certificates::{Noted, Running, domain_of_members};
 use crate::conditions::{VOLUMES_TOO_SMALL, previous};
@@ -308,6 +308,9 @@ async fn carry_out(
         Ok(Replacement::Refused(obstacle)) => Some(obstacle.as_str()),
         _ => None,
     };
+    if plan.takes_over() {
+        revive::in_namespace(&context.client, target.namespace).await;
+    }
     let restored = restore::advance(context, observed, applied.set(), valid.version).await;
     let awaited = restored.as_ref().ok().and_then(Option::as_deref);
     let health = HealthInput::new(valid, observed, published, plan, Some(applied.set()));

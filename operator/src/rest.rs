@@ -7,10 +7,13 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
+use muster_api::Names;
 
 use crate::apply::Applied;
 use crate::build::prepared::prepare;
 use crate::dereference::ObservedCluster;
+use crate::legacy;
 use crate::managed_fields;
 use crate::obstacle::look::next_look;
 use crate::plan::release::Release;
@@ -32,7 +35,11 @@ pub(crate) fn at_rest(seen: SeenCluster, agent_image: &str, now: Timestamp) -> b
         Ok(cluster) => cluster,
         Err(unreadable) => return is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now))),
     };
+    if legacy::hides_pods(&seen.set) {
+        return false;
+    }
     let observed = ObservedCluster {
+        legacy_selector: legacy::has_selector(&seen.set, &Names::new(cluster.name_any())),
         cluster,
         set: Some(seen.set),
         record: Some(seen.record),

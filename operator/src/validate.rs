@@ -27,14 +27,16 @@ use muster_api::options;
 use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate};
-use muster_api::tls::{IssuerRef, SecretNames, Tls};
+use muster_api::tls::{IssuerRef, RotationHold, SecretNames, Tls};
 use muster_api::transport::Transport;
 use muster_api::version::{self, Version, VersionError};
 use serde::Serialize;
 
 use crate::certificates::{CLOCKS, Noted, later, longest_pause};
 use crate::cli::AGENT_IMAGE;
+use crate::legacy;
 use crate::ownership::Claimant;
+use crate::ownership::controller;
 use crate::plan::transport::{Reached, TransportPlan};
 use crate::platform::Users;
 use crate::template_digest::digest;
@@ -70,6 +72,8 @@ pub(crate) struct ValidatedCluster {
     pub(crate) predecessors: Vec<HexId>,
     /// True if it begins with the data of volumes that came from elsewhere.
     pub(crate) adopts: bool,
+    /// True if its pods are selected by the labels of format version 1.
+    pub(crate) legacy_selector: bool,
     /// True if nothing of it is to be changed.
     pub(crate) paused: bool,
     /// Policy for a StatefulSet that somebody scales directly.
@@ -168,6 +172,8 @@ pub(crate) struct TlsPlan {
     /// The last wish for another authority.
     pub(crate) renewal: Option<String>,
     pub(crate) maker: CertificateMaker,
+    /// The step before which a CA rotation waits.
+    pub(crate) hold: Option<RotationHold>,
 }
 
 /// The one who makes a cluster's certificates.
@@ -229,6 +235,7 @@ pub(crate) fn stored(cluster: &EtcdCluster, written: &Written) -> Result<Validat
     }
     if let Some(join) = valid.joins.as_ref().filter(|_| written.moves_in) {
         elsewhere::check(join, valid.transport, valid.size)?;
+        written.check_quota(&valid.pods.options)?;
     }
     let renewal = cluster.annotations().get(RENEW_AUTHORITY).cloned();
     Ok(ValidatedCluster {
@@ -236,6 +243,7 @@ pub(crate) fn stored(cluster: &EtcdCluster, written: &Written) -> Result<Validat
         namespace: Some(namespace),
         reached: written.reached,
         moving: written.moves_in,
+        legacy_selector: written.legacy_selector,
         predecessors: written.predecessors.clone(),
         versions,
         tls: valid.tls.map(|tls| TlsPlan { renewal, ..tls }),
@@ -270,6 +278,7 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
         snapshot: bootstrap.snapshot(),
         joins: bootstrap.join,
         moving: false,
+        legacy_selector: false,
         predecessors: vec![],
         adopts: bootstrap.volumes.is_some(),
         paused: spec.paused,
@@ -284,7 +293,7 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
             agent_resources: agent.resources,
             agent_log: agent.log_level,
             domain: spec.cluster_domain.clone(),
-            settings: template.spec,
+            settings: spec.pod_settings(),
             metadata: template.metadata,
             ephemeral: spec.storage.ephemeral.clone(),
             trust: None,
@@ -312,7 +321,7 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
         },
         certificates: None,
         defragmentation: defragmentation(spec)?,
-        when_deleted: spec.storage.when_deleted,
+        when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,
     })
 }
@@ -341,9 +350,9 @@ fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
 }
 
 impl ValidatedCluster {
-    /// The digest of what the certificates are to say.
+    /// The digest of what the certificates are to say, and of the owner of their Secrets.
     pub(crate) fn certificate_request(&self, tls: &TlsPlan) -> String {
-        digest(&(tls, &self.pods.domain))
+        digest(&(tls, &self.pods.domain, &self.namespace, self.ends_with_owner()))
     }
 
     /// The state of the certificates as the StatefulSet notes it. `None` if they are to be looked at: another request was
@@ -355,7 +364,9 @@ impl ValidatedCluster {
         let current = |noted: &Noted| {
             let ahead = now < noted.look && noted.look <= later(now, longest_pause(tls.life) + CLOCKS);
             let complete = noted.stuck.is_empty() && !noted.awaits_certificates();
-            ahead && complete && noted.request == self.certificate_request(tls)
+            // The Secrets of a StatefulSet that was restored or orphaned have lost their owner, too.
+            let owned = set.is_some_and(|set| controller(&set.metadata).is_some());
+            owned && ahead && complete && noted.request == self.certificate_request(tls)
         };
         (self.paused || noted.as_ref().is_some_and(current)).then_some(noted)
     }
@@ -376,6 +387,21 @@ impl ValidatedCluster {
         self.claim.is_none() || self.when_deleted == Retention::Delete
     }
 
+    /// The owner of what stays as long as the data does: none if the data outlives the EtcdCluster.
+    pub(crate) fn data_owner(&self) -> Option<&OwnerReference> {
+        self.owner.as_ref().filter(|_| self.ends_with_owner())
+    }
+
+    /// The labels that select the pods.
+    pub(crate) fn selector(&self) -> BTreeMap<String, String> {
+        legacy::selector(&self.names, self.legacy_selector)
+    }
+
+    /// True if a pod template with this fingerprint was built from the same plan.
+    pub(crate) fn has_pod_plan(&self, fingerprint: &str) -> bool {
+        fingerprint == self.pods.fingerprint() || self.legacy_selector && fingerprint == legacy::fingerprint(&self.pods)
+    }
+
     /// The EtcdCluster's UID; empty where there is none.
     pub(crate) fn owner_uid(&self) -> &str {
         self.owner.as_ref().map_or("", |owner| owner.uid.as_str())
@@ -393,6 +419,7 @@ impl ValidatedCluster {
     pub(crate) fn pod_labels(&self) -> BTreeMap<String, String> {
         let mut labels = self.pods.metadata.labels.clone();
         labels.extend(self.names.pod_labels());
+        labels.extend(self.selector());
         labels
     }
 }

@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::HexId;
 use muster_api::birth::{BirthRecord, key};
+use muster_api::limits::QUOTA;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::version::{Version, VersionError};
 use muster_api::workload::{PREDECESSORS, VERSION, replicas};
@@ -56,6 +57,8 @@ pub(crate) struct Written {
     pub(crate) joined: Option<String>,
     /// The etcd clusters whose place this one has taken.
     pub(crate) predecessors: Vec<HexId>,
+    /// True if the pods are selected by the labels of format version 1.
+    pub(crate) legacy_selector: bool,
     /// The birth record whose version cannot be read although it is needed.
     unreadable: Option<String>,
     /// The pods whose etcd has written of release 3.5 in its log, or does not say that it has not.
@@ -108,6 +111,7 @@ impl Written {
         Self {
             joined,
             predecessors: predecessors(set, record),
+            legacy_selector: observed.legacy_selector,
             moves_in,
             joins_later: moves_in && !formed,
             planned,
@@ -192,6 +196,18 @@ impl Written {
         {
             Some(until) => Err(Invalid::Unsaved(wanted.version, until)),
             None => Ok(()),
+        }
+    }
+
+    /// Refuses a lower quota than the pods have, while they are members of another's cluster.
+    ///
+    /// # Errors
+    /// The quota in `options` is lower.
+    pub(crate) fn check_quota(&self, options: &[String]) -> Result<(), Invalid> {
+        let planned = self.planned.as_ref().filter(|_| self.moves_in && !self.joins_later);
+        match planned.map(|(.., before)| QUOTA.of(before)) {
+            Some(before) if QUOTA.of(options) < before => Err(Invalid::QuotaLowered),
+            _ => Ok(()),
         }
     }
 

@@ -133,4 +133,9 @@ mod tests {
             assert!(help.contains("Example"), "{help}");
         }
     }
+
+    #[test]
+    fn released_commands_and_flags_stay() {
+        muster_test_compatibility::assert_commands_kept("kubectl-muster", &command());
+    }
 }

@@ -12,6 +12,7 @@ use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::names::CLUSTER_LABEL;
+use muster_api::names::selector_text;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -147,11 +148,15 @@ pub(crate) type PodsBySeat = BTreeMap<u32, Pod>;
 /// # Errors
 /// The API server refuses.
 pub(crate) async fn pods(kubernetes: &ApiAccess, names: &Names) -> Result<PodsBySeat> {
-    let labelled = ListParams::default().labels(&names.selector_text());
-    let pods = ask("list the pods", kubernetes.api::<Pod>().list(&labelled)).await?;
-    let by_seat = pods
-        .items
+    // Pods of format version 1 have only the legacy labels until they are replaced.
+    let [labelled, legacy] =
+        [names.selector(), names.legacy_labels()].map(|labels| ListParams::default().labels(&selector_text(&labels)));
+    let api = kubernetes.api::<Pod>();
+    let pods = ask("list the pods", api.list(&labelled)).await?;
+    let legacy = ask("list the pods", api.list(&legacy)).await?;
+    let by_seat = legacy
         .into_iter()
+        .chain(pods)
         .filter_map(|pod| Some((names.seat_of_pod(&pod.name_any())?, pod)));
     Ok(by_seat.collect())
 }

@@ -65,6 +65,7 @@ reasons! {
     AwaitingMembers: Seat, "The agent waits for other members to join or leave by themselves.";
     AwaitingTurn: Seat, "A higher seat leaves first.";
     BackedUp: Condition, "The last backup of the cluster is complete.";
+    BackupAmbiguous: Backup, "An earlier snapshot may be better than the newest one, so latestOf chooses neither.";
     BackupFailed: Condition OperatorEvent, "The last backup of the cluster has failed; the message says why.";
     BackupInterrupted: Backup, "The pod that worked on the backup ended before it was done.";
     BackupMissing: Backup, "The store has no such backup.";
@@ -74,6 +75,8 @@ reasons! {
     BirthRecordDamaged: Seat Condition OperatorEvent, "The birth record holds a value that cannot be read.";
     BirthRecordMissing: Seat Condition OperatorEvent, "The birth record is missing.";
     BirthRecordRestored: AgentEvent, "The birth record was missing and was written again.";
+    CARotated: OperatorEvent, "A CA rotation is complete: only the new CA is trusted.";
+    CARotationHeld: Condition OperatorEvent, "A CA rotation waits, because spec.tls.holdRotation is set.";
     CatchingUp: Seat, "The learner receives the log and is not close enough to the leader yet.";
     CertificateUnusable: Condition OperatorEvent, "A certificate that cert-manager or a person makes is missing, or cannot be used.";
     CertificatesExpiring: Condition OperatorEvent, "Certificates were not renewed when they should have been, and end soon.";
@@ -117,6 +120,7 @@ reasons! {
     LearnerSlotTaken: Seat, "Another seat joins first.";
     Leaving: Seat AgentEvent Condition, "A member of an unwanted seat is being removed.";
     Left: Seat AgentEvent, "The seat is not wanted, and its member is removed.";
+    LimitTooLow: Seat, "A limit in spec.etcdOptions is below that of the cluster that is to be joined.";
     MemberRemoved: Seat AgentEvent, "A member was removed from the cluster.";
     MemberReplaced: AgentEvent, "The member of a lost volume was removed, so that its seat can join again.";
     MembersDiffer: Condition OperatorEvent Backup, "Two members have different data at the same revision.";
@@ -126,10 +130,12 @@ reasons! {
     MovingLeader: Seat, "Leadership is handed to another member first.";
     NameNotPublished: Seat, "The pod's name is not in the EndpointSlice yet.";
     NameTaken: Seat, "A member of the cluster that is to be joined has the name of a seat.";
+    NewCAPending: Condition OperatorEvent, "A new CA is about to sign etcd's certificates; clients must trust it by the time in the message.";
     NoMemberAnswers: Seat Backup, "No member of the cluster answers a linearizable read.";
     NoQuorum: Seat AgentEvent, "etcd has no leader: fewer members than a quorum answer.";
     NotRestored: Condition OperatorEvent, "The cluster had data before, and goes on with that: nothing is restored, and no other cluster is joined.";
     OOMKilled: Condition OperatorEvent Backup, "A container of a pod was killed because it needs more memory than its limit.";
+    OldCARetiring: Condition OperatorEvent, "The old CA is about to be retired; clients need new certificates by the time in the message.";
     OlderDataPossible: Seat, "The cluster is not founded as long as older data may exist.";
     Paused: Condition OperatorEvent Backup, "The operator changes nothing of the cluster, because the spec says so.";
     PlainText: Condition OperatorEvent, "Clients are served in plain text, and the spec does not ask for it.";
@@ -152,9 +158,11 @@ reasons! {
     ReplacingMember: Seat, "The member of a lost volume is removed before its seat joins again.";
     Rescuing: Condition OperatorEvent, "The quorum is lost, and replicas are raised to bring it back.";
     RestoreHeldUp: Condition OperatorEvent, "The snapshot that the cluster is to be formed from does not come; the message says why.";
+    Restored: OperatorEvent, "The cluster started from a snapshot, or from the data on a volume; the message says which.";
     Restoring: Seat, "etcd's data is being made from a snapshot.";
     Resumed: AgentEvent, "The seat serves again from the data on its volume.";
     Resuming: Seat, "etcd starts from the data on its volume.";
+    RolloutHeld: Condition OperatorEvent, "Pods are not replaced, because an eviction would cost data or the quorum.";
     SeatNotWanted: Seat, "The StatefulSet does not want the seat.";
     SeatRefused: Condition OperatorEvent, "A seat does not start what is on its volume until somebody decides.";
     SeatsSilent: Condition, "The agents of some seats cannot report; the message says since when.";
@@ -165,6 +173,7 @@ reasons! {
     ShrinkWaiting: Condition, "A shrink waits until the seats that stay are ready.";
     Shrinking: Condition, "Members leave before the pods end.";
     SizeAdopted: OperatorEvent, "The StatefulSet was scaled directly, and its replicas became the size.";
+    SnapshotDoubtful: Condition OperatorEvent Backup, "No quorum confirmed the snapshot, so it may lack writes.";
     SnapshotFailed: Backup, "A member stopped sending its snapshot, or what it sent is damaged.";
     SnapshotNotTaken: Backup, "The founding seat does not take the snapshot.";
     Steady: Condition, "The cluster has the pods that its size asks for.";

@@ -11,6 +11,7 @@ mod last_words;
 pub(crate) mod mock_etcd;
 mod pending;
 mod release;
+mod request_limits;
 mod requests;
 mod room;
 mod stored;

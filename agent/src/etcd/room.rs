@@ -4,14 +4,10 @@
 //! quota counts the file, and that never shrinks by itself: a defragmentation gives back what etcd has forgotten.
 
 use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, StatusResponse};
+use muster_api::limits::QUOTA;
 use muster_membership::MemberId;
 
 use super::{ALARMS_TIMEOUT, Etcd, Failure, LIST_TIMEOUT};
-
-/// etcd's quota if nobody sets one (`DefaultQuotaBytes`).
-const USUAL_QUOTA: u64 = 2 << 30;
-/// The option that sets one.
-const QUOTA_OPTION: &str = "--quota-backend-bytes=";
 
 /// The room in the database of a member, as that says.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -44,24 +40,14 @@ impl DatabaseRoom {
 
     /// The same with the quota of these options of etcd, if it did not say its own.
     pub(crate) fn with_options(self, options: &[String]) -> Self {
-        let set = options
-            .iter()
-            .rev()
-            .find_map(|option| option.strip_prefix(QUOTA_OPTION));
-        let quota = || match set.map(str::parse) {
-            None | Some(Ok(0)) => USUAL_QUOTA,
-            Some(Ok(quota)) => unlimited(quota),
-            // Go reads more notations than this does: nobody is alarmed for that.
-            Some(Err(_)) => u64::MAX,
-        };
         Self {
-            quota: Some(self.quota.unwrap_or_else(quota)),
+            quota: Some(self.quota.unwrap_or_else(|| QUOTA.of(options))),
             ..self
         }
     }
 
     fn exceeds(&self, percent: u64) -> bool {
-        self.size > self.quota.unwrap_or(USUAL_QUOTA) / 100 * percent
+        self.size > self.quota.unwrap_or_else(|| QUOTA.of(&[])) / 100 * percent
     }
 
     /// True if writes would be taken for a while. Right below the quota the alarm would be back at once.
@@ -151,9 +137,9 @@ mod tests {
         assert_eq!(quota(None, "--quota-backend-bytes=100"), 100);
         assert_eq!(
             (quota(None, ""), quota(None, "--quota-backend-bytes=0")),
-            (USUAL_QUOTA, USUAL_QUOTA)
+            (2 << 30, 2 << 30)
         );
-        for none in ["--quota-backend-bytes=-1", "--quota-backend-bytes=0x200000000"] {
+        for none in ["--quota-backend-bytes=-1", "--quota-backend-bytes=8G"] {
             assert_eq!(quota(None, none), u64::MAX, "{none}");
         }
     }

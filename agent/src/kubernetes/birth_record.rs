@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ObjectMeta, PostParams};
 use muster_api::HexId;
 use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
+use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
 
 use super::Kubernetes;
@@ -83,7 +84,7 @@ impl BirthStore {
         self.write(|record| {
             let effective = record.effective();
             let anew = effective.phase == Founding::Unclaimed;
-            let recovery = anew && record.phase != Founding::Unclaimed && !record.predecessors.is_empty();
+
             let taken = match &effective.phase {
                 Founding::Unclaimed => false,
                 Founding::Claimed(known) => known.token != token || known.seat != seat.0,
@@ -107,8 +108,8 @@ impl BirthStore {
                     cluster_id: HexId(cluster.0),
                 }),
                 transport,
-                // A recovery that a person gave up leaves nothing behind.
-                snapshot: effective.snapshot.filter(|_| !recovery),
+                snapshot: effective.snapshot,
+                restored_from: None,
                 recover: None,
                 predecessors: record.predecessors.clone().into_iter().filter(|_| !anew).collect(),
                 joins: record.joins.clone().into_iter().filter(|_| !anew).collect(),
@@ -225,11 +226,12 @@ impl BirthStore {
         .await
     }
 
-    /// Notes in the record that the claimed cluster has formed.
+    /// Notes in the record that the claimed cluster has formed, and from which data. The founder's volume says that, since
+    /// the spec may have changed after the data was made.
     ///
     /// # Errors
     /// No answer, or the record is not of a claimed cluster.
-    pub(crate) async fn mark_formed(&self) -> Result<(), BirthFailure> {
+    pub(crate) async fn mark_formed(&self, source: Option<SnapshotSource>) -> Result<(), BirthFailure> {
         self.write(|record| match record.phase.clone() {
             Founding::Claimed(claim) => Ok(BirthRecord {
                 phase: Founding::Formed(Formed {
@@ -237,6 +239,8 @@ impl BirthStore {
                     claim: Some(claim),
                 }),
                 begun: false,
+                snapshot: source.as_ref().map(|source| source.source.clone()),
+                restored_from: source,
                 // Members that run elsewhere belong to the cluster before.
                 joins: record
                     .joins
@@ -354,6 +358,7 @@ fn seen(record: &BirthRecord, namespace: &str) -> Birth {
         abandoned: record.abandoned.map(|id| ClusterId(id.0)),
         of_here: record.namespace.as_deref() == Some(namespace),
         snapshot: record.snapshot.clone(),
+        restore: record.restore.clone(),
         recover: record.recover.clone(),
         predecessors: record.predecessors.iter().map(|id| ClusterId(id.0)).collect(),
         begun: record.begun,

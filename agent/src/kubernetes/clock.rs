@@ -1,5 +1,5 @@
-//! The API server's clock, as its answers tell it. No decision rests on it: it is for people, who see a member with another
-//! time refuse certificates that are valid.
+//! The API server's clock, as its answers tell it. No membership decision rests on it. It explains a member that refuses
+//! valid certificates, and it is the one clock from which all restored clusters take their revision.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -24,6 +24,8 @@ struct Skew {
     /// Seconds by which this machine's clock is ahead.
     ahead: i64,
     changed: Option<Instant>,
+    /// The time in the last answer, and the moment at which that came.
+    heard: Option<(Timestamp, Instant)>,
 }
 
 impl ApiClock {
@@ -31,6 +33,13 @@ impl ApiClock {
     pub(crate) fn ahead(&self) -> Option<i64> {
         let ahead = self.told().ahead;
         (ahead.abs() >= NOTABLE).then_some(ahead)
+    }
+
+    /// The API server's time, up to a second behind; this machine's before the first answer.
+    pub(crate) fn now(&self) -> Timestamp {
+        let heard = self.told().heard;
+        let now = heard.and_then(|(time, at)| time.checked_add(at.elapsed()).ok());
+        now.unwrap_or_else(Timestamp::now)
     }
 
     /// Notes the time in the headers of an answer that came `now`.
@@ -44,11 +53,9 @@ impl ApiClock {
         let rests = told.changed.is_some_and(|changed| at.duration_since(changed) < PAUSE);
         // A second more or less is no news.
         if !rests && (ahead - told.ahead).abs() >= NOTABLE / 2 {
-            *told = Skew {
-                ahead,
-                changed: Some(at),
-            };
+            (told.ahead, told.changed) = (ahead, Some(at));
         }
+        told.heard = Some((date.timestamp(), at));
     }
 
     fn told(&self) -> MutexGuard<'_, Skew> {
@@ -90,5 +97,13 @@ mod tests {
         let mut told = told(&answers);
         told.dedup();
         assert_eq!(told, [None, Some(120)]);
+    }
+
+    #[test]
+    fn the_time_is_the_api_servers_whatever_this_machine_says() {
+        let clock = ApiClock::default();
+        let headers = HeaderMap::from_iter([(DATE, "Sat, 01 Jan 2000 00:00:00 GMT".parse().unwrap())]);
+        clock.hear(&headers, Timestamp::now(), Instant::now());
+        assert!(clock.now().to_string().starts_with("2000-01-01T"));
     }
 }

@@ -14,6 +14,7 @@ use tokio::sync::{Notify, watch};
 use super::comparison::ComparedData;
 use super::drain::DrainProgress;
 use super::learner_places::StartedPlaces;
+use super::observe::old_limits::OldLimits;
 use super::observe::voters::VoterWatch;
 use super::snapshot_intake::SnapshotIntake;
 use super::state::SeatState;
@@ -93,6 +94,8 @@ pub(crate) struct Agent {
     pub(crate) is_ending_etcd: bool,
     /// The way of a snapshot into a cluster that is to begin with it, while the founder waits for one.
     pub(crate) intake: Option<SnapshotIntake>,
+    /// The request limits of a cluster that the seats are to join.
+    pub(crate) old_limits: OldLimits,
     /// Notified when it has come.
     pub(crate) snapshot_come: Arc<Notify>,
     /// The time at which etcd was started for the first time as a learner, while that etcd runs.
@@ -169,6 +172,7 @@ impl Agent {
             mistrusted_since: None,
             is_ending_etcd: false,
             intake: None,
+            old_limits: OldLimits::default(),
             snapshot_come: Arc::default(),
             transfer: DatabaseTransfer::default(),
             joined_at: None,

@@ -97,6 +97,7 @@ impl Agent {
             alarms: self.alarms(),
             database_is_nearly_full: self.room_is_scarce,
             differs_at: self.data.borrow().differs_at,
+            old_members_live: self.old_members_live(),
             outage: self.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
         }
     }
@@ -143,6 +144,7 @@ impl Agent {
                 &self.config.data_dir(),
             ),
             join_attempts: self.volume.as_ref().map_or(0, |volume| volume.identity().join_attempts),
+            adoptable_revision: disk.foreign.then_some(disk.foreign_revision),
             cut_off: is_cut_off(&self.observed, self.now()),
             learner_places: self.learner_places(),
             // Of an etcd that does not answer, this may have changed.

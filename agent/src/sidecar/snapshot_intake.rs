@@ -17,8 +17,10 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use muster_api::Reason;
+use muster_api::limits::QUOTA;
 use muster_api::names::SNAPSHOT_PORT;
 use muster_api::snapshot_hash::{SnapshotDamage, SnapshotHash};
+use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_membership::{Action, Decision, Launcher};
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
@@ -30,7 +32,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::agent::Agent;
 use crate::certificates::Certificates;
 use crate::socket::protocol::Exit;
-use crate::volume::database::{self, TooNew};
+use crate::volume::database::{self, OverQuota, TooNew};
+use crate::volume::source_file;
 
 /// Time for the TLS session and the headers of a request.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -38,6 +41,8 @@ const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// and then would keep all others out.
 const SILENCE: Duration = Duration::from_secs(30);
 const SLOWEST: u64 = 64 << 10;
+/// Bytes of a snapshot's description, which ends up in the cluster's status.
+const LONGEST_SOURCE: usize = 4096;
 /// Bytes that are written at a time.
 const WRITE: usize = 1 << 20;
 
@@ -60,12 +65,18 @@ impl Drop for SnapshotIntake {
     }
 }
 
+/// The etcd that is to start from a snapshot.
+#[derive(Debug)]
+pub(crate) struct TargetEtcd {
+    image: String,
+    quota: u64,
+}
+
 /// The file that is to come, and who is told.
 #[derive(Debug)]
 struct Expected {
     file: PathBuf,
-    /// The image whose etcd is to read it.
-    image: String,
+    etcd: TargetEtcd,
     /// Held by the sender whose bytes are written.
     sender: Mutex<()>,
     come: Arc<Notify>,
@@ -82,12 +93,14 @@ enum NotTaken {
     Damaged(#[from] SnapshotDamage),
     #[error(transparent)]
     TooNew(#[from] TooNew),
+    #[error(transparent)]
+    OverQuota(#[from] OverQuota),
     #[error("the snapshot cannot be written to the volume: {0}")]
     Disk(#[from] io::Error),
 }
 
 impl SnapshotIntake {
-    /// Listens for the snapshot that is to be `file`, for the etcd of `image`, and notifies `come` when it is there, whole and durable.
+    /// Listens for the snapshot that is to be `file`, for `etcd`, and notifies `come` when it is there, whole and durable.
     ///
     /// # Errors
     /// The port is in use.
@@ -95,13 +108,13 @@ impl SnapshotIntake {
         address: SocketAddr,
         certificates: Certificates,
         file: PathBuf,
-        image: String,
+        etcd: TargetEtcd,
         come: Arc<Notify>,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let expected = Arc::new(Expected {
             file: file.clone(),
-            image,
+            etcd,
             sender: Mutex::new(()),
             come,
         });
@@ -149,7 +162,7 @@ async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<Exp
 async fn answer(request: Request<Incoming>, expected: &Expected) -> Response<Full<Bytes>> {
     let (status, text) = match *request.method() {
         Method::GET => (StatusCode::OK, "a snapshot is waited for".to_owned()),
-        Method::PUT => match receive(request.into_body(), expected).await {
+        Method::PUT => match receive(request, expected).await {
             Ok(bytes) => {
                 tracing::info!(bytes, "a snapshot was handed in");
                 expected.come.notify_one();
@@ -171,16 +184,21 @@ fn code(error: &NotTaken) -> StatusCode {
     match error {
         NotTaken::Busy => StatusCode::CONFLICT,
         NotTaken::Gone => StatusCode::REQUEST_TIMEOUT,
-        NotTaken::Damaged(_) | NotTaken::TooNew(_) => StatusCode::BAD_REQUEST,
+        NotTaken::Damaged(_) | NotTaken::TooNew(_) | NotTaken::OverQuota(_) => StatusCode::BAD_REQUEST,
         NotTaken::Disk(_) => StatusCode::INSUFFICIENT_STORAGE,
     }
 }
 
 /// Writes the body beside the file, and gives it the file's name once it is whole.
-async fn receive(body: Incoming, expected: &Expected) -> Result<u64, NotTaken> {
+async fn receive(request: Request<Incoming>, expected: &Expected) -> Result<u64, NotTaken> {
     let _only = expected.sender.try_lock().map_err(|_| NotTaken::Busy)?;
     let part = expected.file.with_extension("part");
-    let outcome = write(body, &part, expected).await;
+    let header = request
+        .headers()
+        .get(SOURCE_HEADER)
+        .filter(|json| json.len() <= LONGEST_SOURCE);
+    let source = header.and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
+    let outcome = write(request.into_body(), &source.unwrap_or_default(), &part, expected).await;
     if outcome.is_err() {
         // It may be what has filled the disk.
         _ = tokio::fs::remove_file(&part).await;
@@ -188,7 +206,7 @@ async fn receive(body: Incoming, expected: &Expected) -> Result<u64, NotTaken> {
     outcome
 }
 
-async fn write(mut body: Incoming, part: &Path, expected: &Expected) -> Result<u64, NotTaken> {
+async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expected: &Expected) -> Result<u64, NotTaken> {
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
     let mut hash = SnapshotHash::default();
     let begin = Instant::now();
@@ -211,7 +229,12 @@ async fn write(mut body: Incoming, part: &Path, expected: &Expected) -> Result<u
     let bytes = hash.received();
     hash.check()?;
     file.flush().await?;
-    database::check_version(part, &expected.image)?;
+    database::check_version(part, &expected.etcd.image)?;
+    database::check_quota(part, expected.etcd.quota)?;
+    let mut described = File::create(source_file(&expected.file)).await?;
+    described.write_all(source.to_header().as_bytes()).await?;
+    described.flush().await?;
+    described.sync_all().await?;
     file.get_ref().sync_all().await?;
     tokio::fs::rename(part, &expected.file).await?;
     if let Some(folder) = expected.file.parent() {
@@ -237,8 +260,11 @@ impl Agent {
             tracing::warn!(%error, "an older snapshot could not be deleted");
         }
         let (address, come) = (SocketAddr::new(any, SNAPSHOT_PORT), self.snapshot_come.clone());
-        let image = self.config.etcd_image.clone();
-        match SnapshotIntake::open(address, self.config.certificates.clone(), file, image, come).await {
+        let etcd = TargetEtcd {
+            image: self.config.etcd_image.clone(),
+            quota: QUOTA.of(&self.config.options().unwrap_or_default()),
+        };
+        match SnapshotIntake::open(address, self.config.certificates.clone(), file, etcd, come).await {
             Ok(intake) => self.intake = Some(intake),
             Err(error) => tracing::warn!(%error, "nobody can hand in a snapshot yet"),
         }
@@ -321,7 +347,12 @@ mod tests {
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let come = Arc::<Notify>::default();
         let file = folder.join("snapshot-1.db");
-        let intake = SnapshotIntake::open(free, Certificates::default(), file, String::new(), come.clone()).await;
+        // Between the sizes of the two databases that the tests send.
+        let etcd = TargetEtcd {
+            image: String::new(),
+            quota: 25_000,
+        };
+        let intake = SnapshotIntake::open(free, Certificates::default(), file, etcd, come.clone()).await;
         (intake.unwrap(), free, come)
     }
 
@@ -369,6 +400,19 @@ mod tests {
         // The next one may be whole.
         assert!(answered(address, whole.len(), &whole).await.starts_with("HTTP/1.1 200"));
         let files = std::fs::read_dir(folder.path()).unwrap().count();
-        assert_eq!(files, 1);
+        assert_eq!(files, 2, "the snapshot and its description");
+    }
+
+    #[tokio::test]
+    async fn a_database_above_the_quota_is_refused_with_the_flag_to_set() {
+        let folder = tempfile::tempdir().unwrap();
+        let (_intake, address, _) = open(folder.path()).await;
+        let large = include_bytes!("../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
+        let answer = send(address, large.len(), large).await;
+        assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");
+        assert!(answer.contains("--quota-backend-bytes=57344"), "{answer}");
+        assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
+        let small = include_bytes!("../../../tests/corpus/database/etcd-3.6.16.db");
+        assert!(send(address, small.len(), small).await.starts_with("HTTP/1.1 200"));
     }
 }

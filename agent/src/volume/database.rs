@@ -1,7 +1,7 @@
-//! The oldest etcd that can read a database, from the file itself.
+//! Facts about a database, read from the file itself: the oldest etcd that can read it, its size, and its revision.
 //!
 //! etcd 3.5 does not know that there are later formats, and its `etcdutl` takes them without a word. Since 3.6 the bucket `meta`
-//! has the key `storageVersion` (etcd `server/storage/schema`). This finds that one key in a file of bbolt:
+//! has the key `storageVersion` (etcd `server/storage/schema`). This finds single keys in a file of bbolt:
 //!
 //! ```text
 //!   pages 0 and 1   meta: the size of pages, the root, the transaction; the later one counts
@@ -49,13 +49,54 @@ pub(crate) fn check_version(file: &Path, image: &str) -> Result<(), TooNew> {
     }
 }
 
+/// A database with which etcd would refuse every write.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the database has {size} bytes, and etcd would refuse all writes with its quota of {quota}: set --quota-backend-bytes={} or more in spec.etcdOptions",
+    size.saturating_mul(2)
+)]
+pub(crate) struct OverQuota {
+    size: u64,
+    quota: u64,
+}
+
+/// Checks that the database in `file` is below `quota`, as etcd measures it: without the space that the file has preallocated.
+///
+/// # Errors
+/// It is not.
+pub(crate) fn check_quota(file: &Path, quota: u64) -> Result<(), OverQuota> {
+    match BoltFile::open(file).and_then(|file| file.size()) {
+        Some(size) if size >= quota => Err(OverQuota { size, quota }),
+        _ => Ok(()),
+    }
+}
+
+/// The last revisions of a database.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct LastRevisions {
+    /// That of the last entry in the bucket `key`, from which `etcdutl` counts; 0 if there is none.
+    pub(crate) last_key: u64,
+    /// The one that etcd reports. It is higher if a compaction has removed the last entries.
+    pub(crate) current: u64,
+}
+
+/// Reads the last revisions of the database in `file`; none if it is no database.
+pub(crate) fn revisions(file: &Path) -> Option<LastRevisions> {
+    let file = BoltFile::open(file)?;
+    // A revision begins with its main part, the highest byte first.
+    let main = |bytes: Vec<u8>| bytes.first_chunk().copied().map(u64::from_be_bytes);
+    let last_key = file.last_key(file.bucket(b"key")?).and_then(main).unwrap_or(0);
+    let compacted = file.find(file.bucket(b"meta")?, b"finishedCompactRev");
+    let compacted = compacted.and_then(|(at, length)| file.bytes(at, length)).and_then(main);
+    Some(LastRevisions {
+        last_key,
+        current: last_key.max(compacted.unwrap_or(0)).max(1),
+    })
+}
+
 fn storage_version(file: &Path) -> Option<MinorVersion> {
-    let file = BoltFile(File::open(file).ok()?);
-    let metas = [0, file.page(1)?]
-        .into_iter()
-        .filter(|page| file.number(page + HEADER, 4) == Some(MAGIC));
-    let meta = metas.max_by_key(|page| file.number(page + HEADER + 48, 8))?;
-    let (bucket, _) = file.find(meta + HEADER + 16, b"meta")?;
+    let file = BoltFile::open(file)?;
+    let bucket = file.bucket(b"meta")?;
     let (value, length) = file.find(bucket, b"storageVersion")?;
     MinorVersion::of(str::from_utf8(&file.bytes(value, length)?).ok()?)
 }
@@ -64,12 +105,53 @@ fn storage_version(file: &Path) -> Option<MinorVersion> {
 struct BoltFile(File);
 
 impl BoltFile {
+    fn open(file: &Path) -> Option<Self> {
+        File::open(file).ok().map(Self)
+    }
+
+    /// The place of the meta page that counts.
+    fn meta(&self) -> Option<u64> {
+        let metas = [0, self.page(1)?].into_iter();
+        let metas = metas.filter(|page| self.number(page + HEADER, 4) == Some(MAGIC));
+        metas.max_by_key(|page| self.number(page + HEADER + 48, 8))
+    }
+
+    /// Bytes of the pages in use.
+    fn size(&self) -> Option<u64> {
+        let pages = self.number(self.meta()? + HEADER + 40, 8)?;
+        pages.checked_mul(self.number(HEADER + 8, 4)?)
+    }
+
+    /// The place of a top-level bucket.
+    fn bucket(&self, name: &[u8]) -> Option<u64> {
+        self.find(self.meta()? + HEADER + 16, name).map(|(at, _)| at)
+    }
+
+    /// The place of the root page of the bucket at this place.
+    fn root(&self, bucket: u64) -> Option<u64> {
+        match self.number(bucket, 8)? {
+            0 => Some(bucket + HEADER),
+            root => self.page(root),
+        }
+    }
+
+    /// The last key of the bucket at this place.
+    fn last_key(&self, bucket: u64) -> Option<Vec<u8>> {
+        let mut page = self.root(bucket)?;
+        for _ in 0..DEPTH {
+            let last = page + self.number(page + 10, 2).filter(|count| *count > 0)? * HEADER;
+            match self.number(page + 8, 2)? {
+                BRANCH => page = self.page(self.number(last + 8, 8)?)?,
+                LEAF => return self.key(last, 4).map(|(key, _)| key),
+                _ => break,
+            }
+        }
+        None
+    }
+
     /// The place and the length of a key's value in the bucket at this place.
     fn find(&self, bucket: u64, key: &[u8]) -> Option<(u64, u64)> {
-        let mut page = match self.number(bucket, 8)? {
-            0 => bucket + HEADER,
-            root => self.page(root)?,
-        };
+        let mut page = self.root(bucket)?;
         for _ in 0..DEPTH {
             let mut elements = (1..=self.number(page + 10, 2)?).map(move |index| page + index * HEADER);
             match self.number(page + 8, 2)? {
@@ -139,7 +221,19 @@ mod tests {
         muster_test_corpus::feed("database", |bytes| {
             std::fs::write(file.path(), bytes).unwrap();
             storage_version(file.path());
+            revisions(file.path());
+            _ = check_quota(file.path(), 1);
             Ok(())
         });
+    }
+
+    #[test]
+    fn the_revision_and_the_size_are_read_from_the_database() {
+        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/corpus/database");
+        let read = |file: &str| revisions(&corpus.join(file)).map(|last| (last.last_key, last.current));
+        assert_eq!(read("etcd-3.6.16.db"), Some((0, 1)));
+        assert_eq!(read("etcd-3.7.3-with-a-branch.db"), Some((2, 2)));
+        let fits = |quota| check_quota(&corpus.join("etcd-3.6.16.db"), quota).is_ok();
+        assert_eq!([fits(4096), fits(1 << 20)], [false, true]);
     }
 }

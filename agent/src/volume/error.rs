@@ -33,7 +33,7 @@ pub enum VolumeError {
     #[error(
         "{path} says that this volume belongs to {found}, and this is {expected}. \
          Two pods must never run the same member, so nothing was started. Mount an empty \
-         volume here, or the one that belongs here",
+         volume here, or the one that belongs here; or start a new cluster from this data with spec.bootstrap.volumes",
         path = path.display()
     )]
     OtherSeat {
@@ -56,6 +56,19 @@ pub enum VolumeError {
         /// The first few of the files.
         names: String,
     },
+    /// A volume that is to be adopted has the data of several members.
+    #[error(
+        "both {first} and {second} hold etcd data. Nothing was changed: keep only one of them on the volume",
+        first = first.display(),
+        second = second.display()
+    )]
+    SeveralMembers {
+        /// One of the directories.
+        first: PathBuf,
+        /// Another one.
+        second: PathBuf,
+    },
+
     /// The write-ahead log does not say which member it belongs to.
     #[error("{path} does not say which member it belongs to: {why}", path = path.display())]
     Wal {

@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use muster_api::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -52,6 +53,9 @@ pub(crate) struct VolumeIdentity {
     /// This volume claimed the birth record, and may found the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) claim: Option<FoundingClaim>,
+    /// The data from which this volume bootstrapped its cluster; none if that started empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) restored_from: Option<SnapshotSource>,
     /// The member on this volume was removed from its cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) tombstone: Option<Tombstone>,
@@ -163,6 +167,7 @@ impl VolumeIdentity {
             log_without_3_5_from: None,
             wal_seen: false,
             claim: None,
+            restored_from: None,
             tombstone: None,
             last_good: None,
             discarded_corrupt: false,

@@ -24,6 +24,7 @@ mod error;
 mod foreign;
 pub(crate) mod hex;
 pub(crate) mod identity;
+mod layout;
 pub(crate) mod lock;
 mod snapshot;
 #[cfg(test)]
@@ -37,6 +38,7 @@ pub(crate) use archive::{Archiving, MinFree, Pruned};
 pub use error::{Result, VolumeError};
 pub(crate) use identity::{FoundingClaim, Home, JoinRecord, LastGood, Tombstone, VolumeIdentity, uuid_v4};
 pub(crate) use lock::VolumeLock;
+pub(crate) use snapshot::{source_file, source_of};
 pub(crate) use wal::Metadata;
 
 /// Path at which the volume is mounted in every container of the pod.
@@ -84,19 +86,25 @@ impl Volume {
         Ok(volume)
     }
 
-    /// Makes the volume of another seat or another cluster this seat's. Its data stays, and may only begin another cluster. What is
+    /// Makes the volume of another seat, another cluster or another tool this seat's. Its data stays, and may only begin another cluster. What is
     /// no whole copy of a member's data is set aside. One that was adopted before, and never began, is as it came.
     ///
     /// # Errors
-    /// The identity cannot be read or written.
+    /// The volume holds other files and no etcd data, or cannot be read or written.
     pub(crate) fn adopt(root: impl Into<PathBuf>, pod: &str, home: Home, random: [u8; 16]) -> Result<Self> {
         let root = root.into();
-        let partial = identity::read(&root)?.is_some_and(|old| {
-            let began = old.wal_seen || old.foreign;
+        let old = identity::read(&root)?;
+        let there = layout::gather(&root)?;
+        if old.is_none() && !there {
+            foreign::refuse(&root)?;
+        }
+        let partial = old.is_some_and(|old| {
+            // An identity without a home was written for data that was there before it.
+            let began = old.wal_seen || old.foreign || old.home.is_none();
             old.learner || old.tombstone.is_some() || old.archiving.is_some() || !began
         });
         let name = uuid_v4(random);
-        let there = root.join("data").join("member").exists();
+
         let identity = VolumeIdentity {
             foreign: there && !partial,
             archiving: (there && partial).then(|| archive::of_another(&name)),

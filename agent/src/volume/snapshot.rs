@@ -3,6 +3,7 @@
 //! ```text
 //! snapshot-{which}.part   is being received
 //! snapshot-{which}.db     is whole: `etcdutl` makes `restored` from it
+//! snapshot-{which}.json   is its sender's description of it
 //! restored/               is being made; whole, it becomes `data`
 //! ```
 //!
@@ -13,6 +14,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use muster_api::digest;
+use muster_api::snapshot_source::SnapshotSource;
 
 use super::{Archiving, Result, Volume, VolumeError, archive, sync_dir};
 
@@ -94,6 +96,17 @@ impl Volume {
             _ => Ok(()),
         }
     }
+}
+
+/// The file with the sender's description of a snapshot.
+pub(crate) fn source_file(snapshot: &Path) -> PathBuf {
+    snapshot.with_extension("json")
+}
+
+/// The sender's description of a snapshot; empty if it gave none.
+pub(crate) fn source_of(snapshot: &Path) -> SnapshotSource {
+    let json = std::fs::read(source_file(snapshot)).unwrap_or_default();
+    serde_json::from_slice(&json).unwrap_or_default()
 }
 
 fn is_snapshot(path: &Path) -> bool {

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{ResourceRequirements, Toleration};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use self::store::BackupStore;
 use crate::backup_result::SavedSnapshot;
 use crate::id::HexId;
+use crate::names::BACKUP_RESULT;
 
 pub mod restore;
 pub(crate) mod rules;
@@ -123,6 +124,16 @@ pub struct EtcdBackupStatus {
     pub snapshot: Option<BackupSnapshot>,
 }
 
+impl EtcdBackupStatus {
+    /// The final status that an EtcdBackup keeps in its annotation [`BACKUP_RESULT`]. Tools such as Velero restore an object
+    /// without its status.
+    #[must_use]
+    pub fn from_annotation(backup: &ObjectMeta) -> Option<Self> {
+        let status: Self = serde_json::from_str(backup.annotations.as_ref()?.get(BACKUP_RESULT)?).ok()?;
+        status.phase.is_some_and(BackupPhase::is_final).then_some(status)
+    }
+}
+
 /// State of a backup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum BackupPhase {
@@ -183,6 +194,9 @@ pub struct BackupSnapshot {
     /// True if etcd has started with it before it counted.
     #[serde(default)]
     pub verified: bool,
+    /// True if no quorum confirmed it, so that it may lack writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub doubtful: bool,
 }
 
 impl From<SavedSnapshot> for BackupSnapshot {
@@ -199,6 +213,7 @@ impl From<SavedSnapshot> for BackupSnapshot {
             etcd_version: saved.etcd_version,
             encrypted: saved.encrypted,
             verified: saved.verified,
+            doubtful: saved.doubtful,
         }
     }
 }

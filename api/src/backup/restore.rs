@@ -21,8 +21,8 @@ pub struct Bootstrap {
     /// (docs/moving-in.md). Default: the cluster is one of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join: Option<MoveIn>,
-    /// Set, as {}, if the volume claims of the cluster's name hold clones or
-    /// snapshots of another cluster's volumes: a new cluster begins with their data.
+    /// Set, as {}, if the PVCs of the cluster's name hold the data of another etcd
+    /// cluster, such as clones or those of a Helm chart: a new cluster starts from it.
     /// Default: such volumes are refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volumes: Option<AdoptedVolumes>,
@@ -35,7 +35,7 @@ pub struct AdoptedVolumes {}
 /// A snapshot that a new cluster is formed from: that of an EtcdBackup, or one in a store. It is never restored over data:
 /// if volumes of an earlier cluster of this name are there, the cluster goes on with them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
-#[x_kube(validation = rules::one_snapshot())]
+#[x_kube(validation = rules::one_snapshot(), validation = rules::hash_check_of_key())]
 #[serde(rename_all = "camelCase")]
 pub struct Restore {
     /// Name of an EtcdBackup of this namespace. The restore waits until it is complete.
@@ -46,11 +46,17 @@ pub struct Restore {
     /// to. Either key or latestOf names the snapshot in it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store: Option<BackupStore>,
-    /// Name of the snapshot in the store: status.snapshot.key of an EtcdBackup.
+    /// Name of the snapshot in the store: status.snapshot.key of an EtcdBackup, or
+    /// the path of a snapshot that another tool has stored, compressed or not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub key: Option<String>,
-    /// Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME.
+    /// True to accept an object at key whose hash is missing or wrong, such as a copy
+    /// of member/snap/db. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_hash_check: bool,
+    /// Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME. It is
+    /// resolved once. The restore stops if an earlier snapshot may be the better one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
     pub latest_of: Option<String>,

@@ -2,6 +2,7 @@
 
 use kube::core::Rule;
 
+use crate::Reason;
 use crate::rules::rule;
 
 /// A public key of age, in its text form.
@@ -70,11 +71,42 @@ pub(crate) fn one_snapshot() -> Rule {
     )
 }
 
-/// The cluster is formed once.
+/// A cluster is bootstrapped once. Afterwards the field may be removed; and a cluster that refuses its volumes, and has never
+/// served, may be told to adopt them.
 pub(crate) fn same_bootstrap() -> Rule {
+    let has =
+        |object: &str, field: &str| format!("(has({object}.spec.bootstrap) && has({object}.spec.bootstrap.{field}))");
+    let same = |field: &str, part: &str| {
+        let (new, old) = (has("self", field), has("oldSelf", field));
+        format!("({new} == {old} && (!{new} || self.spec.bootstrap.{part} == oldSelf.spec.bootstrap.{part}))")
+    };
+    let volumes = has("self", "volumes");
+    let unchanged = format!(
+        "{} && {} && {volumes} == {}",
+        same("restore", "restore"),
+        same("join", "join.endpoints"),
+        has("oldSelf", "volumes")
+    );
+    let removed = format!(
+        "!{} && !{} && !{volumes} && has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped",
+        has("self", "restore"),
+        has("self", "join")
+    );
+    let adopts = format!(
+        "{volumes} && !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason == '{}'",
+        Reason::SeatRefused
+    );
     rule(
-        "has(self.bootstrap) == has(oldSelf.bootstrap) && (!has(self.bootstrap) || (has(self.bootstrap.restore) == has(oldSelf.bootstrap.restore) && (!has(self.bootstrap.restore) || self.bootstrap.restore == oldSelf.bootstrap.restore) && has(self.bootstrap.join) == has(oldSelf.bootstrap.join) && (!has(self.bootstrap.join) || self.bootstrap.join.endpoints == oldSelf.bootstrap.join.endpoints) && has(self.bootstrap.volumes) == has(oldSelf.bootstrap.volumes)))",
-        "bootstrap cannot change after the cluster was created, but for join.retire: create another EtcdCluster",
+        format!("({unchanged}) || (has(oldSelf.status) && (({removed}) || ({adopts})))"),
+        "spec.bootstrap cannot change, except for join.retire: create another EtcdCluster. It can be removed once status.bootstrapped is true, which for join is when the old members have left",
+    )
+}
+
+/// Muster's own snapshots are always checked.
+pub(crate) fn hash_check_of_key() -> Rule {
+    rule(
+        "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)",
+        "restore.skipHashCheck needs store and key; for a file, pass --skip-hash-check to kubectl muster restore",
     )
 }
 

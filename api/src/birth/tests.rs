@@ -29,6 +29,8 @@ fn record(phase: Founding) -> BirthRecord {
         adopts: true,
         phase,
         unknown: BTreeMap::from([("colour".into(), "blue".into())]),
+        restore: None,
+        restored_from: None,
     }
 }
 
@@ -175,4 +177,22 @@ proptest! {
 #[test]
 fn whatever_is_read_from_a_damaged_record_stays_in_it() {
     muster_test_corpus::feed("birth-record", |data| stays(&muster_test_corpus::entries(data)));
+}
+
+#[test]
+fn the_cluster_after_an_abandoned_one_starts_from_the_snapshot_in_the_spec_and_from_no_other() {
+    let next = |restore: Option<&str>| {
+        let abandoned = BirthRecord {
+            abandoned: Some(HexId(7)),
+            snapshot: Some("the one it started from".into()),
+            restore: restore.map(str::to_owned),
+            ..BirthRecord::formed("1", HexId(7))
+        };
+        BirthRecord::from_data(&abandoned.to_data())
+            .unwrap()
+            .effective()
+            .snapshot
+    };
+    assert_eq!(next(Some("EtcdBackup b")).as_deref(), Some("EtcdBackup b"));
+    assert_eq!(next(None), None);
 }

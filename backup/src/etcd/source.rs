@@ -33,6 +33,9 @@ pub(crate) struct SourceStatus {
     applied: u64,
     leads: bool,
     learner: bool,
+    id: u64,
+    /// The members for which etcd has raised the alarm `CORRUPT`.
+    corrupt: Vec<u64>,
 }
 
 impl SourceStatus {
@@ -131,6 +134,10 @@ async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<
             Err(why) => silent.push(why),
         }
     }
+    let corrupt: Vec<u64> = live.iter().flat_map(|member| member.status.corrupt.clone()).collect();
+    for member in live.extract_if(.., |member| corrupt.contains(&member.status.id)) {
+        silent.push(format!("{} has the alarm CORRUPT", member.url));
+    }
     live.sort_by_key(|member| member.status.place());
     if live.first().is_none_or(|first| first.status.learner) {
         let message = format!("no voting member of the cluster answers: {}", silent.join("; "));
@@ -170,8 +177,20 @@ pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember
         applied: status.raft_applied_index(),
         leads: status.leader() == header.member_id(),
         learner: status.is_learner(),
+        id: header.member_id(),
+        corrupt: status
+            .errors()
+            .iter()
+            .filter_map(|alarm| corrupt_member(alarm))
+            .collect(),
     };
     Ok(LiveMember { url, client, status })
+}
+
+/// The member in an alarm such as `memberID:7 alarm:CORRUPT`.
+fn corrupt_member(alarm: &str) -> Option<u64> {
+    let mut words = alarm.split_whitespace().filter(|_| alarm.contains("alarm:CORRUPT"));
+    words.find_map(|word| word.strip_prefix("memberID:")?.parse().ok())
 }
 
 fn tls(certificates: &CertificateArguments) -> Result<Option<TlsOptions>, BackupError> {
@@ -202,6 +221,8 @@ mod tests {
             applied,
             leads,
             learner,
+            corrupt: vec![],
+            id: 1,
         };
         let first = |mut members: Vec<SourceStatus>| {
             members.sort_by_key(SourceStatus::place);

@@ -9,9 +9,11 @@ use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode};
 
 use super::refusal::is_interrupted;
-use super::{ENTRY, SnapshotStore, begun_path, data_path, entry_path, refusal, split};
+use super::{ENTRY, KEY_TIME, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split};
+use crate::chosen::ChosenSnapshot;
 use crate::cli::Choice;
 use crate::error::BackupError;
+use crate::latest;
 
 /// Entries that are read at a time.
 const AT_A_TIME: usize = 8;
@@ -31,7 +33,7 @@ impl SnapshotStore {
     pub(crate) async fn take_key(&self, cluster: &str, revision: i64) -> Result<TakenKey, BackupError> {
         loop {
             let at = Utc::now().trunc_subsecs(0);
-            let key = format!("{cluster}/{}-{revision}", at.format("%Y%m%dT%H%M%SZ"));
+            let key = format!("{cluster}/{}-{revision}", at.format(KEY_TIME));
             if self.create(begun_path(&key), "begun".into()).await? {
                 // A run that was quick may have used it and given it back.
                 if !self.has(&entry_path(&key)).await? {
@@ -108,7 +110,7 @@ impl SnapshotStore {
         let text = read.await.map_err(|error| match error {
             object_store::Error::NotFound { .. } => BackupError::new(
                 Reason::BackupMissing,
-                format!("the store has no snapshot with the key {key}; `muster-backup list` shows those that it has"),
+                format!("the store has no snapshot with the key {key}; `muster-backup list` shows those that it has. In a bucket with versioning, a delete marker may hide it"),
             ),
             other => refusal("the store cannot be read")(other),
         })?;
@@ -162,7 +164,7 @@ impl SnapshotStore {
         let mut keys: Vec<_> = paths
             .iter()
             .filter_map(split)
-            .filter(|(_, end)| *end == ENTRY)
+            .filter(|(key, end)| *end == ENTRY && is_own(key))
             .map(|(key, _)| key.to_owned())
             .collect();
         keys.sort();
@@ -173,24 +175,34 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// There is none, or the store refuses.
-    pub(crate) async fn chosen(&self, choice: &Choice) -> Result<SavedSnapshot, BackupError> {
-        if let Some(key) = &choice.key {
-            return self.entry(key).await;
+    pub(crate) async fn chosen(&self, choice: &Choice, skip_hash_check: bool) -> Result<ChosenSnapshot, BackupError> {
+        let Some(key) = &choice.key else {
+            let latest = self.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
+            return latest.map(ChosenSnapshot::Own);
+        };
+        let foreign = if is_own(key) { None } else { self.object(key).await? };
+        match foreign {
+            Some(object) => Ok(ChosenSnapshot::Foreign {
+                object,
+                skip_hash_check,
+            }),
+            None => self.entry(key).await.map(ChosenSnapshot::Own),
         }
-        let cluster = choice.latest_of.as_deref().unwrap_or_default();
-        // A clock that was ahead once must not hide all that came later.
-        let now = (Utc::now() + chrono::Duration::hours(1))
-            .format("%Y%m%dT%H%M%SZ")
-            .to_string();
+    }
+
+    /// The newest snapshot of a cluster, if it is certainly the one to restore.
+    ///
+    /// # Errors
+    /// There is none, another one may be better, or the store refuses.
+    pub(crate) async fn latest(&self, cluster: &str) -> Result<SavedSnapshot, BackupError> {
+        let entries = self.entries(Some(cluster)).await?;
+        // An entry that cannot be read was left out above, and must not make an older snapshot the newest.
         let keys = self.keys(Some(cluster)).await?;
-        let is_past = |key: &&String| key.rsplit('/').next().is_some_and(|name| name <= now.as_str());
-        match keys.iter().rfind(is_past).or(keys.last()) {
-            Some(key) => self.entry(key).await,
-            None => Err(BackupError::new(
-                Reason::BackupMissing,
-                format!("the store has no snapshot of {cluster}"),
-            )),
+        let newest = entries.last().map(|entry| &entry.key);
+        if let Some(key) = keys.last().filter(|key| Some(*key) != newest) {
+            self.entry(key).await?;
         }
+        latest::choose(cluster, &entries, Utc::now()).cloned()
     }
 
     /// The data of a snapshot, as it is stored.

@@ -7,6 +7,7 @@
 //! ```
 
 mod entries;
+mod object;
 mod open;
 mod refusal;
 mod remains;
@@ -24,6 +25,9 @@ pub(crate) use refusal::refusal;
 const ENTRY: &str = "json";
 /// The end of the name of a file that takes a key.
 const BEGUN: &str = "begun";
+
+/// The format of the time in a key.
+const KEY_TIME: &str = "%Y%m%dT%H%M%SZ";
 
 /// An open store.
 #[derive(Debug, Clone)]
@@ -53,4 +57,12 @@ fn split(path: &Path) -> Option<(&str, &str)> {
     let name = path.filename()?;
     let (_, end) = name.split_once('.')?;
     Some((path.as_ref().strip_suffix(end)?.strip_suffix('.')?, end))
+}
+
+/// True if a key has the form that [`SnapshotStore::take_key`] gives it. Other files may be another tool's snapshots.
+fn is_own(key: &str) -> bool {
+    let name = key.rsplit('/').next().unwrap_or_default();
+    name.split_once('-').is_some_and(|(time, revision)| {
+        chrono::NaiveDateTime::parse_from_str(time, KEY_TIME).is_ok() && revision.parse::<i64>().is_ok()
+    })
 }

@@ -8,7 +8,7 @@ use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _};
 
-use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, split};
+use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, is_own, split};
 
 /// Age of what nobody is still working on.
 const OLD: Duration = Duration::from_secs(24 * 60 * 60);
@@ -46,8 +46,9 @@ impl SnapshotStore {
         let whole: BTreeSet<_> = ends.filter(|(_, end)| *end == ENTRY).map(|(key, _)| key).collect();
         let before = chrono::Utc::now() - OLD;
         for file in files.iter().filter(|file| file.last_modified < before) {
-            let ours = split(&file.location)
-                .is_some_and(|(key, end)| end.starts_with("db.zst") && !whole.contains(key) || end == BEGUN);
+            let ours = split(&file.location).is_some_and(|(key, end)| {
+                is_own(key) && (end.starts_with("db.zst") && !whole.contains(key) || end == BEGUN)
+            });
             if ours && let Err(error) = self.objects.delete(&file.location).await {
                 // It keeps the others, too.
                 tracing::warn!(%error, "the store does not delete {}, which a failed run left", file.location);

@@ -38,9 +38,13 @@ pub(crate) struct Member {
     pub(crate) end: End,
     /// True if it does not reach the others.
     pub(crate) cut_off: bool,
+    pub(crate) cluster: u64,
+    pub(crate) revision: u64,
+    /// The alarm that its Status has.
+    pub(crate) alarm: &'static str,
 }
 
-/// The revision of all members.
+/// The revision of a member, unless a test sets another.
 pub(crate) const REVISION: u64 = 42;
 
 /// A snapshot as etcd sends it: pages that compress well and some that do not, and their hash.
@@ -71,6 +75,9 @@ pub(crate) fn member(snapshot: Bytes) -> Member {
         snapshot,
         end: End::Whole,
         cut_off: false,
+        cluster: 5,
+        revision: REVISION,
+        alarm: "",
     }
 }
 
@@ -99,7 +106,7 @@ impl Member {
 
     /// The answer to a request, by etcd's `rpc.proto`.
     fn answer(&self, path: &str) -> Response<StreamBody<Frames>> {
-        let header = [number(1, 5), number(2, self.id), number(3, REVISION)].concat();
+        let header = [number(1, self.cluster), number(2, self.id), number(3, self.revision)].concat();
         let header = bytes(1, &header);
         let method = path.rsplit('/').next().unwrap_or_default();
         let messages = match method {
@@ -112,6 +119,7 @@ impl Member {
                     size,
                     number(4, self.leader),
                     applied,
+                    bytes(8, self.alarm.as_bytes()),
                     learner,
                 ];
                 stream::iter([status.concat()]).boxed()

@@ -3,11 +3,17 @@
 
 // All of it is test, and says so for clippy's sake: helpers may unwrap, too.
 #[cfg(test)]
+mod disasters;
+#[cfg(test)]
 mod encryption;
 #[cfg(test)]
 mod etcd;
 #[cfg(test)]
+mod foreign;
+#[cfg(test)]
 mod ill_stores;
+#[cfg(test)]
+mod released;
 #[cfg(test)]
 mod restore;
 #[cfg(test)]

@@ -218,12 +218,12 @@ async fn retention_deletes_old_snapshots_of_the_schedule_and_old_remains() {
     let old = world.save(&url, &nightly).await;
     let folder = world.path("store").join(CLUSTER);
     for (name, days) in [
-        ("a.db.zst", 2),
-        ("b.db.zst.age", 2),
-        ("c.begun", 2),
-        ("d.db.zst#1", 2),
-        ("e.db.zst", 0),
-        ("f.txt", 2),
+        ("20200101T000000Z-1.db.zst", 2),
+        ("20200101T000000Z-2.db.zst.age", 2),
+        ("20200101T000000Z-3.begun", 2),
+        ("20200101T000000Z-4.db.zst#1", 2),
+        ("20200101T000000Z-5.db.zst", 0),
+        ("of-another-tool.db.zst", 2),
     ] {
         let file = std::fs::File::create(folder.join(name)).unwrap();
         let then = std::time::SystemTime::now() - std::time::Duration::from_secs(days * 86_400);
@@ -231,7 +231,10 @@ async fn retention_deletes_old_snapshots_of_the_schedule_and_old_remains() {
     }
     let new = world.save(&url, &nightly).await;
     assert_eq!(new.pruned, [old.key]);
-    let mut left = vec![format!("{CLUSTER}/e.db.zst"), format!("{CLUSTER}/f.txt")];
+    let mut left = vec![
+        format!("{CLUSTER}/20200101T000000Z-5.db.zst"),
+        format!("{CLUSTER}/of-another-tool.db.zst"),
+    ];
     for key in [by_hand.key, new.key] {
         left.extend([format!("{key}.db.zst"), format!("{key}.json")]);
     }

@@ -9,6 +9,7 @@ use hyper::header::CONTENT_LENGTH;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
+use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -27,6 +28,8 @@ pub(crate) struct Talk {
     pub(crate) whole: Vec<Bytes>,
     /// Number of those that did not.
     pub(crate) broken: usize,
+    /// The description of the last snapshot.
+    pub(crate) source: SnapshotSource,
 }
 
 /// A running seat.
@@ -81,7 +84,9 @@ async fn answer(request: Request<Incoming>, talk: &Mutex<Talk>) -> Result<Respon
             .pop_front()
             .unwrap_or((200, "waits for a snapshot"))
     } else {
-        let announced: usize = request.headers()[CONTENT_LENGTH].to_str().unwrap().parse().unwrap();
+        let announced = request.headers().get(CONTENT_LENGTH);
+        let announced: Option<usize> = announced.map(|length| length.to_str().unwrap().parse().unwrap());
+        talk.lock().unwrap().source = serde_json::from_slice(request.headers()[SOURCE_HEADER].as_bytes()).unwrap();
         let next = talk.lock().unwrap().takes.pop_front().unwrap_or((200, "has it"));
         if next.0 == 0 {
             return Err("cut");
@@ -89,7 +94,7 @@ async fn answer(request: Request<Incoming>, talk: &Mutex<Talk>) -> Result<Respon
         let body = request.into_body().collect().await.map(|body| body.to_bytes());
         let mut talk = talk.lock().unwrap();
         match body {
-            Ok(body) if body.len() == announced => talk.whole.push(body),
+            Ok(body) if announced.is_none_or(|length| body.len() == length) => talk.whole.push(body),
             _ => {
                 talk.broken += 1;
                 return Err("the sender stopped");

@@ -70,7 +70,7 @@ impl World {
         if !arguments.contains(&"--store") {
             command.args(["--store", &self.store()]);
         }
-        if ["save", "restore"].contains(&arguments[0]) {
+        if ["save", "restore", "resolve"].contains(&arguments[0]) {
             command.arg("--result").arg(self.path("result"));
         }
         command.envs(self.path.iter().map(|path| ("PATH", path)));

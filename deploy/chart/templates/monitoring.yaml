@@ -502,6 +502,20 @@ spec:
           {{ `{{` }} $value | humanizeDuration }}. Members and clients refuse each other then.
         failure_mode: Certificates are not renewed
 
+    # A rotation that is held for months alerts a week before the hold ends.
+    - alert: MusterCARotation
+      expr: |
+        min by (namespace, cluster) (muster_operator_ca_rotation_deadline_timestamp_seconds{job="muster-operator"})
+        < time() + 7 * 86400
+      labels:
+        severity: warning
+      annotations:
+        summary: The clients of an etcd cluster must reload their certificates.
+        description: >-
+          The CA of {{ `{{` }} $labels.namespace }}/{{ `{{` }} $labels.cluster }} is being rotated. Clients that have not reloaded their
+          certificates by {{ `{{` }} $value | humanizeTimestamp }} are refused. The condition CARotation says what to do.
+        failure_mode: The CA is being rotated
+
     - alert: MusterVolumeAlmostFull
       expr: |
         min by (namespace, cluster, pod) (

@@ -154,6 +154,7 @@ impl View {
                 corrupt_before: self.corrupt_before,
                 claimed: None,
                 foreign: false,
+                foreign_revision: 0,
                 of_another: false,
                 snapshot: None,
                 unreadable: None,
@@ -177,6 +178,7 @@ impl View {
             peers: Reading::default(),
             elsewhere: BTreeMap::new(),
             version_gap: None,
+            limit_gap: None,
             retires: false,
             database: 0,
             local: self.local.map_or_else(failed, |s| Reading::saw(NOW, self.status(s))),
@@ -275,6 +277,7 @@ impl View {
             joins: vec![],
             begun: false,
             adopts: false,
+            restore: None,
         })
     }
 
@@ -288,6 +291,7 @@ impl View {
                     snapshot_bytes: 0,
                     join_attempts: 1,
                     cut_off: other.cut_off,
+                    foreign_revision: None,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one whatever it was given.
                         Places::Mixed => core::LEARNER_PLACES,

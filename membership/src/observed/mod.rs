@@ -84,6 +84,8 @@ pub struct Disk {
     pub snapshot: Option<String>,
     /// True if its data came from elsewhere, and is only good to begin another cluster with.
     pub foreign: bool,
+    /// The last revision in such data.
+    pub foreign_revision: u64,
     /// True if it cannot be read because it belongs to another seat or another cluster.
     pub of_another: bool,
     /// The sentence that says why the volume cannot be read, if it cannot.
@@ -141,6 +143,8 @@ pub struct Birth {
     pub of_here: bool,
     /// The snapshot that the cluster is to be formed from, in words; none if it begins empty.
     pub snapshot: Option<String>,
+    /// The snapshot that the next cluster starts from if this one is abandoned. Only for messages.
+    pub restore: Option<String>,
     /// The outage in which a person has ordered to go on from one seat's data.
     pub recover: Option<String>,
     /// The clusters that went on as this one, after such orders; the last one is the one whose data it began with.
@@ -191,6 +195,8 @@ pub struct AgentReport {
     pub beyond_3_5: bool,
     /// True if the cluster is to go back to an earlier version.
     pub downgrades: bool,
+    /// The last revision in its data, if that came from another cluster and may be adopted.
+    pub foreign_revision: Option<u64>,
 }
 
 /// Another seat's pod.
@@ -246,6 +252,17 @@ pub struct VersionGap {
     pub fitting: Option<String>,
 }
 
+/// A limit of etcd that is lower for the seats than the cluster that they are to join needs.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct LimitGap {
+    /// The flag that sets it.
+    pub flag: &'static str,
+    /// Its value for the seats.
+    pub here: u64,
+    /// The value that is enough, if it is known.
+    pub needed: Option<i64>,
+}
+
 /// Everything that one decision is made from.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Observed {
@@ -286,6 +303,8 @@ pub struct Observed {
     pub elsewhere: BTreeMap<String, Reading<EtcdStatus>>,
     /// The difference between the minor versions there and here, if there is one.
     pub version_gap: Option<VersionGap>,
+    /// A limit that is too low for the cluster there, if there is one.
+    pub limit_gap: Option<LimitGap>,
     /// True if members that belong to no seat are to be removed, as the watch last told.
     pub retires: bool,
     /// Bytes of the largest database that another seat's etcd told of last.
@@ -344,6 +363,7 @@ impl Observed {
             peers: Reading::default(),
             elsewhere: BTreeMap::new(),
             version_gap: None,
+            limit_gap: None,
             retires: false,
             database: 0,
             local: Reading::default(),

@@ -23,6 +23,8 @@
 //! name: published | unpublished
 //! pods: unknown                                                 the EndpointSlices; see `pod`
 //! pod 0: gone | a0@c1 leads | a0@c1 leader a2, learner, applied 5, ending, agent empty, agent data 7
+//! volume: …, revision 5 / pod 0: foreign 5                      the last revision in such data, here and at another seat
+//! too low: quota | transactions | none                          a limit of the seats, beside the cluster that they join
 //! pod 0: …, agent cut off, learner number 2                    its agent has no API server; learners of the seat so far
 //! pod 0: …, of 3.6                                              its etcd has places for several learners (else one)
 //! pod 0: …, goes back to 3.5                                    its cluster is being downgraded
@@ -162,6 +164,7 @@ impl Scene {
             "failed starts" => o.failed_starts = failed_starts(value, self.now)?,
             "setback" => o.setback = setback(value)?,
             "versions" => o.version_gap = version_gap(value),
+            "too low" => o.limit_gap = parse::limit_gap(value),
             "time" => self.pass(value)?,
             _ if key.starts_with("elsewhere ") => {
                 let url = key.trim_start_matches("elsewhere ").to_owned();

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use muster_membership::LimitGap;
 use muster_membership::*;
 
 use super::START;
@@ -84,6 +85,7 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("nameless", _) => disk.nameless = true,
             ("once", name) => disk.former_name = Some(name.into()),
             ("foreign", _) => disk.foreign = true,
+            ("revision", revision) => disk.foreign_revision = number(revision)?,
             ("another's", _) => disk.of_another = true,
             ("claims", cluster) => disk.claimed = Some(ClusterId(id(cluster)?)),
             ("snapshot", whose) => disk.snapshot = whose.strip_prefix("for ").map(str::to_owned),
@@ -125,6 +127,7 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
         begun: false,
         joins: vec![],
         adopts: false,
+        restore: None,
     };
     for word in value.split(", ") {
         match word.split_once(' ').unwrap_or((word, "")) {
@@ -143,6 +146,7 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
             }
             ("from", "elsewhere") => birth.of_here = false,
             ("from", snapshot) => birth.snapshot = Some(snapshot.to_owned()),
+            ("restore", snapshot) => birth.restore = Some(snapshot.to_owned()),
             ("attested", _) => birth.no_older_volumes = true,
             ("by", who) => {
                 let (seat, volume) = who.split_once('/').ok_or("by seat/volume")?;
@@ -199,6 +203,7 @@ fn report(has_data: bool) -> AgentReport {
         learner_places: 1,
         beyond_3_5: false,
         downgrades: false,
+        foreign_revision: None,
     }
 }
 
@@ -214,6 +219,9 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             "silent" => {}
             "ending" => peer.terminating = true,
             "agent empty" | "agent data" => agent = Some(report(word == "agent data")),
+            _ if word.starts_with("foreign ") => {
+                agent.get_or_insert_with(|| report(true)).foreign_revision = Some(number(&word["foreign ".len()..])?);
+            }
             "agent cut off" => {
                 agent = Some(AgentReport {
                     cut_off: true,
@@ -314,6 +322,16 @@ pub(super) fn version_gap(value: &str) -> Option<VersionGap> {
         here: here.strip_suffix(" here")?.to_owned(),
         fitting: supported.then(|| there.to_owned()),
     })
+}
+
+/// A limit that is too low here: `quota`, whose right value is known, or `transactions`.
+pub(super) fn limit_gap(value: &str) -> Option<LimitGap> {
+    let (flag, here, needed) = match value {
+        "quota" => ("--quota-backend-bytes", 8_000_000, Some(15_000_000)),
+        "transactions" => ("--max-txn-ops", 128, None),
+        _ => return None,
+    };
+    Some(LimitGap { flag, here, needed })
 }
 
 /// The last step that was not done.

@@ -142,6 +142,7 @@ impl Choices<'_> {
             predecessors: (0..self.up_to(3)).map(|_| self.cluster()).collect(),
             begun: self.rarely(2),
             adopts: self.rarely(8),
+            restore: None,
             joins: if self.rarely(6) {
                 vec!["http://old:2379".into()]
             } else {
@@ -190,6 +191,7 @@ impl Choices<'_> {
             former_name: self.rarely(3).then(|| "once".into()),
             corrupt_before: self.rarely(4),
             foreign: self.rarely(12),
+            foreign_revision: 0,
             of_another: self.rarely(4),
             claimed: self.rarely(3).then(|| self.cluster()),
             snapshot: self.rarely(2).then(|| "t".into()),
@@ -291,6 +293,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         peers: c.reading(|c| c.peers(seat, leader)),
         elsewhere: BTreeMap::new(),
         version_gap: None,
+        limit_gap: None,
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
         token: "t".into(),

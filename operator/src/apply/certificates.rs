@@ -10,9 +10,8 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{Patch, PatchParams, PostParams};
 use kube::{Api, ResourceExt};
 use muster_api::names::{Certificate, OPERATOR_MANAGER};
-use serde_json::json;
 
-use super::{Target, merging};
+use super::Target;
 use crate::build;
 use crate::certificates::{Data, FirstEnd, Noted, Request, Running, Secrets, advance, later, longest_pause, take};
 use crate::error::ReconcileError;
@@ -32,15 +31,8 @@ impl Target<'_> {
         running: &Running,
         domain: &str,
     ) -> Result<Noted, ReconcileError> {
-        let secrets: Api<Readable<Secret>> = Api::namespaced(self.client.clone(), self.namespace);
-        let names = cluster.names.secrets();
-        let read = names.iter().map(|name| secrets.get_opt(name));
-        let failed = ReconcileError::reading("certificates");
-        let found = try_join_all(read).map_err(failed).await?;
-        let found: Vec<Option<Secret>> = found.into_iter().map(|found| found.map(Readable::into_inner)).collect();
-        for secret in found.iter().flatten() {
-            ownership::check("Secret", &secret.metadata, self.cluster)?;
-        }
+        let (secrets, names) = (self.secrets(), cluster.names.secrets());
+        let found = self.read_secrets(cluster, &names).await?;
         let mut before = found.iter().map(|secret| secret.as_ref().map(data));
         let before = Secrets {
             authority: before.next().flatten(),
@@ -57,17 +49,8 @@ impl Target<'_> {
             None => advance(&before, &request, running, plan.renewal.as_deref(), now)?,
         };
         // The authority first: a certificate whose authority was never stored would be made again.
-        // One that an earlier EtcdCluster has left behind has no owner yet.
-        let owned = |secret: &Option<Secret>| {
-            secret
-                .as_ref()
-                .is_some_and(|secret| ownership::controller(&secret.metadata).is_some())
-        };
-        let authority = next
-            .secrets
-            .authority
-            .as_ref()
-            .filter(|data| before.authority.as_ref() != Some(data) || !owned(&found[0]));
+        let authority = next.secrets.authority.as_ref();
+        let authority = authority.filter(|data| before.authority.as_ref() != Some(data));
         if let Some(data) = authority {
             self.write_secret(&secrets, cluster, &names[0], found[0].as_ref(), data)
                 .await?;
@@ -75,7 +58,7 @@ impl Target<'_> {
         let certificates = Certificate::ALL.into_iter().zip(names.iter().zip(&found).skip(1));
         let changed = certificates.filter_map(|(which, (name, read))| {
             let data = next.secrets.certificates.get(&which)?;
-            (before.certificates.get(&which) != Some(data) || !owned(read)).then_some((name, read.as_ref(), data))
+            (before.certificates.get(&which) != Some(data)).then_some((name, read.as_ref(), data))
         });
         let writes = changed.map(|(name, read, data)| self.write_secret(&secrets, cluster, name, read, data));
         try_join_all(writes).await?;
@@ -93,7 +76,32 @@ impl Target<'_> {
             end: if awaited { FirstEnd::NONE } else { next.end },
             stuck: next.stuck,
             problem: next.problem,
+            rotation: next.rotation,
         })
+    }
+
+    /// Reads the Secrets of these names, and gives them and the root password the owner that the retention policy asks for.
+    async fn read_secrets(
+        &self,
+        cluster: &ValidatedCluster,
+        names: &[String],
+    ) -> Result<Vec<Option<Secret>>, ReconcileError> {
+        let secrets = self.secrets();
+        let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
+        let read = read.map_err(ReconcileError::reading("certificates")).await?;
+        for Readable(secret) in read.iter().flatten() {
+            ownership::check("Secret", &secret.metadata, self.cluster)?;
+        }
+        let mut found = Vec::new();
+        for secret in read {
+            found.push(match secret {
+                Some(Readable(secret)) => Some(self.set_owner(secret, cluster.data_owner()).await?),
+                None => None,
+            });
+        }
+        self.set_owner_of(&cluster.names.root_password(), cluster.data_owner())
+            .await?;
+        Ok(found)
     }
 
     /// Makes sure that there is a password for etcd's user root. The one that is there stays, whoever keeps the Secret: people
@@ -102,7 +110,7 @@ impl Target<'_> {
     /// # Errors
     /// A Secret of the name has no password or is about to go, or a request failed.
     pub(crate) async fn root_password(&self, cluster: &ValidatedCluster) -> Result<(), ReconcileError> {
-        let secrets: Api<Readable<Secret>> = Api::namespaced(self.client.clone(), self.namespace);
+        let secrets = self.secrets();
         let name = cluster.names.root_password();
         let found = secrets
             .get_opt(&name)
@@ -116,13 +124,8 @@ impl Target<'_> {
             if !build::root_password::is_in(&secret) {
                 return Err(ReconcileError::NoPassword(name));
             }
-            if ours && ownership::controller(&secret.metadata).is_none() {
-                // An earlier EtcdCluster has left it behind.
-                let owners = build::metadata(cluster, &name).owner_references;
-                let patch = json!({ "metadata": { "ownerReferences": owners } });
-                let failed = ReconcileError::writing(format!("take over Secret {name}"));
-                let patched = secrets.patch(&name, &merging(), &Patch::Merge(patch)).await;
-                patched.map_err(failed)?;
+            if ours {
+                self.set_owner(secret, cluster.data_owner()).await?;
             }
             return Ok(());
         }
@@ -141,7 +144,7 @@ impl Target<'_> {
         read: Option<&Secret>,
         data: &Data,
     ) -> Result<(), ReconcileError> {
-        let mut metadata = build::metadata(cluster, name);
+        let mut metadata = build::data_metadata(cluster, name);
         metadata.resource_version = read.and_then(ResourceExt::resource_version);
         let bytes = data
             .iter()

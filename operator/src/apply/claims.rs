@@ -3,6 +3,7 @@
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{PartialObjectMeta, Patch, PostParams};
 use kube::{Api, ResourceExt};
+use muster_api::names::CLUSTER_LABEL;
 use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, OPERATOR_MANAGER};
 use serde_json::{Value, json};
 
@@ -83,6 +84,8 @@ impl Target<'_> {
     pub(crate) async fn release(&self, release: &Release) -> Result<(), ReconcileError> {
         self.mark_claims(&release.claims).await?;
         let Some(record) = &release.record else { return Ok(()) };
+        // Before the record, whose owner is the sign that this is still to do.
+        self.release_secrets().await?;
         let owners = record.owner_references.clone().unwrap_or_default();
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version, "ownerReferences": owners } });
         let name = record.name.clone().unwrap_or_default();
@@ -99,6 +102,9 @@ fn patch(update: &ClaimUpdate) -> Value {
     });
     if let Some(id) = update.used_by {
         metadata["annotations"][CLAIM_CLUSTER] = json!(id);
+    }
+    if let Some(cluster) = &update.label {
+        metadata["labels"][CLUSTER_LABEL] = json!(cluster);
     }
     if let Some(size) = &update.size {
         metadata["annotations"][CLAIM_SIZE] = json!(size);
@@ -120,6 +126,7 @@ mod tests {
             owners: vec![],
             used_by: None,
             size: None,
+            label: None,
         };
         let expected = json!({ "metadata": { "resourceVersion": "5", "ownerReferences": [] } });
         assert_eq!(patch(&bare), expected);

@@ -34,6 +34,7 @@ mod claims;
 mod cleanup;
 pub(crate) mod evict;
 mod network_policy;
+mod secret_owners;
 mod sources;
 #[cfg(test)]
 mod tests;
@@ -205,7 +206,7 @@ impl Target<'_> {
             RecordWrite::Claim { read, wanted, notes } => {
                 let owners = wanted.owner_references();
                 let mut patch = json!({
-                    "metadata": { "resourceVersion": read, "ownerReferences": owners },
+                    "metadata": { "resourceVersion": read, "ownerReferences": owners, "labels": wanted.labels() },
                     "data": { key::OWNER: self.cluster.uid },
                 });
                 for (key, value) in notes {

@@ -12,6 +12,12 @@ use super::BackupCause;
 use crate::build::pod::transport;
 use crate::written::image;
 
+/// The variable of a Job's container with the pod's own namespace. Arguments name no namespace themselves, so that a Job or
+/// CronJob that is copied to another one, as Velero does, never reaches the original cluster or its snapshots.
+pub(super) const NAMESPACE_VARIABLE: &str = "POD_NAMESPACE";
+/// The reference to it, which the kubelet expands in arguments.
+pub(super) const OWN_NAMESPACE: &str = "$(POD_NAMESPACE)";
+
 /// The addresses of a cluster's members, and what it takes to talk to them.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Access {
@@ -20,6 +26,10 @@ pub(super) struct Access {
     /// Number of seats that have pods. Nobody asks DNS for the others: servers keep the answer "no such name" for a while,
     /// and a member that joins meanwhile would not be found.
     seats: u32,
+    /// The pods whose data differs from that of most members.
+    differing: Vec<String>,
+    /// The UID of the EtcdCluster.
+    pub(super) instance: String,
     /// True if the members have certificates and want one.
     pub(super) tls: bool,
     /// The image of the members' etcd.
@@ -35,6 +45,12 @@ impl Access {
         let template = set.spec.as_ref().map(|spec| &spec.template);
         Self {
             seats: replicas(set),
+            differing: cluster
+                .status
+                .iter()
+                .flat_map(|status| status.differing_seats())
+                .collect(),
+            instance: cluster.uid().unwrap_or_default(),
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),
@@ -43,10 +59,20 @@ impl Access {
         }
     }
 
-    /// The client URLs of all seats, separated by commas.
+    /// The client URLs of the seats that may give a snapshot, separated by commas. A seat whose data differs may not, unless
+    /// nobody knows which members are right.
     pub(super) fn endpoints(&self) -> String {
-        let urls: Vec<String> = (0..self.seats).map(|seat| self.url(seat, CLIENT_PORT)).collect();
+        let is_right = |seat: &u32| self.is_in_doubt() || !self.differing.contains(&self.names.pod(*seat));
+        let urls: Vec<String> = (0..self.seats)
+            .filter(is_right)
+            .map(|seat| self.url(seat, CLIENT_PORT))
+            .collect();
         urls.join(",")
+    }
+
+    /// True if the members' data differs, and no majority agrees.
+    pub(super) fn is_in_doubt(&self) -> bool {
+        !self.differing.is_empty() && 2 * self.differing.len() >= self.seats as usize
     }
 
     /// The URL at which the founding seat takes a snapshot.
@@ -58,7 +84,7 @@ impl Access {
         let scheme = if self.tls { "https" } else { "http" };
         // The pod's resolver adds the domain. What members say of theirs must not lead a snapshot elsewhere.
         let (pod, service) = (self.names.pod(seat), self.names.peer_service());
-        format!("{scheme}://{pod}.{service}.{}.svc:{port}", self.namespace)
+        format!("{scheme}://{pod}.{service}.{OWN_NAMESPACE}.svc:{port}")
     }
 }
 
@@ -103,13 +129,13 @@ mod tests {
 
     #[test]
     fn only_seats_with_pods_are_asked_for() {
-        let one = "http://db-0.db-peer.prod.svc:2379";
+        let one = "http://db-0.db-peer.$(POD_NAMESPACE).svc:2379";
         assert_eq!(access(1, false).endpoints(), one);
-        let two = "https://db-0.db-peer.prod.svc:2379,https://db-1.db-peer.prod.svc:2379";
+        let two = "https://db-0.db-peer.$(POD_NAMESPACE).svc:2379,https://db-1.db-peer.$(POD_NAMESPACE).svc:2379";
         assert_eq!(access(2, true).endpoints(), two);
         assert_eq!(
             access(1, true).snapshot_url(),
-            "https://db-0.db-peer.prod.svc:2386/snapshot"
+            "https://db-0.db-peer.$(POD_NAMESPACE).svc:2386/snapshot"
         );
     }
 
@@ -127,5 +153,17 @@ mod tests {
         assert_eq!(reason(Some(&db), Some(&set)), "Hibernated");
         db.spec.paused = true;
         assert_eq!(reason(Some(&db), Some(&set)), "Paused");
+    }
+
+    #[test]
+    fn a_member_whose_data_differs_gives_no_snapshot_and_without_a_majority_it_is_doubtful() {
+        let with = |differing: &[&str]| Access {
+            differing: differing.iter().map(ToString::to_string).collect(),
+            ..access(3, false)
+        };
+        let (one, two) = (with(&["db-1"]), with(&["db-0", "db-1"]));
+        let seats = |access: &Access| [0, 1, 2].map(|seat| access.endpoints().contains(&format!("//db-{seat}.")));
+        assert_eq!((seats(&one), one.is_in_doubt()), ([true, false, true], false));
+        assert_eq!((seats(&two), two.is_in_doubt()), ([true; 3], true));
     }
 }

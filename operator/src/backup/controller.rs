@@ -20,12 +20,13 @@ use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher::Event;
 use kube::runtime::{Controller, WatchStreamExt, reflector};
 use kube::{Client, Resource, ResourceExt};
+use muster_api::backup::EtcdBackup;
 use muster_api::names::{BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::feed::{BackupFeed, Generations, ObjectPlace, place};
-use super::{BackupKey, ScheduleKey, reconcile, schedule};
+use super::{BackupKey, ScheduleKey, reconcile, revive, schedule};
 use crate::context::Context;
 use crate::error::{ReconcileError, named};
 
@@ -58,6 +59,7 @@ pub(crate) async fn run(
     };
     let mut watches = JoinSet::new();
     queues.watch(&feed, &mut watches);
+    watches.spawn(revive::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
     let stop = stop.shared();
     let config = || Config::default().concurrency(AT_A_TIME);
     let running = feed.keys(&format!("!{BACKUP_ENDED}"), "/spec/clusterName");

@@ -8,12 +8,13 @@ use kube::{Api, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::backup_result::BackupResult;
-use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE};
+use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
 use super::observe::JobView;
 use super::reconcile::{is_of, objects};
-use super::report::report;
+use super::report::{is_doubtful, report};
+use super::revive;
 use crate::answers;
 use crate::apply::{exactly, merging};
 use crate::context::Context;
@@ -40,7 +41,9 @@ pub(super) async fn follow_up(
     };
     let namespace = backup.namespace.as_deref().unwrap_or_default();
     let told = match status.phase {
-        Some(BackupPhase::Completed) => json!({ "lastCompletedAt": status.completed_at, "lastFailure": null }),
+        Some(BackupPhase::Completed) if !is_doubtful(status) => {
+            json!({ "lastCompletedAt": status.completed_at, "lastFailure": null })
+        }
         _ => {
             let name = backup.name.as_deref().unwrap_or_default();
             json!({ "lastFailure": format!("{name}: {}", status.message.as_deref().unwrap_or_default()) })
@@ -86,16 +89,21 @@ pub(super) async fn tell(
 }
 
 /// Gives a backup that has ended, and its Job, the label by which nobody watches them any more; the Job first, so that it does
-/// not get another EtcdBackup when somebody deletes this one.
+/// not get another EtcdBackup when somebody deletes this one. The backup also gets a copy of its status: see [`revive`].
 ///
 /// # Errors
 /// A request failed.
-pub(super) async fn forget(context: &Context, backup: &ObjectMeta, phase: BackupPhase) -> Result<(), ReconcileError> {
+pub(super) async fn forget(
+    context: &Context,
+    backup: &ObjectMeta,
+    status: &EtcdBackupStatus,
+) -> Result<(), ReconcileError> {
     let (namespace, name) = (
         backup.namespace.as_deref().unwrap_or_default(),
         backup.name.as_deref().unwrap_or_default(),
     );
-    let patch = Patch::Merge(json!({ "metadata": { "labels": { BACKUP_ENDED: phase.name() } } }));
+    let labels = json!({ BACKUP_ENDED: status.phase.map(BackupPhase::name) });
+    let patch = Patch::Merge(json!({ "metadata": { "labels": labels } }));
     let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
     let found = jobs
         .get_metadata_opt(name)
@@ -108,6 +116,8 @@ pub(super) async fn forget(context: &Context, backup: &ObjectMeta, phase: Backup
         }
     }
     let backups = objects::<EtcdBackup>(&context.client, namespace);
+    let annotations = json!({ BACKUP_RESULT: json!(status).to_string() });
+    let patch = Patch::Merge(json!({ "metadata": { "labels": labels, "annotations": annotations } }));
     match backups.patch(name, &merging(), &patch).await {
         Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
         marked => marked
@@ -122,18 +132,20 @@ struct PastBackup {
     name: String,
     uid: String,
     created: i64,
-    /// The key of its snapshot; none if it has failed.
+    /// The key of its snapshot, if that is known.
     key: Option<String>,
+    failed: bool,
 }
 
 impl PastBackup {
     fn new(stored: &DynamicObject) -> Self {
-        let key = stored.data.pointer("/status/snapshot/key").and_then(|key| key.as_str());
+        let status = revive::status(stored);
         Self {
             name: stored.name_any(),
             uid: stored.uid().unwrap_or_default(),
             created: stored.creation_timestamp().map_or(0, |time| time.0.as_second()),
-            key: key.map(str::to_owned),
+            failed: status.phase == Some(BackupPhase::Failed),
+            key: status.snapshot.map(|snapshot| snapshot.key),
         }
     }
 }
@@ -144,6 +156,7 @@ fn outdated(mut past: Vec<PastBackup>, pruned: &[String]) -> Vec<PastBackup> {
     let mut failed = 0;
     past.retain(|backup| match &backup.key {
         Some(key) => pruned.contains(key),
+        None if !backup.failed => false,
         None => {
             failed += 1;
             failed > FAILED_KEPT
@@ -163,6 +176,7 @@ mod tests {
             uid: name.into(),
             created,
             key: key.map(str::to_owned),
+            failed: key.is_none(),
         };
         let mut past = vec![backup("old", 1, Some("k1")), backup("new", 2, Some("k2"))];
         past.extend((0..5).map(|number| backup(&format!("failed-{number}"), number, None)));

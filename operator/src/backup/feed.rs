@@ -13,6 +13,7 @@ use kube::api::{ApiResource, DynamicObject, ObjectMeta, PartialObjectMeta};
 use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::names::CLUSTER_LABEL;
+use muster_api::workload::DIFFERING;
 
 use crate::readable::{self, Readable};
 use crate::service::watches::Watches;
@@ -31,6 +32,15 @@ pub(super) struct BackupFeed {
 }
 
 impl BackupFeed {
+    /// The objects of a kind of our own, not decoded.
+    pub(super) fn objects<K: Resource<DynamicType = ()>>(&self) -> Api<Readable<DynamicObject>> {
+        let kind = ApiResource::erase::<K>(&());
+        match &self.namespace {
+            Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &kind),
+            None => Api::all_with(self.client.clone(), &kind),
+        }
+    }
+
     /// Watches objects of a kind of our own. `cluster` is the place of the cluster's name in them.
     pub(super) fn keys<K>(
         &self,
@@ -40,13 +50,8 @@ impl BackupFeed {
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + 'static,
     {
-        let kind = ApiResource::erase::<K>(&());
-        let api: Api<Readable<DynamicObject>> = match &self.namespace {
-            Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &kind),
-            None => Api::all_with(self.client.clone(), &kind),
-        };
         let scope = watcher::Config::default().labels(selector);
-        working(self.watches.clone(), events(api, scope))
+        working(self.watches.clone(), events(self.objects::<K>(), scope))
             .map(move |event| Ok(mapped(readable::event(event), |object| key(&object, cluster))))
     }
 
@@ -106,10 +111,11 @@ fn mapped<A, B>(event: Event<A>, change: impl Fn(A) -> B) -> Event<B> {
     }
 }
 
-/// The generations of watched objects: they tell a changed spec from a changed status.
+/// The generations of watched objects: they tell a changed spec from a changed status. A change of the members whose data differs
+/// counts as one of the spec.
 #[derive(Debug, Default)]
 pub(super) struct Generations {
-    known: HashMap<ObjectPlace, Option<i64>>,
+    known: HashMap<ObjectPlace, (Option<i64>, Option<String>)>,
     /// During a list: the objects that have not come again.
     left: BTreeSet<ObjectPlace>,
     listed: bool,
@@ -144,8 +150,9 @@ impl Generations {
     }
 
     fn note(&mut self, object: &impl ResourceExt) -> Option<ObjectPlace> {
-        let (place, generation) = (place(object), object.meta().generation);
-        let before = self.known.insert(place.clone(), generation);
+        let generation = (object.meta().generation, object.annotations().get(DIFFERING).cloned());
+        let place = place(object);
+        let before = self.known.insert(place.clone(), generation.clone());
         (before != Some(generation)).then_some(place)
     }
 }

@@ -12,9 +12,10 @@ use muster_api::backup::restore::Restore;
 use muster_api::backup::store::{BackupRetention, BackupStore};
 use muster_api::backup::{BackupJob, EtcdBackupSpec};
 use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, Certificate, Names};
+use muster_api::version::Version;
 
-use super::access::Access;
-use crate::build::pod::{confined, mount, quantities, unprivileged, value};
+use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
+use crate::build::pod::{confined, field, mount, quantities, unprivileged, value};
 use crate::certificates::key;
 use crate::platform::Users;
 
@@ -34,6 +35,18 @@ const DEADLINE_SECONDS: i64 = 6 * 3600;
 const RETRIES: i32 = 3;
 /// Further attempts of a restore: it goes on until somebody has corrected what is wrong.
 const ENDLESS: i32 = 1_000_000;
+
+/// The command that needs no certificate, as it only reads the store.
+const RESOLVE: &str = "resolve";
+
+/// A step of a restore, which is one Job.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum RestoreStep {
+    /// Find the key of a cluster's newest snapshot.
+    Resolve { latest_of: String },
+    /// Send a snapshot to the founding seat, which runs this version of etcd.
+    Send { key: String, version: Version },
+}
 
 /// The parts of a Job that do not follow from its spec.
 #[derive(Debug, Clone, Copy)]
@@ -55,10 +68,13 @@ impl Setting<'_> {
         let names = &self.access.names;
         let mut arguments = vec![
             "--cluster".to_owned(),
-            format!("{}/{names}", self.access.namespace),
+            format!("{OWN_NAMESPACE}/{names}"),
             "--endpoints".to_owned(),
             self.access.endpoints(),
+            "--instance".to_owned(),
+            self.access.instance.clone(),
         ];
+        arguments.extend(self.access.is_in_doubt().then(|| "--doubtful".to_owned()));
         for recipient in &spec.recipients {
             arguments.extend(["--recipient".to_owned(), recipient.clone()]);
         }
@@ -86,18 +102,28 @@ impl Setting<'_> {
         }
     }
 
-    /// The Job that brings the founding seat a snapshot from the store. `source` says which one, and for which etcd.
+    /// The Job for one step of a restore from `store`.
     pub(super) fn restore(
         &self,
         owner: OwnerReference,
         restore: &Restore,
         store: &BackupStore,
-        source: [String; 4],
+        step: &RestoreStep,
     ) -> Job {
-        let to = ["--to".to_owned(), self.access.snapshot_url()];
+        let (task, arguments) = match step {
+            RestoreStep::Resolve { latest_of } => (RESOLVE, vec!["--latest-of".to_owned(), latest_of.clone()]),
+            RestoreStep::Send { key, version } => {
+                let (version, to) = (version.to_string(), self.access.snapshot_url());
+                let mut arguments = ["--key", key, "--etcd-version", &version, "--to", &to]
+                    .map(str::to_owned)
+                    .to_vec();
+                arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
+                ("restore", arguments)
+            }
+        };
         let work = Work {
-            task: "restore",
-            arguments: source.into_iter().chain(to).collect(),
+            task,
+            arguments,
             store,
             settings: restore.job.clone().unwrap_or_default(),
             etcd_image: None,
@@ -147,13 +173,14 @@ impl Setting<'_> {
             arguments.extend(["--settings".to_owned(), SETTINGS_DIR.to_owned()]);
         }
         arguments.extend_from_slice(&work.arguments);
-        if self.access.tls {
-            let name = self.access.names.server_name(&self.access.namespace);
+        if self.access.tls && work.task != RESOLVE {
+            let name = self.access.names.server_name(OWN_NAMESPACE);
             arguments.extend(["--certificates", CERTIFICATES_DIR, "--server-name", &name].map(str::to_owned));
             volumes.push(certificate(&self.access.names));
             mounts.push(mount("certificates", CERTIFICATES_DIR, Some(true)));
         }
         let variables = work.store.settings.iter().map(|(name, text)| value(name, text));
+        let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
         let install = work.etcd_image.map(|_| self.install(&work));
         let container = Container {
             name: "backup".into(),

@@ -30,6 +30,7 @@ mod plan;
 mod reconcile;
 mod report;
 pub(crate) mod restore;
+pub(crate) mod revive;
 mod schedule;
 #[cfg(test)]
 pub(crate) mod tests;

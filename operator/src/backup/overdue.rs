@@ -11,6 +11,8 @@ use kube::runtime::controller::Action;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::OPERATOR_MANAGER;
 
+use super::observe::JobView;
+
 /// The words by which the sentence about a late schedule is known.
 pub(super) const LATE: &str = "has begun no backup in time";
 /// Seconds that a backup may take beyond its time: as many as lie between two of them, within these bounds.
@@ -20,14 +22,9 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// The pause of looks at a schedule that is late.
 const WAIT: Duration = Duration::from_secs(60);
 
-/// The sentence about a schedule whose next good backup is late, and the next look. Nobody is told while one `works`, or after a failure,
+/// The sentence about a schedule whose next good backup is late, and the next look. Nobody is told after a failure,
 /// which the cluster tells already.
-pub(super) fn look(
-    schedule: &EtcdBackupSchedule,
-    cron_job: &ObjectMeta,
-    works: bool,
-    now: Timestamp,
-) -> (Option<String>, Action) {
+pub(super) fn look(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Timestamp) -> (Option<String>, Action) {
     if schedule.spec.suspend {
         return (None, Action::await_change());
     }
@@ -53,8 +50,18 @@ pub(super) fn look(
             "EtcdBackupSchedule {name} {LATE}: the next good one was due by {due:.0}. kubectl describe cronjob {name} may say why."
         )
     };
-    let told = !works && status.last_failure.is_none();
-    (told.then(message), Action::requeue(WAIT))
+    (status.last_failure.is_none().then(message), Action::requeue(WAIT))
+}
+
+/// The message about a late schedule that has an unfinished Job. There is none while that runs or has just finished. A Job whose
+/// pod does not start blocks the next ones until its deadline.
+pub(super) fn beside(late: &str, job: Option<&JobView>) -> Option<String> {
+    let job = job.filter(|job| !job.works && job.end.is_none())?;
+    let name = job.metadata.name.as_deref().unwrap_or_default();
+    Some(match &job.obstacle {
+        Some(obstacle) => format!("{late} The pod of Job {name} does not run: {}.", obstacle.clause),
+        None => late.to_owned(),
+    })
 }
 
 /// The time at which the operator last changed the CronJob, for example to let it go on.
@@ -89,6 +96,8 @@ mod tests {
 
     use super::*;
     use crate::backup::tests::schedule;
+    use crate::obstacle::Obstacle;
+    use muster_api::Reason;
 
     fn time(text: &str) -> Timestamp {
         text.parse().unwrap()
@@ -124,21 +133,33 @@ mod tests {
             ..EtcdBackupScheduleStatus::default()
         };
         schedule.status = Some(status.clone());
-        let late = |schedule: &EtcdBackupSchedule, works, now| look(schedule, &cron_job, works, time(now)).0;
+        let late = |schedule: &EtcdBackupSchedule, now| look(schedule, &cron_job, time(now)).0;
         // It had been suspended until the 21st at noon.
-        assert_eq!(late(&schedule, false, "2026-12-22T12:59:00Z"), None);
-        let said = late(&schedule, false, "2026-12-22T13:00:00Z").unwrap();
+        assert_eq!(late(&schedule, "2026-12-22T12:59:00Z"), None);
+        let said = late(&schedule, "2026-12-22T13:00:00Z").unwrap();
         assert!(said.contains("due by 2026-12-22T13:00:00Z"), "{said}");
-        assert_eq!(late(&schedule, true, "2026-12-22T13:00:00Z"), None, "one works");
+
         status.last_failure = Some("nightly-1: the key is wrong".into());
         schedule.status = Some(status);
-        assert_eq!(
-            late(&schedule, false, "2026-12-22T13:00:00Z"),
-            None,
-            "the failure is known"
-        );
+        assert_eq!(late(&schedule, "2026-12-22T13:00:00Z"), None, "the failure is known");
         schedule.status = None;
         schedule.spec.suspend = true;
-        assert_eq!(late(&schedule, false, "2027-12-22T13:00:00Z"), None);
+        assert_eq!(late(&schedule, "2027-12-22T13:00:00Z"), None);
+    }
+
+    #[test]
+    fn a_job_excuses_the_delay_only_while_its_pod_runs() {
+        let mut job = JobView::default();
+        job.metadata.name = Some("nightly-1".into());
+        job.obstacle = Some(Obstacle {
+            reason: Reason::FailedMount,
+            clause: "Secret s3 is missing".into(),
+        });
+        assert_eq!(
+            beside("Late.", Some(&job)).unwrap(),
+            "Late. The pod of Job nightly-1 does not run: Secret s3 is missing."
+        );
+        job.works = true;
+        assert_eq!(beside("Late.", Some(&job)), None);
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
     let status = match (&end.failure, &job.words) {
         (None, Some(BackupResult::Saved(saved))) => EtcdBackupStatus {
             snapshot: Some(saved.clone().into()),
-            ..told(BackupPhase::Completed, None)
+            ..told(BackupPhase::Completed, saved.doubtful.then(doubt))
         },
         (None, _) => {
             let message = "The Job has done its work, but its pod is gone, and with it the name of the snapshot: muster-backup list shows what the store has.";
@@ -55,6 +55,12 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
         completed_at: Some(end.at.clone().unwrap_or(now)),
         ..status
     }
+}
+
+fn doubt() -> BackupCause {
+    let message =
+        "No quorum confirmed this snapshot, so it may lack writes. It is kept, but does not count as a good backup.";
+    BackupCause::new(Reason::SnapshotDoubtful, message)
 }
 
 /// The status while the Job is not at its end: with the failure of the last attempt, if there was one.
@@ -163,6 +169,7 @@ mod tests {
             schedule: None,
             seconds: 1,
             pruned: vec!["prod/db/0-1".into()],
+            instance: None,
         };
         let status = of_job(&ended(None, Some(BackupResult::Saved(saved)), None), now());
         assert_eq!(status.phase, Some(BackupPhase::Completed));

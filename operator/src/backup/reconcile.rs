@@ -12,7 +12,7 @@ use kube::runtime::controller::Action;
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
-use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::names::{BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::json;
 
 use super::access::Reach;
@@ -22,6 +22,7 @@ use super::observe::{self, JobView};
 use super::{BackupCause, BackupKey, ended, plan};
 use crate::context::Context;
 use crate::error::ReconcileError;
+use crate::ownership::controller;
 use crate::readable::Readable;
 use crate::stored::decode;
 
@@ -51,9 +52,9 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
     let before = decode::<EtcdBackupStatus>("status", &data["status"]).unwrap_or_default();
     let job = observe::job(context, &namespace, &name).await?;
     let cluster = key.labels().get(CLUSTER_LABEL).map_or("", String::as_str);
-    if let Some(phase) = before.phase.filter(|phase| phase.is_final()) {
+    if before.phase.is_some_and(BackupPhase::is_final) {
         ended::follow_up(context, cluster, &metadata, &before, job.as_ref()).await?;
-        ended::forget(context, &metadata, phase).await?;
+        ended::forget(context, &metadata, &before).await?;
         return Ok(Action::await_change());
     }
     let (status, next) = match (decode::<EtcdBackupSpec>("spec", &data["spec"]), &job) {
@@ -80,7 +81,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
             "a backup has ended"
         );
         ended::follow_up(context, cluster, &metadata, &status, job.as_ref()).await?;
-        ended::forget(context, &metadata, phase).await?;
+        ended::forget(context, &metadata, &status).await?;
     }
     Ok(next)
 }
@@ -117,6 +118,7 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
 }
 
 /// True if a Job is the one of a backup: it was made for it, or the EtcdBackup was made for a Job of the schedule.
+/// A Job of Muster that has the backup's name and no owner was restored together with it.
 pub(super) fn is_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
     let owned = job
         .owner_references
@@ -124,7 +126,9 @@ pub(super) fn is_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
         .flatten()
         .any(|owner| Some(&owner.uid) == backup.uid.as_ref());
     let schedule = |object: &ObjectMeta| object.labels.as_ref()?.get(BACKUP_SCHEDULE).cloned();
-    owned || (schedule(job).is_some() && schedule(job) == schedule(backup))
+    let is_backup = job.labels.as_ref().is_some_and(|labels| labels.contains_key(BACKUP_OF));
+    let orphaned = is_backup && controller(job).is_none() && schedule(job).is_none();
+    owned || orphaned || (schedule(job).is_some() && schedule(job) == schedule(backup))
 }
 
 /// Makes the Job, if the cluster can be backed up.

@@ -44,7 +44,7 @@ pub(super) async fn report(
     let others = active::schedules(context, namespace, &cluster.name_any()).await?;
     let others = others.iter().filter(|schedule| Some(&schedule.name_any()) != own);
     let complaint = others.filter_map(active::complaint).next();
-    let failed = status.snapshot.is_none();
+    let failed = status.snapshot.is_none() || is_doubtful(status);
     let ended = EndedBackup {
         name: backup.name.as_deref().unwrap_or_default(),
         status,
@@ -52,11 +52,25 @@ pub(super) async fn report(
     };
     let (condition, last) = ended.told(&cluster, &Time(Timestamp::now()));
     if failed {
-        let event = event(EventType::Warning, Reason::BackupFailed, &condition.message);
+        let event = event(EventType::Warning, failure(status), &condition.message);
         context.events.publish(&cluster, &[event]).await;
     }
     context.vitals.metrics.backed_up(if failed { "failed" } else { "ok" });
     write(context, &cluster, &condition, last.as_ref()).await
+}
+
+/// True if the backup has a snapshot that no quorum confirmed. It counts as a failure wherever a good backup is asked for.
+pub(super) fn is_doubtful(status: &EtcdBackupStatus) -> bool {
+    status.snapshot.as_ref().is_some_and(|snapshot| snapshot.doubtful)
+}
+
+/// The reason for a backup that is no good one.
+fn failure(status: &EtcdBackupStatus) -> Reason {
+    if is_doubtful(status) {
+        Reason::SnapshotDoubtful
+    } else {
+        Reason::BackupFailed
+    }
 }
 
 /// Tells a cluster that a schedule of it is late, if the cluster is still there.
@@ -123,9 +137,12 @@ impl EndedBackup<'_> {
             complaint,
         } = self;
         let before = cluster.status.as_ref().and_then(|status| status.last_backup.clone());
-        let saved = status.snapshot.as_ref().map(|snapshot| LastBackup {
+        let confirmed = status.snapshot.as_ref().filter(|snapshot| !snapshot.doubtful);
+        let saved = confirmed.map(|snapshot| LastBackup {
             name: name.to_owned(),
             taken_at: snapshot.taken_at.clone(),
+            revision: Some(snapshot.revision),
+            cluster_id: Some(snapshot.cluster_id),
         });
         let last = before
             .into_iter()
@@ -139,8 +156,13 @@ impl EndedBackup<'_> {
             }
             (None, _) => {
                 let why = status.message.as_deref().unwrap_or_default();
-                let message = format!("EtcdBackup {name} has failed: {why} {good}");
-                Finding::new(BACKED_UP, false, Reason::BackupFailed, message)
+                let outcome = if is_doubtful(status) {
+                    "is doubtful"
+                } else {
+                    "has failed"
+                };
+                let message = format!("EtcdBackup {name} {outcome}: {why} {good}");
+                Finding::new(BACKED_UP, false, failure(status), message)
             }
         };
         (finding.condition(cluster, now), last)
@@ -236,5 +258,15 @@ mod tests {
         assert_eq!(last.unwrap().name, "b");
         let (_, last) = told(&cluster, "d", &status(Some("2027-01-01T00:00:00Z")), &now);
         assert_eq!(last.unwrap().name, "b", "it was begun earlier and ended later");
+    }
+
+    #[test]
+    fn a_doubtful_snapshot_is_no_good_backup() {
+        let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
+        let mut status = status(Some("2027-01-02T00:00:00Z"));
+        status.snapshot.as_mut().unwrap().doubtful = true;
+        let (condition, last) = told(&cluster, "b", &status, &Time(Timestamp::UNIX_EPOCH));
+        assert_eq!((condition.status.as_str(), last), ("False", None));
+        assert_eq!(condition.reason, Reason::SnapshotDoubtful.name());
     }
 }

@@ -1,7 +1,8 @@
 //! The Job that brings a new cluster its snapshot, until the cluster is formed. Client required.
 //!
 //! The agent of the founding seat waits for it, as the birth record names a snapshot. The Job goes on until it has succeeded:
-//! a Secret that somebody corrects counts for its next attempt.
+//! a Secret that somebody corrects counts for its next attempt. With `latestOf`, a first Job finds the key, which is noted in the
+//! birth record, so that every attempt restores the same snapshot.
 
 use std::time::Duration;
 
@@ -10,23 +11,26 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::PropagationPolicy;
+use kube::api::{Patch, PropagationPolicy};
 use kube::{Api, Resource, ResourceExt};
 use muster_api::backup::restore::Restore;
 use muster_api::backup::store::BackupStore;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
+use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec};
 use muster_api::backup_result::BackupResult;
-use muster_api::birth::{BirthRecord, Founding};
+use muster_api::birth::{BirthRecord, Founding, key};
 use muster_api::cluster::EtcdCluster;
 use muster_api::digest;
-use muster_api::names::Names;
+use muster_api::names::{BACKUP_OF, Names};
 use muster_api::version::Version;
+use muster_api::workload::POD_PLAN;
+use serde_json::json;
 
 use super::access::Access;
-use super::job::Setting;
+use super::job::{RestoreStep, Setting};
 use super::observe::{self, JobEnd, JobView};
 use super::reconcile::{create, objects};
-use crate::apply::exactly;
+use super::revive;
+use crate::apply::{exactly, merging};
 use crate::context::Context;
 use crate::dereference::ObservedCluster;
 use crate::error::ReconcileError;
@@ -36,7 +40,7 @@ use crate::stored::decode;
 
 /// Time in which a cluster forms with a snapshot that it has, unless this is very large: then another Job waits in vain.
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
-/// Annotation of the Job: a digest of its spec, by which one for other certificates or another version is known.
+/// Annotation of the Job: a digest of its spec and of the pods' plan. After a change of either, the next attempt begins at once.
 const ORDER: &str = "etcd.etcd.io/order";
 
 /// Makes the Job of a cluster that is to be formed from a snapshot, or deletes it when the cluster is formed. `version` is the
@@ -75,7 +79,11 @@ pub(crate) async fn advance(
             if restore.from_file {
                 return Ok(None);
             }
-            let wanted = match wanted(context, cluster, set, restore, version).await? {
+            let resolved = observed
+                .record
+                .as_ref()
+                .and_then(|record| record.data.as_ref()?.get(key::RESOLVED));
+            let wanted = match wanted(context, cluster, set, (restore, resolved), version).await? {
                 Ok(wanted) => wanted,
                 Err(why) => return Ok(Some(waits(&why))),
             };
@@ -87,18 +95,39 @@ pub(crate) async fn advance(
                     created => created.map(|()| None),
                 };
             };
-            let problem = problem(&job);
-            let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(ORDER).cloned();
-            let ended = job
-                .end
-                .as_ref()
-                .is_some_and(|end| end.failure.is_some() || is_past(end));
-            if ended || order(&job.metadata) != order(&wanted.metadata) {
-                delete(context, &namespace, &job).await?;
-            }
-            Ok(problem)
+            follow(context, observed, &job, &wanted).await
         }
     }
+}
+
+/// Deletes a Job that is outdated or finished, so that the next one can begin, and notes the key that it has resolved. Returns
+/// the message about what is in its way.
+async fn follow(
+    context: &Context,
+    observed: &ObservedCluster,
+    job: &JobView,
+    wanted: &Job,
+) -> Result<Option<String>, ReconcileError> {
+    let namespace = observed.cluster.namespace().unwrap_or_default();
+    let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(ORDER).cloned();
+    let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
+    if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.words, &observed.record) {
+        let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
+        let records: Api<Readable<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
+        let noted = records
+            .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
+            .await;
+        noted.map_err(ReconcileError::writing("note the snapshot that latestOf stands for"))?;
+        return delete(context, &namespace, job).await.map(|()| None);
+    }
+    let ended = job
+        .end
+        .as_ref()
+        .is_some_and(|end| end.failure.is_some() || is_past(end));
+    if ended || !is_current {
+        delete(context, &namespace, job).await?;
+    }
+    Ok(problem(job).filter(|_| is_current))
 }
 
 /// True if a Job has done its work, and the cluster should have formed since: the seat may have lost its volume, and then needs
@@ -135,8 +164,12 @@ impl Stage {
     }
 }
 
+/// True if the cluster owns the Job, or if it has no owner and the cluster's label, as after a restore by Velero.
 fn is_of(job: &JobView, cluster: &EtcdCluster) -> bool {
-    controller(&job.metadata).is_some_and(|owner| Some(&owner.uid) == cluster.metadata.uid.as_ref())
+    match controller(&job.metadata) {
+        Some(owner) => Some(&owner.uid) == cluster.metadata.uid.as_ref(),
+        None => job.metadata.labels.as_ref().and_then(|labels| labels.get(BACKUP_OF)) == cluster.metadata.name.as_ref(),
+    }
 }
 
 async fn delete(context: &Context, namespace: &str, job: &JobView) -> Result<(), ReconcileError> {
@@ -164,27 +197,30 @@ fn problem(job: &JobView) -> Option<String> {
     Some(waits(&why))
 }
 
-/// The Job that brings the snapshot, or the sentence that says why it is not known which one.
+/// The Job of the next step, or the message that says why the snapshot is not known. `resolved` is the key of `latestOf`.
 async fn wanted(
     context: &Context,
     cluster: &EtcdCluster,
     set: &StatefulSet,
-    restore: &Restore,
+    (restore, resolved): (&Restore, Option<&String>),
     version: Version,
 ) -> Result<Result<Job, String>, ReconcileError> {
     let namespace = cluster.namespace().unwrap_or_default();
-    let (store, [which, name]) = match &restore.backup_name {
+    let (store, key) = match &restore.backup_name {
         Some(name) => match of_backup(context, &namespace, name).await? {
-            Ok(found) => found,
+            Ok((store, key)) => (store, Some(key)),
             Err(why) => return Ok(Err(why)),
         },
-        None => {
-            let source = match (&restore.key, &restore.latest_of) {
-                (Some(key), _) => ["--key".to_owned(), key.clone()],
-                (None, cluster) => ["--latest-of".to_owned(), cluster.clone().unwrap_or_default()],
-            };
-            (restore.store.clone().unwrap_or_default(), source)
-        }
+        None => (
+            restore.store.clone().unwrap_or_default(),
+            restore.key.as_ref().or(resolved).cloned(),
+        ),
+    };
+    let step = match key {
+        Some(key) => RestoreStep::Send { key, version },
+        None => RestoreStep::Resolve {
+            latest_of: restore.latest_of.clone().unwrap_or_default(),
+        },
     };
     let access = Access::new(cluster, set);
     let setting = Setting {
@@ -193,9 +229,8 @@ async fn wanted(
         users: context.users,
     };
     let owner = cluster.controller_owner_ref(&()).unwrap_or_default();
-    let arguments = [which, name, "--etcd-version".to_owned(), version.to_string()];
-    let mut job = setting.restore(owner, restore, &store, arguments);
-    let order = digest(&serde_json::to_vec(&job.spec).unwrap_or_default());
+    let mut job = setting.restore(owner, restore, &store, &step);
+    let order = digest(&serde_json::to_vec(&(&job.spec, set.annotations().get(POD_PLAN))).unwrap_or_default());
     job.metadata.annotations = Some([(ORDER.to_owned(), order)].into());
     Ok(Ok(job))
 }
@@ -205,17 +240,19 @@ async fn of_backup(
     context: &Context,
     namespace: &str,
     name: &str,
-) -> Result<Result<(BackupStore, [String; 2]), String>, ReconcileError> {
+) -> Result<Result<(BackupStore, String), String>, ReconcileError> {
     let found = objects::<EtcdBackup>(&context.client, namespace).get_opt(name).await;
     let Some(found) = found.map_err(ReconcileError::reading("EtcdBackup"))? else {
         return Ok(Err(format!("there is no EtcdBackup {name} in this namespace.")));
     };
-    let data = found.into_inner().data;
-    let spec = decode::<EtcdBackupSpec>("spec", &data["spec"]);
-    let status = decode::<EtcdBackupStatus>("status", &data["status"]).unwrap_or_default();
+    let spec = decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]);
+    let status = revive::status(&found.0);
     Ok(match (spec, status.snapshot, status.phase) {
         (Err((_, problem)), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
-        (Ok(spec), Some(snapshot), _) => Ok((spec.store, ["--key".to_owned(), snapshot.key])),
+        (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),
+        (Ok(_), None, Some(BackupPhase::Completed)) => Err(format!(
+            "EtcdBackup {name} was restored without its status and does not name its snapshot. Create this EtcdCluster again with restore.store and restore.key; `muster-backup list` shows the keys."
+        )),
         (Ok(_), None, Some(BackupPhase::Failed)) => Err(format!(
             "EtcdBackup {name} has failed and has none. Create this EtcdCluster again, with another backup."
         )),

@@ -18,7 +18,7 @@ use super::access::Reach;
 use super::feed::place;
 use super::job::Setting;
 use super::reconcile::objects;
-use super::{ScheduleKey, cron_job, ended, observe, overdue, report};
+use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
 use crate::answers;
 use crate::apply::merging;
 use crate::context::Context;
@@ -60,7 +60,8 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
                 spec,
                 status: Some(before.clone()),
             };
-            time(context, &namespace, &schedule, begun.is_some()).await?
+            let active = begun.as_ref().map(|(job, _)| job.as_str());
+            time(context, &namespace, &schedule, active).await?
         }
     };
     let message = message.or(refusal);
@@ -150,12 +151,12 @@ fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
 }
 
 /// Applies the CronJob, or suspends it while the cluster cannot be backed up. Returns why nothing is backed up, if so, and
-/// the next look. A schedule of which a backup `works` is not late.
+/// the next look. `active` is its newest Job that has not finished.
 async fn time(
     context: &Context,
     namespace: &str,
     schedule: &EtcdBackupSchedule,
-    works: bool,
+    active: Option<&str>,
 ) -> Result<(Option<String>, Action), ReconcileError> {
     let name = schedule.name_any();
     let cron_jobs: Api<Readable<CronJob>> = Api::namespaced(context.client.clone(), namespace);
@@ -163,10 +164,8 @@ async fn time(
         .get_opt(&name)
         .await
         .map_err(ReconcileError::reading("CronJob"))?;
-    let owned = |found: &Readable<CronJob>| {
-        controller(found.meta()).is_some_and(|owner| Some(&owner.uid) == schedule.metadata.uid.as_ref())
-    };
-    if found.as_ref().is_some_and(|found| !owned(found)) {
+    let found = found.map(Readable::into_inner);
+    if found.as_ref().is_some_and(|found| !is_of(found, schedule)) {
         let message = format!(
             "CronJob {name} exists and does not belong to this schedule. Delete it, or give the schedule another name."
         );
@@ -175,11 +174,8 @@ async fn time(
     let access = match observe::reach(context, namespace, &schedule.spec.template.cluster_name).await? {
         Reach::Open(access) => access,
         Reach::Closed(cause) => {
-            // Nothing changes around a cluster for which the operator is paused.
-            let works = found.and_then(|found| found.into_inner().spec?.suspend) == Some(false);
-            if works && cause.reason != Reason::Paused.name() {
-                let patch = Patch::Merge(json!({ "spec": { "suspend": true } }));
-                let suspended = cron_jobs.patch(&name, &merging(), &patch).await;
+            if let Some(patch) = found.and_then(|found| resting(&found, schedule, &cause)) {
+                let suspended = cron_jobs.patch(&name, &merging(), &Patch::Merge(patch)).await;
                 suspended.map_err(ReconcileError::writing(format!("suspend CronJob {name}")))?;
             }
             // The watch of StatefulSets tells when a cluster wakes.
@@ -199,19 +195,59 @@ async fn time(
     let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
     let applied = cron_jobs.patch(&name, &parameters, &Patch::Apply(&wanted)).await;
     match applied.map_err(ReconcileError::writing(format!("apply CronJob {name}"))) {
-        Ok(cron_job) => {
-            let (late, next) = overdue::look(schedule, cron_job.meta(), works, Timestamp::now());
-            let told = schedule.status.as_ref().and_then(|status| status.message.as_ref());
-            if let Some(late) = late.as_ref().filter(|late| Some(*late) != told) {
-                report::overdue(context, namespace, &schedule.spec.template.cluster_name, late).await?;
-            }
-            Ok((late, next))
-        }
+        Ok(cron_job) => report_overdue(context, namespace, schedule, cron_job.meta(), active).await,
         Err(error) if error.refused().is_some() => {
             Ok((Some(format!("Nothing is backed up: {error}.")), Action::requeue(WAIT)))
         }
         Err(error) => Err(error),
     }
+}
+
+/// True if the schedule owns the CronJob, or if that has no owner and the schedule's label, as after a restore by Velero.
+fn is_of(cron_job: &CronJob, schedule: &EtcdBackupSchedule) -> bool {
+    match controller(&cron_job.metadata) {
+        Some(owner) => Some(&owner.uid) == schedule.metadata.uid.as_ref(),
+        None => cron_job.labels().get(BACKUP_SCHEDULE) == schedule.metadata.name.as_ref(),
+    }
+}
+
+/// The patch for the CronJob of a cluster that cannot be backed up, if it needs one.
+fn resting(cron_job: &CronJob, schedule: &EtcdBackupSchedule, cause: &BackupCause) -> Option<Value> {
+    let mut patch = json!({});
+    // Backups of a paused cluster go on, unless the schedule says otherwise.
+    let rests = cause.reason != Reason::Paused.name() || schedule.spec.suspend;
+    if rests && cron_job.spec.as_ref().is_some_and(|spec| spec.suspend != Some(true)) {
+        patch["spec"]["suspend"] = true.into();
+    }
+    if controller(&cron_job.metadata).is_none() {
+        let owners: Vec<_> = cron_job
+            .owner_references()
+            .iter()
+            .cloned()
+            .chain(schedule.controller_owner_ref(&()))
+            .collect();
+        patch["metadata"] = json!({ "resourceVersion": cron_job.resource_version(), "ownerReferences": owners });
+    }
+    (patch != json!({})).then_some(patch)
+}
+
+/// Reports a schedule whose next good backup is late. One that is running is not late; one whose pod cannot start is.
+async fn report_overdue(
+    context: &Context,
+    namespace: &str,
+    schedule: &EtcdBackupSchedule,
+    cron_job: &ObjectMeta,
+    active: Option<&str>,
+) -> Result<(Option<String>, Action), ReconcileError> {
+    let (mut late, next) = overdue::look(schedule, cron_job, Timestamp::now());
+    if let (Some(message), Some(name)) = (&late, active) {
+        late = overdue::beside(message, observe::job(context, namespace, name).await?.as_ref());
+    }
+    let told = schedule.status.as_ref().and_then(|status| status.message.as_ref());
+    if let Some(late) = late.as_ref().filter(|late| Some(*late) != told) {
+        report::overdue(context, namespace, &schedule.spec.template.cluster_name, late).await?;
+    }
+    Ok((late, next))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::access::Access;
 use super::cron_job;
-use super::job::Setting;
+use super::job::{RestoreStep, Setting};
 use crate::plan::size;
 use crate::plan::size_input::SizeInput;
 use crate::platform::Users;
@@ -22,6 +22,7 @@ use crate::{build, validate};
 pub(super) fn cluster(pods: u32, tls: bool) -> (EtcdCluster, StatefulSet) {
     let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
     cluster.metadata.namespace = Some("prod".into());
+    cluster.metadata.uid = Some("u1".into());
     cluster.spec.tls = tls.then(Tls::default);
     let mut valid = validate::spec("db", &cluster.spec).unwrap();
     valid.pods.trust = tls.then(|| "t".to_owned());
@@ -75,8 +76,11 @@ pub(super) fn scheduled() -> CronJob {
 
 fn restore() -> Job {
     let store = serde_json::from_value(json!({ "claimName": "backups" })).unwrap();
-    let source = ["--key", "prod/db/1-12", "--etcd-version", "3.6.16"].map(str::to_owned);
-    with_setting(|setting| setting.restore(Default::default(), &Restore::default(), &store, source))
+    let step = RestoreStep::Send {
+        key: "prod/db/1-12".into(),
+        version: "3.6.16".parse().unwrap(),
+    };
+    with_setting(|setting| setting.restore(Default::default(), &Restore::default(), &store, &step))
 }
 
 /// A Job of each sort, with the name of its resource.
@@ -100,16 +104,17 @@ fn arguments(pod: &PodSpec) -> String {
     pod.containers[0].args.as_ref().unwrap().join(" ")
 }
 
-const CERTIFICATES: &str = "--certificates /etc/muster/certificates --server-name db.prod.svc";
+const CERTIFICATES: &str = "--certificates /etc/muster/certificates --server-name db.$(POD_NAMESPACE).svc";
 
 #[test]
 fn a_backup_is_told_its_store_its_members_and_its_keys() {
     let pod = pod(backup(
         json!({ "url": "s3://bucket", "secretName": "s3", "settings": { "AWS_REGION": "r" } }),
     ));
-    let members = "https://db-0.db-peer.prod.svc:2379,https://db-1.db-peer.prod.svc:2379";
+    let members = "https://db-0.db-peer.$(POD_NAMESPACE).svc:2379,https://db-1.db-peer.$(POD_NAMESPACE).svc:2379";
     let expected = format!(
-        "save --store s3://bucket --settings /etc/muster/store --cluster prod/db --endpoints {members} --recipient age1x \
+        "save --store s3://bucket --settings /etc/muster/store --cluster $(POD_NAMESPACE)/db --endpoints {members} \
+         --instance u1 --recipient age1x \
          --recipient age1y {CERTIFICATES}"
     );
     assert_eq!(arguments(&pod), expected);
@@ -162,7 +167,7 @@ fn a_schedule_says_what_it_keeps_and_begins_nothing_beside_a_backup_that_works()
 fn a_restore_goes_from_a_volume_to_the_founding_seat_and_on_until_it_succeeds() {
     let pod = pod(restore());
     let expected = format!(
-        "restore --store file:///backups --key prod/db/1-12 --etcd-version 3.6.16 --to https://db-0.db-peer.prod.svc:2386/snapshot \
+        "restore --store file:///backups --key prod/db/1-12 --etcd-version 3.6.16 --to https://db-0.db-peer.$(POD_NAMESPACE).svc:2386/snapshot \
          {CERTIFICATES}"
     );
     assert_eq!(arguments(&pod), expected);

@@ -24,12 +24,13 @@ use muster_api::workload::BACKUP_ASKED;
 use super::access::Reach;
 use super::job::Setting;
 use super::reconcile::{create, objects};
+use super::report::is_doubtful;
 use super::{active, cron_job};
 use crate::context::Context;
 use crate::dereference::ObservedCluster;
 use crate::error::ReconcileError;
 use crate::readable::Readable;
-use crate::stored::decode;
+
 use crate::validate::{self, ValidatedCluster};
 use crate::written::Written;
 
@@ -113,10 +114,11 @@ enum SafetyCopy {
 
 impl SafetyCopy {
     fn of(name: &str, status: EtcdBackupStatus, now: Timestamp) -> Self {
+        let doubtful = is_doubtful(&status);
         let message = status.message.map(|message| format!(" {message}")).unwrap_or_default();
         match status.phase {
-            Some(BackupPhase::Completed) => Self::Complete,
-            Some(BackupPhase::Failed) => Self::Failed {
+            Some(BackupPhase::Completed) if !doubtful => Self::Complete,
+            Some(BackupPhase::Completed | BackupPhase::Failed) => Self::Failed {
                 at: status.completed_at.map_or(now, |at| at.0),
                 why: format!(
                     "EtcdBackup {name} has failed, and another one follows after a quarter of an hour.{message}"
@@ -139,7 +141,7 @@ async fn look(
     let name = format!("{}-{}", schedule.name_any(), asked.as_second());
     let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
     if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
-        let status = decode::<EtcdBackupStatus>("status", &backup.0.data["status"]).unwrap_or_default();
+        let status = super::revive::status(&backup.0);
         return Ok(SafetyCopy::of(&name, status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
@@ -275,6 +277,8 @@ mod tests {
             last_backup: Some(LastBackup {
                 name: "nightly-1".into(),
                 taken_at: taken.into(),
+                cluster_id: None,
+                revision: None,
             }),
             ..EtcdClusterStatus::default()
         };

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::BirthRecord;
 
-use super::metadata;
+use super::data_metadata;
 use crate::validate::ValidatedCluster;
 
 /// Builds the ConfigMap. It ends with the EtcdCluster only if the data does:
@@ -18,12 +18,8 @@ pub(crate) fn build(cluster: &ValidatedCluster, record: &BirthRecord) -> ConfigM
 /// The record of a plain manifest: without data, so that applying the manifest
 /// again never takes a cluster's birth back.
 pub(crate) fn empty(cluster: &ValidatedCluster) -> ConfigMap {
-    let mut metadata = metadata(cluster, &cluster.names.birth_record());
-    if !cluster.ends_with_owner() {
-        metadata.owner_references = None;
-    }
     ConfigMap {
-        metadata,
+        metadata: data_metadata(cluster, &cluster.names.birth_record()),
         ..ConfigMap::default()
     }
 }

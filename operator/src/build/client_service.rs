@@ -13,7 +13,7 @@ pub(super) fn build(cluster: &ValidatedCluster) -> Service {
     Service {
         metadata: metadata_with(cluster, cluster.names.client_service(), metadata),
         spec: Some(ServiceSpec {
-            selector: Some(cluster.names.selector()),
+            selector: Some(cluster.selector()),
             ports: Some(vec![ServicePort {
                 name: Some("client".into()),
                 port: CLIENT_PORT.into(),

@@ -79,6 +79,14 @@ pub(crate) fn metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
     }
 }
 
+/// The metadata of an object that stays as long as the cluster's data does.
+pub(crate) fn data_metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
+    ObjectMeta {
+        owner_references: cluster.data_owner().map(|owner| vec![owner.clone()]),
+        ..metadata(cluster, name)
+    }
+}
+
 /// The metadata of an object to which the spec adds something.
 fn metadata_with(cluster: &ValidatedCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
     let own = metadata(cluster, name);
@@ -93,7 +101,7 @@ fn metadata_with(cluster: &ValidatedCluster, name: &str, additions: &AddedMetada
 
 fn selector(cluster: &ValidatedCluster) -> LabelSelector {
     LabelSelector {
-        match_labels: Some(cluster.names.selector()),
+        match_labels: Some(cluster.selector()),
         ..LabelSelector::default()
     }
 }

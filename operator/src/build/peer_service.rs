@@ -20,7 +20,7 @@ pub(super) fn build(cluster: &ValidatedCluster) -> Service {
         spec: Some(ServiceSpec {
             cluster_ip: Some("None".into()),
             publish_not_ready_addresses: Some(true),
-            selector: Some(cluster.names.selector()),
+            selector: Some(cluster.selector()),
             ports: Some(vec![port("peer", PEER_PORT), port("agent", AGENT_PORT)]),
             ..families(&cluster.service.spec)
         }),

@@ -415,7 +415,8 @@ pub(crate) fn value(name: &str, value: &str) -> EnvVar {
     }
 }
 
-fn field(name: &str, path: &str) -> EnvVar {
+/// A variable with a field of the pod.
+pub(crate) fn field(name: &str, path: &str) -> EnvVar {
     let source = EnvVarSource {
         field_ref: Some(field_selector(path)),
         ..EnvVarSource::default()

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
 use muster_api::birth::{BirthRecord, key, transport_text};
+use muster_api::workload::DIFFERING;
 use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
 
 use super::{Dependents, birth_record, disruption_budget, stateful_set, volume_claim};
@@ -131,6 +132,10 @@ fn set_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &Plan
         return SetWrite::Apply(Box::new(wanted));
     };
     annotate(&mut wanted, live, plan);
+    let differing = observed.published().differing_seats().join(",");
+    if !differing.is_empty() {
+        wanted.annotations_mut().insert(DIFFERING.to_owned(), differing);
+    }
     if plan.template.is_none() {
         // Until its digest is noted, nobody else has changed the new template.
         wanted.annotations_mut().insert(POD_TEMPLATE.to_owned(), String::new());
@@ -239,6 +244,7 @@ mod tests {
             claims: Vec::new(),
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         };
         plan.template = pod_template::kept(&observed, &cluster, &plan.size);
         plan.put_back = pod_template::put_back(&observed);
@@ -285,6 +291,7 @@ mod tests {
             claims: Vec::new(),
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         };
         let policy = |evict: Option<PodView>| {
             let mut plan = plan();

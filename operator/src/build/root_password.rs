@@ -4,7 +4,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use rand::distr::{Alphanumeric, SampleString};
 
-use super::metadata;
+use super::data_metadata;
 use crate::validate::ValidatedCluster;
 
 /// The keys of a Secret of the type `kubernetes.io/basic-auth`.
@@ -26,7 +26,7 @@ pub(crate) fn build(cluster: &ValidatedCluster) -> Secret {
     let password = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
     let data = [(USER, "root".to_owned()), (KEY, password)];
     Secret {
-        metadata: metadata(cluster, &cluster.names.root_password()),
+        metadata: data_metadata(cluster, &cluster.names.root_password()),
         data: Some(
             data.map(|(key, text)| (key.to_owned(), ByteString(text.into_bytes())))
                 .into(),

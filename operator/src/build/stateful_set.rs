@@ -193,7 +193,7 @@ mod tests {
             &live,
             &set(&plan(3, None), |spec| {
                 spec.storage.when_scaled = Retention::Delete;
-                spec.storage.when_deleted = Retention::Delete;
+                spec.storage.when_deleted = Some(Retention::Delete);
             })
         ));
         assert!(!same(&live, &set(&plan(5, None), |_| ())));
@@ -261,7 +261,7 @@ mod tests {
     fn the_stateful_set_never_deletes_volumes() {
         for retention in [Retention::Retain, Retention::Delete] {
             let set = set(&plan(3, None), |spec| {
-                spec.storage.when_deleted = retention;
+                spec.storage.when_deleted = Some(retention);
                 spec.storage.when_scaled = Retention::Delete;
             });
             let policy = set.spec.unwrap().persistent_volume_claim_retention_policy.unwrap();

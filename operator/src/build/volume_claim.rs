@@ -109,6 +109,7 @@ mod tests {
             claims,
             revision: None,
             obstacles: BTreeMap::new(),
+            legacy_selector: false,
         };
         of_new_seats(&cluster(size), &observed, &plan(5))
     }

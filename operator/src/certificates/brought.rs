@@ -13,7 +13,9 @@ use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::names::Certificate;
+use muster_api::tls::RotationHold;
 
+use super::progress::{Rotation, RotationStep};
 use super::rotation::{AuthorityId, Leaf, PAUSE, Pods, grace, is_mounted, later};
 
 /// The longest pause between two looks at what others keep.
@@ -44,6 +46,8 @@ pub(super) struct Shelf {
     pub(super) pods: Pods,
     /// The moment at which the cluster's Secrets changed last.
     pub(super) changed: Timestamp,
+    /// The step before which a change of the authority waits.
+    pub(super) hold: Option<RotationHold>,
 }
 
 /// The change of what is trusted.
@@ -81,22 +85,22 @@ pub(super) fn decide(shelf: &Shelf, life: Duration, now: Timestamp) -> Exchange 
         look: later(now, pause),
         stuck: Vec::new(),
     };
-    if shelf.pods == Pods::None {
+    let signing = shelf.signing(life, now);
+    if shelf.pods == Pods::None && !signing.is_some_and(|signing| signing.held) {
         step.take = open.iter().map(|(certificate, _)| **certificate).collect();
         step.trust = match (known && only_offered, shelf.complete) {
             (true, _) => Trust::Keep,
-            (false, true) => Trust::Narrow,
-            (false, false) if known => Trust::Keep,
-            (false, false) => Trust::Widen,
+            (false, true) if shelf.hold.is_none() || shelf.present.is_empty() => Trust::Narrow,
+            _ if known => Trust::Keep,
+            _ => Trust::Widen,
         };
         return step;
     }
     // Clients get the same time for each change.
-    let noticed = later(shelf.changed, grace(life));
+    let noticed = signing.unwrap_or_else(|| shelf.retiring(life)).due();
     for (certificate, offer) in &open {
         let present = shelf.present.get(certificate).filter(|leaf| now < leaf.life.ends);
-        // Whichever authority a pod accepts the present one by, it accepts the other by it, too.
-        let accepted = present.is_some_and(|leaf| leaf.signers.is_subset(&offer.leaf.signers));
+        let accepted = present.is_some_and(|leaf| offer.follows(leaf));
         let trusted = shelf.pods == Pods::Trust && !shelf.trusted.is_disjoint(&offer.leaf.signers);
         if accepted || (trusted && (present.is_none() || now >= noticed)) {
             step.take.push(**certificate);
@@ -116,6 +120,44 @@ pub(super) fn decide(shelf: &Shelf, life: Duration, now: Timestamp) -> Exchange 
         }
     }
     step
+}
+
+/// The next step that can cut off clients, if the authority is changing.
+pub(super) fn progress(shelf: &Shelf, life: Duration, now: Timestamp) -> Option<Rotation> {
+    let is_offered = |id: &AuthorityId| shelf.offers.values().any(|offer| offer.authorities.contains(id));
+    let retires = shelf.complete && !shelf.trusted.iter().all(is_offered);
+    shelf
+        .signing(life, now)
+        .or_else(|| retires.then(|| shelf.retiring(life)))
+}
+
+impl Offer {
+    /// True if every pod and client that accepts `present` accepts this one, by whichever authority.
+    fn follows(&self, present: &Leaf) -> bool {
+        present.signers.is_subset(&self.leaf.signers)
+    }
+}
+
+impl Shelf {
+    /// The step at which offers of another authority replace valid certificates. A hold ends before the first of those expires.
+    fn signing(&self, life: Duration, now: Timestamp) -> Option<Rotation> {
+        let replaced = self.offers.iter().filter_map(|(certificate, offer)| {
+            let present = self.present.get(certificate)?;
+            (!offer.taken && now < present.life.ends && !offer.follows(present)).then(|| present.life.warning())
+        });
+        let limit = Some(replaced.min()?).filter(|_| self.hold == Some(RotationHold::BeforeSigning));
+        Some(Rotation::new(
+            RotationStep::Sign,
+            later(self.changed, grace(life)),
+            limit,
+        ))
+    }
+
+    /// The step at which only the authorities of the offers are trusted.
+    fn retiring(&self, life: Duration) -> Rotation {
+        let limit = self.hold.map(|_| Timestamp::MAX);
+        Rotation::new(RotationStep::Retire, later(self.changed, grace(life)), limit)
+    }
 }
 
 #[cfg(test)]
@@ -178,6 +220,7 @@ mod tests {
                 complete: false,
                 pods: Pods::None,
                 changed: Timestamp::UNIX_EPOCH,
+                hold: None,
             };
             let now = Timestamp::UNIX_EPOCH;
             let pods_to_be = pods;
@@ -293,6 +336,24 @@ mod tests {
             let accepted = |pod: &Pod| self.pods.iter().all(|other| !other.trusts.is_disjoint(&pod.shows));
             self.pods.iter().all(accepted)
         }
+    }
+
+    #[test]
+    fn certificates_of_another_ca_wait_while_the_rotation_is_held() {
+        let mut world = World::new(3);
+        (0..4).for_each(|which| world.happen(Event::Offer(which, 9, Named::Signer)));
+        let mut hour = |hold| {
+            world.shelf.hold = hold;
+            for _ in 0..6 {
+                world.settle_steps();
+                (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
+                world.happen(Event::Minutes(10));
+            }
+            (world.pods[0].shows.contains("authority 9"), world.shelf.trusted.len())
+        };
+        assert_eq!(hour(Some(RotationHold::BeforeSigning)), (false, 2));
+        assert_eq!(hour(Some(RotationHold::BeforeRetiring)), (true, 2));
+        assert_eq!(hour(None), (true, 1));
     }
 
     fn named() -> impl Strategy<Value = Named> {

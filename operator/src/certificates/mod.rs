@@ -23,6 +23,7 @@ use muster_api::tls::trust_digest;
 use muster_api::workload::CERTIFICATES;
 
 use self::judge::{Maker, Trusted};
+pub(crate) use self::progress::{Rotation, RotationStep};
 pub(crate) use self::request::{Request, domain_of_members};
 pub(crate) use self::rotation::later;
 use self::rotation::{Change, Inventory, Life, Pods, Step};
@@ -36,6 +37,7 @@ use crate::plan::transport::Reached;
 mod brought;
 mod issue;
 mod judge;
+mod progress;
 mod request;
 mod rotation;
 mod sources;
@@ -89,6 +91,8 @@ pub(crate) struct Noted {
     pub(crate) stuck: Vec<Certificate>,
     /// The sentence about certificates that somebody else keeps, and that cannot be used.
     pub(crate) problem: Option<String>,
+    /// The next step of a CA rotation that is under way.
+    pub(crate) rotation: Option<Rotation>,
 }
 
 /// The end of the certificate that ends first.
@@ -123,6 +127,7 @@ impl fmt::Display for Noted {
         } = self;
         let FirstEnd { at, warning } = self.end;
         write!(f, "{request} {trust} {look} {warning} {at}")?;
+        self.rotation.iter().try_for_each(|rotation| write!(f, " {rotation}"))?;
         self.stuck
             .iter()
             .try_for_each(|stuck| write!(f, " {}", stuck.folder()))?;
@@ -145,6 +150,8 @@ impl FromStr for Noted {
         let mut time = || next()?.parse::<Timestamp>().map_err(|_| ());
         let (look, warning, at) = (time()?, time()?, time()?);
         let named = |word: &str| Certificate::ALL.into_iter().find(|known| known.folder() == word);
+        let mut words = words.peekable();
+        let rotation = words.next_if(|word| word.contains('@')).map(str::parse).transpose()?;
         let stuck = words.map(|word| named(word).ok_or(())).collect::<Result<_, _>>()?;
         Ok(Self {
             request,
@@ -153,6 +160,7 @@ impl FromStr for Noted {
             end: FirstEnd { at, warning },
             stuck,
             problem,
+            rotation,
         })
     }
 }
@@ -255,6 +263,7 @@ pub(crate) struct Advanced {
     pub(crate) stuck: Vec<Certificate>,
     /// The problem of certificates that others keep, as a part of a sentence.
     pub(crate) problem: Option<String>,
+    pub(crate) rotation: Option<Rotation>,
 }
 
 /// Makes every step that can be made now. `wish` is the user's last wish for another authority.
@@ -286,6 +295,7 @@ pub(crate) fn advance(
         }
     }
     let seen = store.look(request, running, wish);
+    let rotation = rotation::progress(&seen, request.life, now);
     let leaves = seen.leaves.values().map(|leaf| leaf.life);
     let end = FirstEnd::first(leaves.chain(seen.signer.map(|signer| signer.life)), now);
     let bundle = store.bundle();
@@ -295,6 +305,7 @@ pub(crate) fn advance(
         secrets: store.write(&bundle),
         look: last.look,
         stuck: last.stuck,
+        rotation,
         problem: None,
     })
 }
@@ -368,6 +379,7 @@ impl Store {
             trusted: self.trusted.iter().map(|trusted| trusted.id.clone()).collect(),
             leaves: leaves.collect(),
             pods: Pods::of(running, &trust),
+            hold: request.hold,
             asked: wish.is_some_and(|wish| wish != self.text(key::RENEWAL)),
         }
     }

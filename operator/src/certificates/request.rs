@@ -7,6 +7,7 @@ use std::time::Duration;
 use muster_api::bounds::MAX_SIZE;
 use muster_api::names::{Certificate, Names};
 use muster_api::status::MemberStatus;
+use muster_api::tls::RotationHold;
 
 use crate::validate::TlsPlan;
 
@@ -21,6 +22,8 @@ const LOCAL: &str = "localhost";
 pub(crate) struct Request {
     /// The name of the authority.
     pub(crate) authority: String,
+    /// The step before which a rotation of the authority waits.
+    pub(crate) hold: Option<RotationHold>,
     /// The common name of members and agents.
     member: String,
     /// Names under which members reach each other, and under which clients reach etcd.
@@ -94,6 +97,7 @@ impl Request {
         hosts.push(LOCAL.into());
         Self {
             authority: format!("{names} CA"),
+            hold: plan.hold,
             member: names.member_common_name(namespace),
             hosts,
             client_hosts: plan.hosts.clone(),

@@ -16,8 +16,10 @@ use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::names::Certificate;
+use muster_api::tls::RotationHold;
 
 use super::CLOCKS;
+use super::progress::{Rotation, RotationStep};
 
 #[cfg(test)]
 mod tests;
@@ -103,6 +105,8 @@ pub(crate) struct Inventory {
     pub(crate) pods: Pods,
     /// True if a person asks for another authority.
     pub(crate) asked: bool,
+    /// The step before which a rotation waits.
+    pub(crate) hold: Option<RotationHold>,
 }
 
 /// The change of the authorities.
@@ -147,15 +151,18 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     };
     let all = Certificate::ALL.to_vec();
     let signer = seen.signer.as_ref().filter(|signer| now < signer.life.ends);
-    if signer.is_none() && seen.pods == Pods::None {
+    let holds = seen.hold == Some(RotationHold::BeforeSigning) && seen.useless(now).is_empty();
+    if signer.is_none() && seen.pods == Pods::None && !holds {
         return step(Change::Found, all);
     }
     if let Some(next) = &seen.next {
-        let known = later(next.life.begins, grace);
+        let signing = seen.signing(next, grace, now);
+        let known = signing.due();
         // Without a certificate that works, and anybody else to sign one, there is nothing that clients could go on with.
         let helpless = signer.is_none() && !seen.useless(now).is_empty();
         let ended = next.life.ends <= now;
-        if !ended && seen.pods != Pods::Behind && (now >= known || helpless || seen.pods == Pods::None) {
+        let is_time = now >= known || helpless || seen.pods == Pods::None && !signing.held;
+        if !ended && seen.pods != Pods::Behind && is_time {
             return step(Change::Promote, all);
         }
         // Nobody can tell since when it has been trusted. Pods can be replaced once more as long as they have certificates.
@@ -165,18 +172,18 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
         let due = seen.due(signer, now);
         let look = match seen.pods {
             Pods::Behind => later(now, PAUSE),
+            // A hold may last longer than the certificates.
+            _ if signing.held && signer.is_some() => seen.renewals().fold(known, Timestamp::min),
             _ => known,
         };
-        return match signer {
-            Some(_) => Step {
-                look,
-                ..step(Change::Keep, due)
-            },
-            None => Step {
-                look,
-                stuck: seen.useless(now).into_iter().filter(is_mounted).collect(),
-                ..step(Change::Keep, Vec::new())
-            },
+        let (issue, stuck) = match signer {
+            Some(_) => (due, Vec::new()),
+            None => (Vec::new(), seen.useless(now).into_iter().filter(is_mounted).collect()),
+        };
+        return Step {
+            look,
+            stuck,
+            ..step(Change::Keep, issue)
         };
     }
     let Some(signer) = signer else {
@@ -191,11 +198,9 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     if alone && (seen.asked || now >= signer.life.renewal()) {
         return step(Change::Prepare, Vec::new());
     }
-    let renewals = seen.leaves.values().map(|leaf| leaf.life.renewal());
-    let mut look = renewals.fold(signer.life.renewal(), Timestamp::min);
+    let mut look = seen.renewals().fold(signer.life.renewal(), Timestamp::min);
     if !alone {
-        let newest = seen.leaves.values().map(|leaf| leaf.life.begins).max();
-        let replaced = later(newest.unwrap_or(now), grace);
+        let replaced = seen.retiring(signer, grace, now).due();
         if now >= replaced {
             return step(Change::Retire, Vec::new());
         }
@@ -207,7 +212,38 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     }
 }
 
+/// The next step that can cut off clients, if a rotation is under way.
+pub(super) fn progress(seen: &Inventory, life: Duration, now: Timestamp) -> Option<Rotation> {
+    if let Some(next) = &seen.next {
+        return Some(seen.signing(next, grace(life), now));
+    }
+    let is_alone = |signer: &&Authority| seen.trusted.iter().all(|id| *id == signer.id);
+    let signer = seen.signer.as_ref().filter(|signer| !is_alone(signer))?;
+    Some(seen.retiring(signer, grace(life), now))
+}
+
 impl Inventory {
+    /// The step at which `next` signs. A hold ends before the old CA expires, or the first certificate that it cannot renew.
+    fn signing(&self, next: &Authority, grace: Duration, now: Timestamp) -> Rotation {
+        let limit = match self.signer.as_ref().filter(|signer| now < signer.life.ends) {
+            Some(signer) => Some(signer.life.warning()),
+            None => self.leaves.values().map(|leaf| leaf.life.warning()).min(),
+        };
+        let limit = limit.filter(|_| self.hold == Some(RotationHold::BeforeSigning));
+        Rotation::new(RotationStep::Sign, later(next.life.begins, grace), limit)
+    }
+
+    /// The step at which only `signer` is trusted. A hold ends when that is due for rotation itself.
+    fn retiring(&self, signer: &Authority, grace: Duration, now: Timestamp) -> Rotation {
+        let newest = self.leaves.values().map(|leaf| leaf.life.begins).max();
+        let limit = self.hold.map(|_| signer.life.renewal());
+        Rotation::new(RotationStep::Retire, later(newest.unwrap_or(now), grace), limit)
+    }
+
+    /// The times at which certificates are renewed.
+    fn renewals(&self) -> impl Iterator<Item = Timestamp> {
+        self.leaves.values().map(|leaf| leaf.life.renewal())
+    }
     /// The certificates that are to be signed: missing, in the last third of their life, with other names, or of an earlier
     /// authority.
     fn due(&self, signer: Option<&Authority>, now: Timestamp) -> Vec<Certificate> {

@@ -129,6 +129,7 @@ pub(crate) fn take(
         secrets: own.write(found, &bundle, now),
         look: step.look.min(later(now, pause)),
         stuck: step.stuck,
+        rotation: super::brought::progress(&shelf, request.life, now),
         problem: (!brought.problems.is_empty()).then(|| brought.problems.join("; ")),
     }
 }
@@ -235,6 +236,7 @@ impl Own {
             complete: brought.complete,
             pods: Pods::of(running, &trust_digest(bundle(&self.trusted).as_bytes())),
             changed: self.changed,
+            hold: request.hold,
         }
     }
 

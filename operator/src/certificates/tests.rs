@@ -17,6 +17,7 @@ fn request(hosts: &[&str]) -> Request {
         life: 90 * DAY,
         renewal: None,
         maker: CertificateMaker::Operator,
+        hold: None,
     };
     Request::new(&Names::new("db"), "prod", "cluster.local", &plan)
 }
@@ -176,6 +177,7 @@ fn names_that_few_clients_accept_are_signed_once() {
         life: 90 * DAY,
         renewal: None,
         maker: CertificateMaker::Operator,
+        hold: None,
     };
     let request = Request::new(&Names::new("db"), "2024", "cluster.local", &plan);
     let first = advance(&Secrets::default(), &request, &Running::Nothing, None, now()).unwrap();
@@ -201,6 +203,7 @@ fn a_note_that_says_nothing_new_keeps_its_next_look() {
         end: FirstEnd::first([].into_iter(), now()),
         stuck: vec![],
         problem: None,
+        rotation: None,
     };
     assert_eq!(noted("b", 5).after(Some(noted("b", 1)), now()), noted("b", 1));
     assert_eq!(noted("b", 5).after(Some(noted("b", 0)), now()), noted("b", 5));
@@ -220,6 +223,7 @@ fn a_note_is_read_as_it_was_written() {
         },
         stuck: vec![Certificate::Peer, Certificate::Client],
         problem: Some("Secret a is not there; Secret b | c".into()),
+        rotation: Some("held-sign@2027-01-16T08:00:00Z".parse().unwrap()),
     };
     // People are shown the end.
     let mut set = StatefulSet::default();

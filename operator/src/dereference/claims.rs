@@ -14,6 +14,7 @@ use super::PodView;
 use super::volumes::VolumeView;
 use crate::answers;
 use crate::error::ReconcileError;
+use crate::legacy;
 use crate::ownership::{self, Claimant};
 use crate::readable::Readable;
 
@@ -31,6 +32,8 @@ pub(crate) struct ClaimView {
     pub(crate) owners: Vec<OwnerReference>,
     /// True if it has the label that the StatefulSet gives to the claims that it makes.
     pub(crate) labelled: bool,
+    /// True if it is `labelled` only by the labels of format version 1, and is still to get the cluster's own.
+    pub(crate) legacy: bool,
     /// True if it is bound to a volume: the scheduler does not write to it any more.
     pub(crate) bound: bool,
     /// True if it is being deleted.
@@ -55,6 +58,7 @@ impl ClaimView {
             created: metadata.creation_timestamp.clone(),
             owners: metadata.owner_references.clone().unwrap_or_default(),
             labelled: ownership::is_labelled(metadata, names.cluster()),
+            legacy: false,
             bound: annotation(BOUND).is_some(),
             deleted: metadata.deletion_timestamp.is_some(),
             used_by: annotation(CLAIM_CLUSTER).and_then(|text| text.parse().ok()),
@@ -89,10 +93,16 @@ pub(super) async fn read(
     names: &Names,
     pods: &[PodView],
     all: bool,
+    was_legacy: bool,
 ) -> Result<Vec<ClaimView>, ReconcileError> {
     let api: Api<Readable<PartialObjectMeta<PersistentVolumeClaim>>> = Api::namespaced(client.clone(), namespace);
     let labelled = ListParams::default().labels(&names.selector_text());
-    let view = |metadata: &ObjectMeta| ClaimView::of(names, metadata);
+    let view = |metadata: &ObjectMeta| {
+        let mut view = ClaimView::of(names, metadata)?;
+        view.legacy = was_legacy && legacy::is_claim(metadata, names);
+        view.labelled |= view.legacy;
+        Some(view)
+    };
     let listed = answers::list(&api, &labelled, |claim| view(claim.meta())).await;
     let mut claims = listed.map_err(ReconcileError::reading("volume claims"))?;
     let unseen = unseen(&claims, pods, all);

@@ -5,6 +5,7 @@ use kube::runtime::events::{Event, EventType};
 use muster_api::cluster::EtcdCluster;
 use muster_api::reasons::{Place, Reason};
 
+use crate::conditions::CA_ROTATION;
 use crate::conditions::{
     AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, NOT_RESTORED, PAUSED, QUORUM_LOST, READY,
     SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
@@ -21,6 +22,7 @@ const NOTED: &[(&str, EventType)] = &[
     (STALLED, EventType::Warning),
     (PAUSED, EventType::Normal),
     (AGENTS_OUTDATED, EventType::Normal),
+    (CA_ROTATION, EventType::Warning),
     (CLOCK_SKEW, EventType::Warning),
     (DATABASE_NEARLY_FULL, EventType::Warning),
     (NOT_RESTORED, EventType::Warning),
@@ -56,6 +58,11 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
         if let Some(type_) = noted(condition).filter(|_| !told) {
             events.push(named_event(type_, &condition.reason, &condition.message));
         }
+    }
+    let rotates = conditions.iter().any(|condition| condition.type_ == CA_ROTATION);
+    if previous(cluster, CA_ROTATION).is_some() && !rotates {
+        let note = "The CA rotation is over: members trust only the present CA once their pods are replaced.";
+        events.push(event(EventType::Normal, Reason::CARotated, note));
     }
     events
 }

@@ -35,6 +35,7 @@ pub fn run(request: &Generate) -> anyhow::Result<()> {
     if let Some(manifest) = request.manifest {
         let text = match manifest {
             Manifest::Crd => crd::text()?,
+            Manifest::Install => install::text()?,
             Manifest::Operator => operator::text()?,
             Manifest::OneNamespace => operator::one_namespace()?,
             Manifest::Policy => policy::text()?,

@@ -110,8 +110,9 @@ fn quorum_elsewhere(deletes_the_pods: &str) -> Validation {
 fn of_deletions() -> ValidatingAdmissionPolicy {
     let is_delete = |field: &str| format!("has({field}) && {field} == 'Delete'");
     let wanted = format!(
-        "has(oldObject.spec.storage) && {}",
-        is_delete("oldObject.spec.storage.whenDeleted")
+        "has(oldObject.spec.storage) && ({} || {})",
+        is_delete("oldObject.spec.storage.whenDeleted"),
+        is_delete("oldObject.spec.storage.retention")
     );
     let in_effect = format!("has(oldObject.status) && {}", is_delete("oldObject.status.whenDeleted"));
     let options = "request.options";
@@ -125,7 +126,12 @@ fn of_deletions() -> ValidatingAdmissionPolicy {
     );
     let deletions = of(GROUP, &["etcdclusters"], &["DELETE"]);
     let joined = quorum_elsewhere(&format!("!({ends}) && !({orphans})"));
-    let mut policy = policy("deletions", vec![deletions], vec![kept, joined]);
+    // A namespace that is being deleted loses its pods and PVCs whatever becomes of the EtcdCluster.
+    let protected = validation(
+        format!("!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection || ({ends})"),
+        "spec.deletionProtection is true: set it to false before you delete this EtcdCluster",
+    );
+    let mut policy = policy("deletions", vec![deletions], vec![protected, kept, joined]);
     if let Some(spec) = &mut policy.spec {
         spec.match_conditions = None;
     }
@@ -139,6 +145,28 @@ fn is_clusters(object: &str) -> String {
     let labelled = format!("has({metadata}.labels) && '{CLUSTER_LABEL}' in {metadata}.labels");
     let owner = format!("owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('{GROUP}/')");
     format!("({labelled}) || (has({metadata}.ownerReferences) && {metadata}.ownerReferences.exists(owner, {owner}))")
+}
+
+/// The expression that a birth record of format version 1 gets the cluster's label.
+fn labels_legacy_record() -> String {
+    let labels = "oldObject.metadata.labels";
+    format!(
+        "object != null && oldObject != null && request.resource.resource == 'configmaps' && has({labels}) \
+         && 'app.kubernetes.io/managed-by' in {labels} && {labels}['app.kubernetes.io/managed-by'] == 'muster' \
+         && 'app.kubernetes.io/instance' in {labels} && oldObject.metadata.name == {labels}['app.kubernetes.io/instance'] + '-birth'"
+    )
+}
+
+/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::legacy::is_claim`].
+fn is_legacy_claim() -> String {
+    let labels = "oldObject.metadata.labels";
+    format!(
+        "object != null && has({labels}) && {labels}.size() == 2 \
+         && 'app.kubernetes.io/name' in {labels} && {labels}['app.kubernetes.io/name'] == 'etcd' \
+         && 'app.kubernetes.io/instance' in {labels} \
+         && {seats}.exists(seat, oldObject.metadata.name == 'data-' + {labels}['app.kubernetes.io/instance'] + '-' + seat)",
+        seats = list(&(0..MAX_SIZE).map(|seat| seat.to_string()).collect::<Vec<_>>())
+    )
 }
 
 /// The objects that the operator makes.
@@ -157,7 +185,11 @@ fn of_objects() -> ValidatingAdmissionPolicy {
         writes("rbac.authorization.k8s.io", &["roles", "rolebindings"]),
     ];
     let ours = validation(
-        format!("[object, oldObject].all(it, it == null || {})", is_clusters("it")),
+        format!(
+            "[object, oldObject].all(it, it == null || {}) || ({})",
+            is_clusters("it"),
+            labels_legacy_record()
+        ),
         format!("the operator writes only objects with the label {CLUSTER_LABEL}, or with an EtcdCluster as owner"),
     );
     policy("objects", kinds, vec![ours])
@@ -200,7 +232,7 @@ fn of_claims() -> ValidatingAdmissionPolicy {
     let same = CLAIM_FIELDS.map(|field| same(&format!("spec.{field}")));
     let validations = vec![
         validation(
-            is_clusters("oldObject"),
+            format!("{} || ({})", is_clusters("oldObject"), is_legacy_claim()),
             format!(
                 "the operator writes only volume claims that have the label {CLUSTER_LABEL} already, or an EtcdCluster as owner"
             ),

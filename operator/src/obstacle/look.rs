@@ -66,6 +66,7 @@ mod tests {
             claims: Vec::new(),
             revision: None,
             obstacles: BTreeMap::new(),
+            legacy_selector: false,
         }
     }
 

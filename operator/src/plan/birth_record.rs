@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::birth::{BirthRecord, Founding, key};
 use muster_api::id::HexId;
+use muster_api::names::CLUSTER_LABEL;
 use muster_api::status::EtcdClusterStatus;
 
 use super::origin;
@@ -66,9 +67,20 @@ impl<'a> RecordInput<'a> {
 /// The ConfigMap of its name is not the cluster's, or is being deleted.
 pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result<RecordStep, Blocked> {
     let owner = cluster.owner_uid();
+    let home = cluster
+        .namespace
+        .clone()
+        .map(|namespace| (key::HOME.to_owned(), namespace));
+    let create = |record: BirthRecord| {
+        RecordStep::create(BirthRecord {
+            restore: cluster.snapshot.clone(),
+            unknown: home.into_iter().collect(),
+            ..record
+        })
+    };
     let Some(record) = input.record else {
         return Ok(match input.cluster_id {
-            Some(id) => RecordStep::create(BirthRecord {
+            Some(id) => create(BirthRecord {
                 namespace: cluster.namespace.clone(),
                 transport: cluster.switch.pods,
                 joins: if input.elsewhere {
@@ -82,7 +94,7 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
             // An unclaimed record beside pods that may have claimed one
             // already could found a second cluster.
             None if input.set_exists => RecordStep::Missing,
-            None => RecordStep::create(BirthRecord {
+            None => create(BirthRecord {
                 transport: cluster.switch.pods,
                 snapshot: cluster.snapshot.clone(),
                 adopts: cluster.adopts,
@@ -106,42 +118,18 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
         .and_then(|data| data.get(key::OWNER))
         .map_or("", String::as_str);
     let ends_with_owner = record.owner_references().iter().any(|found| found.uid == owner);
-    Ok(if recorded == owner && ends_with_owner == cluster.ends_with_owner() {
-        RecordStep::Keep
-    } else {
-        RecordStep::Claim
-    })
+    let has_label = record.labels().contains_key(CLUSTER_LABEL);
+    Ok(
+        if has_label && recorded == owner && ends_with_owner == cluster.ends_with_owner() {
+            RecordStep::Keep
+        } else {
+            RecordStep::Claim
+        },
+    )
 }
 
 /// Keys of the birth record to write; one without a value is removed.
 pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
-
-/// The sentence about a snapshot that the spec names and the cluster was not formed from, or a cluster that it was to join, as it had
-/// data before.
-pub(crate) fn not_restored(wanted: Option<&str>, joins: &[String], record: Option<&ConfigMap>) -> Option<String> {
-    let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
-    let Founding::Formed(formed) = &record.phase else {
-        return None;
-    };
-    if !record.predecessors.is_empty() {
-        return None;
-    }
-    // One that has joined another one has no founder.
-    if !joins.is_empty() && formed.claim.is_some() {
-        return Some(format!(
-            "The cluster has not joined the one at {}: it goes on with the data that volumes of its name had before. To join that one, create an EtcdCluster with another name.",
-            joins.join(", ")
-        ));
-    }
-    // A record that was lost and written again names neither founder nor snapshot. One that names a snapshot and no founder was
-    // waiting for it when a member with data came.
-    let known = formed.claim.is_some() || record.snapshot.is_some();
-    let restored = formed.claim.is_some() && record.snapshot.as_deref() == wanted;
-    let wanted = wanted.filter(|_| known && !restored)?;
-    Some(format!(
-        "Nothing was restored from {wanted}: the cluster goes on with the data that volumes of its name had before. To have the snapshot, create an EtcdCluster with another name."
-    ))
-}
 
 /// The mistake in a record that agents cannot read.
 pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
@@ -177,7 +165,6 @@ pub(crate) fn may_be_formed(record: Option<&ConfigMap>, cluster_id: Option<HexId
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
     use kube::Resource;
-    use muster_api::birth::{Claim, Formed};
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
 
     use super::*;
@@ -185,7 +172,7 @@ mod tests {
 
     fn cluster(uid: &str, retention: Retention) -> ValidatedCluster {
         let mut spec = EtcdClusterSpec::of_size(3);
-        spec.storage.when_deleted = retention;
+        spec.storage.when_deleted = Some(retention);
         let owner = OwnerReference {
             api_version: EtcdCluster::api_version(&()).into_owned(),
             kind: "EtcdCluster".into(),
@@ -315,94 +302,6 @@ mod tests {
             },
         );
         assert!(matches!(step, Err(Blocked::Predecessor { .. })));
-    }
-
-    #[test]
-    fn a_record_names_the_snapshot_until_somebody_has_founded() {
-        let restored = ValidatedCluster {
-            snapshot: Some("EtcdBackup b".into()),
-            ..retained("2")
-        };
-        let Ok(RecordStep::Create(new)) = plan(&restored, FRESH) else {
-            panic!("no new record");
-        };
-        assert_eq!(new.snapshot.as_deref(), Some("EtcdBackup b"));
-        let noted = |cluster: &ValidatedCluster, record: &BirthRecord| {
-            let map = birth_record::build(&retained("1"), record);
-            origin::to_note(cluster, &RecordStep::Claim, Some(&map), false)
-        };
-        let unclaimed = BirthRecord::unclaimed("1", true);
-        let note = (key::SNAPSHOT, restored.snapshot.clone());
-        assert_eq!(noted(&restored, &unclaimed), std::slice::from_ref(&note));
-        assert_eq!(noted(&restored, &BirthRecord::formed("1", HexId(7))), []);
-        // An earlier EtcdCluster of the name was to be restored, and this one is not.
-        assert_eq!(noted(&retained("2"), &new), [(key::SNAPSHOT, None)]);
-        // A cluster that began with the same snapshot was given up: this one begins with it anew.
-        let given_up = BirthRecord {
-            abandoned: Some(HexId(7)),
-            snapshot: restored.snapshot.clone(),
-            ..BirthRecord::formed("1", HexId(7))
-        };
-        let reopened = (key::PHASE, Some("unclaimed".to_owned()));
-        assert_eq!(noted(&restored, &given_up), [reopened.clone(), note.clone()]);
-        // So does one that had gone on from another one's data.
-        let recovered = BirthRecord {
-            predecessors: vec![HexId(6)],
-            ..given_up
-        };
-        let forgotten = (key::PREDECESSORS, None);
-        assert_eq!(noted(&restored, &recovered), [reopened, note, forgotten]);
-        // One that is about to go on from the data on a volume would begin empty without its notes.
-        let claim = Claim {
-            token: "t".into(),
-            seat: 2,
-            volume: Some("v".into()),
-            cluster_id: HexId(7),
-        };
-        let unfinished = BirthRecord {
-            phase: Founding::Claimed(claim),
-            abandoned: None,
-            ..recovered
-        };
-        let map = birth_record::build(&retained("1"), &unfinished);
-        assert_eq!(
-            origin::to_note(&retained("2"), &RecordStep::Claim, Some(&map), true),
-            []
-        );
-    }
-
-    #[test]
-    fn data_that_was_there_is_told_to_whoever_wanted_a_snapshot() {
-        let claim = Claim {
-            token: "t".into(),
-            seat: 0,
-            volume: None,
-            cluster_id: HexId(7),
-        };
-        let phase = Founding::Formed(Formed {
-            cluster_id: HexId(7),
-            claim: Some(claim),
-        });
-        let told = |snapshot: Option<&str>, phase: &Founding| {
-            let record = BirthRecord {
-                snapshot: snapshot.map(str::to_owned),
-                phase: phase.clone(),
-                ..BirthRecord::unclaimed("1", true)
-            };
-            not_restored(
-                Some("EtcdBackup b"),
-                &[],
-                Some(&birth_record::build(&retained("1"), &record)),
-            )
-            .is_some()
-        };
-        assert!(told(None, &phase) && told(Some("EtcdBackup a"), &phase));
-        assert!(!told(Some("EtcdBackup b"), &phase));
-        assert!(!told(None, &Founding::Unclaimed));
-        assert!(
-            !told(None, &BirthRecord::formed("1", HexId(7)).phase),
-            "the record was lost"
-        );
     }
 
     #[test]

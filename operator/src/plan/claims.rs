@@ -33,6 +33,8 @@ pub(crate) struct ClaimUpdate {
     pub(crate) used_by: Option<HexId>,
     /// The size that its volume has at least, if that is to be noted.
     pub(crate) size: Option<String>,
+    /// The cluster whose label it is to get.
+    pub(crate) label: Option<String>,
 }
 
 /// Plans the changes of the claims' metadata.
@@ -81,13 +83,15 @@ impl Marks<'_> {
         let owners = self.owners(claim, ours);
         let mark = self.cluster_id.filter(|id| used && claim.used_by != Some(*id));
         let size = self.grown(claim).filter(|_| ours);
-        let changed = owners != claim.owners || mark.is_some() || size.is_some();
+        let label = claim.legacy.then(|| self.cluster.names.to_string());
+        let changed = label.is_some() || owners != claim.owners || mark.is_some() || size.is_some();
         changed.then(|| ClaimUpdate {
             name: claim.name.clone(),
             resource_version: claim.resource_version.clone(),
             owners,
             used_by: mark,
             size,
+            label,
         })
     }
 
@@ -165,7 +169,7 @@ mod tests {
 
     fn valid(retention: Retention) -> ValidatedCluster {
         let mut spec = EtcdClusterSpec::of_size(1);
-        spec.storage.when_deleted = retention;
+        spec.storage.when_deleted = Some(retention);
         ValidatedCluster {
             owner: Some(reference("EtcdCluster", "cluster")),
             ..crate::validate::spec("db", &spec).unwrap()
@@ -204,6 +208,7 @@ mod tests {
             claims: vec![claim],
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         }
     }
 

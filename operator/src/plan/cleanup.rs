@@ -191,6 +191,7 @@ mod tests {
                 claims: self.claims.clone(),
                 revision: None,
                 obstacles: Default::default(),
+                legacy_selector: false,
             };
             let member = |seat: &u32| MemberStatus {
                 id: HexId((*seat).into()),

@@ -67,6 +67,13 @@ pub(crate) struct Plan {
     pub(crate) cleanup: CleanupPlan,
 }
 
+impl Plan {
+    /// True if this release meets the cluster's objects for the first time: they were restored, or an earlier release made them.
+    pub(crate) fn takes_over(&self) -> bool {
+        self.record == RecordStep::Claim || self.origin.iter().any(|(key, _)| *key == muster_api::birth::key::HOME)
+    }
+}
+
 /// Plans a reconciliation.
 ///
 /// # Errors
@@ -79,8 +86,8 @@ pub(crate) fn plan(
 ) -> Result<Plan, Blocked> {
     takeover::check(observed, cluster)?;
     let record = birth_record::plan(cluster, RecordInput::new(observed, published, cluster))?;
-    let asleep = observed.set.is_none() && observed.pods.is_empty();
-    let mut origin = origin::to_note(cluster, &record, observed.record.as_ref(), asleep);
+
+    let mut origin = origin::to_note(cluster, observed.record.as_ref(), published.cluster_id.is_some());
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
     let size_input = size_input::size_input(cluster, observed, published);
     let size = size::plan(&size_input);

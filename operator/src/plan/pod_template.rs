@@ -81,7 +81,7 @@ fn of_set(
     let fingerprint = annotation(POD_PLAN).unwrap_or_default();
     let shrinks = plan.shrink.is_some() || workload::shrink(live).is_some();
     let resizes = shrinks || workload::replicas(live) != plan.replicas;
-    let same_plan = fingerprint == valid.pods.fingerprint();
+    let same_plan = valid.has_pod_plan(&fingerprint);
     // A switch to TLS or from it needs agents that know how.
     let switches = valid.switch.waits.is_some() && valid.switch.pods.has_tls();
     let newest = valid.agent_update == AgentUpdate::Rolling || switches || lacks_agents;
@@ -127,10 +127,8 @@ fn runs_agent(live: &StatefulSet, image: &str) -> bool {
 /// Kubernetes copies a StatefulSet's annotations to the revision of its
 /// template, and the revision outlives a StatefulSet whose pods are orphaned.
 fn of_revision(revision: &ControllerRevision, valid: &ValidatedCluster) -> Option<Template> {
-    let fingerprint = valid.pods.fingerprint();
-    if revision.annotations().get(POD_PLAN) != Some(&fingerprint) {
-        return None;
-    }
+    let noted = revision.annotations().get(POD_PLAN);
+    let fingerprint = noted.filter(|fingerprint| valid.has_pod_plan(fingerprint))?.clone();
     Some(Template {
         pod: template_digest::template(revision)?,
         fingerprint,
@@ -189,6 +187,7 @@ mod tests {
             claims: Vec::new(),
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         }
     }
 

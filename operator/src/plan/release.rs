@@ -13,7 +13,7 @@ use crate::dereference::ObservedCluster;
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Release {
     pub(crate) claims: Vec<ClaimUpdate>,
-    /// The birth record: its metadata, with the owners that it is to have.
+    /// The birth record: its metadata, with the owners that it is to have. The Secrets are given up with it.
     pub(crate) record: Option<ObjectMeta>,
 }
 
@@ -24,7 +24,7 @@ impl Release {
         let Some(uid) = metadata.uid.as_deref() else {
             return Self::default();
         };
-        if spec.storage.ephemeral.is_some() || spec.storage.when_deleted == Retention::Delete {
+        if spec.storage.ephemeral.is_some() || spec.storage.when_deleted() == Retention::Delete {
             return Self::default();
         }
         let claims = observed.claims.iter().filter(|claim| !claim.deleted);
@@ -38,6 +38,7 @@ impl Release {
                         owners: without(&claim.owners, uid)?,
                         used_by: None,
                         size: None,
+                        label: None,
                     })
                 })
                 .collect(),
@@ -98,6 +99,7 @@ mod tests {
             }],
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         }
     }
 
@@ -111,7 +113,7 @@ mod tests {
             assert_eq!(uids(&release.claims[0].owners), ["backup"]);
             assert_eq!(uids(&release.record.unwrap().owner_references.unwrap()), ["backup"]);
         }
-        let deletes = |spec: &mut EtcdClusterSpec| spec.storage.when_deleted = Retention::Delete;
+        let deletes = |spec: &mut EtcdClusterSpec| spec.storage.when_deleted = Some(Retention::Delete);
         assert!(Release::plan(&observed(deletes)).is_empty());
         let mut free = observed(paused);
         free.claims[0].owners.clear();

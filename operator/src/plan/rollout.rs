@@ -54,6 +54,8 @@ pub(crate) struct RolloutInput<'a> {
     pub(crate) leader: Option<&'a str>,
     /// The number of members that run elsewhere.
     pub(crate) elsewhere: usize,
+    /// The number of those that every ready seat finds live.
+    pub(crate) elsewhere_live: usize,
     /// The pods whose end may lose data.
     pub(crate) data: DataInPods,
     /// True if a new pod could not start, for want of a certificate that nobody can make now.
@@ -111,6 +113,19 @@ pub(crate) struct RolloutPlan {
     outdated: usize,
     /// The pod to evict now, if the StatefulSet needs no write.
     pub(crate) evict: Option<PodView>,
+    /// The reason why outdated pods of a healthy cluster are not evicted.
+    pub(crate) hold: Option<RolloutHold>,
+}
+
+/// A reason why an eviction would cost data or the quorum.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RolloutHold {
+    /// The data is in the pods, and the others are no quorum from which an evicted one could get it back.
+    Ephemeral,
+    /// So many old members of a migration are not known to be live.
+    OldMembersDown(usize),
+    /// The old cluster of a migration has no quorum without this seat.
+    TooFewVoters,
 }
 
 impl RolloutPlan {
@@ -140,6 +155,9 @@ pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
         generation: input.generation,
         outdated: input.outdated().len(),
         evict: input.next().filter(|_| may_evict).cloned(),
+        hold: input
+            .hold()
+            .filter(|_| may_evict && input.whole() && !input.outdated().is_empty()),
     }
 }
 
@@ -183,6 +201,16 @@ impl<'a> RolloutInput<'a> {
             members: &published.members,
             leader: published.leader.as_deref(),
             elsewhere: origin::elsewhere(cluster, published),
+            elsewhere_live: {
+                let counts = reported()
+                    .filter(|(seat, _)| ready(*seat))
+                    .map(|(_, it)| it.old_members_live);
+                counts
+                    .min()
+                    .flatten()
+                    .and_then(|live| live.try_into().ok())
+                    .unwrap_or(0)
+            },
             data: DataInPods::of(observed.record.as_ref(), published, cluster),
             without_certificates: cluster.lacks_certificates(),
             unreadable: cluster.versions.unreadable,
@@ -214,7 +242,7 @@ impl<'a> RolloutInput<'a> {
         if outdated.iter().any(|pod| !pod.ready) {
             return self.next_broken(&outdated);
         }
-        if !self.whole() || self.unreadable || self.wanted_pods().any(|pod| pod.terminating) {
+        if !self.whole() || self.hold().is_some() || self.unreadable || self.wanted_pods().any(|pod| pod.terminating) {
             return None;
         }
         let led = |pod: &&&PodView| Some(pod.name.as_str()) == self.leader;
@@ -224,6 +252,20 @@ impl<'a> RolloutInput<'a> {
             .find(|pod| !led(pod))
             .or(outdated.first())
             .copied()
+    }
+
+    /// The reason not to evict a ready pod, even if all are. With volumes, one or two members pause for a restart and lose nothing.
+    fn hold(&self) -> Option<RolloutHold> {
+        let tolerates_one = self.wanted as usize + self.elsewhere >= 3;
+        if self.elsewhere_live < self.elsewhere {
+            Some(RolloutHold::OldMembersDown(self.elsewhere - self.elsewhere_live))
+        } else if tolerates_one {
+            None
+        } else if self.data != DataInPods::None {
+            Some(RolloutHold::Ephemeral)
+        } else {
+            (self.elsewhere > 0).then_some(RolloutHold::TooFewVoters)
+        }
     }
 
     /// The pod to replace of those that are not ready. While the cluster serves, each has to come back before the next one goes:

@@ -40,9 +40,15 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidatedCluster) -> R
 fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedCluster) -> Option<String> {
     let (names, spec) = (&cluster.names, set.spec.as_ref()?);
     let selector = spec.selector.match_labels.clone().unwrap_or_default();
-    if selector != names.selector() {
+    let remedy = match claim(spec) {
+        Some(_) => "Delete it, which stops its pods: it is made again, over the same volumes",
+        None => {
+            "Its data is in its pods, so do not delete it: back it up, and restore it into an EtcdCluster with another name"
+        }
+    };
+    if selector != cluster.selector() {
         return Some(format!(
-            "it selects its pods by other labels than {}, and Kubernetes changes no selector. Delete it: it is made again, over the same volumes",
+            "it selects its pods by other labels than {}, and Kubernetes changes no selector. {remedy}",
             names.selector_text()
         ));
     }
@@ -51,7 +57,7 @@ fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedClu
     }
     if spec.service_name.as_deref() != Some(&names.peer_service()) {
         return Some(format!(
-            "its pods have their names from another Service than {}, and Kubernetes does not change that. Delete it: it is made again, over the same volumes",
+            "its pods have their names from another Service than {}, and Kubernetes does not change that. {remedy}",
             names.peer_service()
         ));
     }
@@ -152,6 +158,7 @@ mod tests {
             claims: Vec::new(),
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         }
     }
 

@@ -71,6 +71,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         claims: Vec::new(),
         revision: None,
         obstacles: BTreeMap::new(),
+        legacy_selector: false,
     };
     let plan = plan(&observed, &observed.published(), &Written::default(), &valid).unwrap();
     let prepared = prepare(&valid, &observed, &plan, None);
@@ -90,7 +91,10 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         version: Some(set.annotations()[VERSION].clone()),
         ..BirthRecord::formed("cluster", ID)
     };
-    (*set, birth_record::build(&valid, &record))
+    let mut record = birth_record::build(&valid, &record);
+    let home = (muster_api::birth::key::HOME.to_owned(), "ns".to_owned());
+    record.data.get_or_insert_default().extend([home]);
+    (*set, record)
 }
 
 /// A cluster after its last reconciliation, changed by `change` before that.
@@ -130,6 +134,7 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
         claims: seen.claims.clone(),
         revision: None,
         obstacles: BTreeMap::new(),
+        legacy_selector: false,
     };
     let now = Time(Timestamp::UNIX_EPOCH);
     let status = match validate::stored(&cluster, &Written::default()) {

@@ -41,6 +41,7 @@ impl Vitals {
                 *numbers.conditions.entry(told).or_default() += number;
             }
             numbers.certificates.extend(clusters.certificates());
+            numbers.ca_rotations.extend(clusters.ca_rotations());
             numbers.backups.extend(clusters.backups());
             numbers.unwatched += i64::from(clusters.watches.problem(now).is_some());
         }

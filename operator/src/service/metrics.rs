@@ -29,6 +29,7 @@ pub(crate) struct Metrics {
     unwatched: Gauge,
     backups: Family<ResultLabel, Counter>,
     last_backups: Family<ClusterLabels, Gauge>,
+    ca_rotations: Family<ClusterLabels, Gauge>,
 }
 
 /// The numbers that are looked up when somebody asks for the metrics.
@@ -38,6 +39,8 @@ pub(crate) struct ClusterNumbers {
     pub(crate) conditions: BTreeMap<Told, i64>,
     /// The end of each cluster's first certificate, in seconds since 1970.
     pub(crate) certificates: Vec<(String, i64)>,
+    /// The time of the next step of each CA rotation, in seconds since 1970.
+    pub(crate) ca_rotations: Vec<(String, i64)>,
     /// The time of each cluster's last good backup, in seconds since 1970.
     pub(crate) backups: Vec<(String, i64)>,
     /// Number of watched namespaces in which no change is seen.
@@ -85,7 +88,7 @@ impl Default for Metrics {
         let (steps, evictions) = (Family::default(), Counter::default());
         let leading = Gauge::default();
         let conditions = Family::default();
-        let certificates = Family::default();
+
         let unwatched = Gauge::default();
         registry.register(
             "reconciliations",
@@ -120,11 +123,7 @@ impl Default for Metrics {
             "EtcdClusters by condition, its status and its reason; of the operator that holds the Lease",
             conditions.clone(),
         );
-        registry.register(
-            "certificates_end_timestamp_seconds",
-            "End of the certificate of an EtcdCluster that ends first, in seconds since 1970; of clusters with TLS",
-            certificates.clone(),
-        );
+        let (certificates, ca_rotations) = certificates(&mut registry);
         registry.register(
             "unwatched_namespaces",
             "Watched namespaces in which a watch keeps failing, so that changes are not seen; 1 for all namespaces together",
@@ -144,9 +143,26 @@ impl Default for Metrics {
             leading,
             conditions,
             certificates,
+            ca_rotations,
             unwatched,
         }
     }
+}
+
+/// Registers the metrics of certificates.
+fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Family<ClusterLabels, Gauge>) {
+    let (ends, rotations) = (Family::default(), Family::default());
+    registry.register(
+        "certificates_end_timestamp_seconds",
+        "End of the certificate of an EtcdCluster that ends first, in seconds since 1970; of clusters with TLS",
+        ends.clone(),
+    );
+    registry.register(
+        "ca_rotation_deadline_timestamp_seconds",
+        "Time by which the clients of an EtcdCluster must have reloaded their certificates, in seconds since 1970; during a CA rotation",
+        rotations.clone(),
+    );
+    (ends, rotations)
 }
 
 /// Registers the metrics of backups.
@@ -217,6 +233,7 @@ impl Metrics {
     /// The metrics in the text format of Prometheus.
     pub(crate) fn text(&self, numbers: ClusterNumbers) -> String {
         fill(&self.certificates, numbers.certificates);
+        fill(&self.ca_rotations, numbers.ca_rotations);
         fill(&self.last_backups, numbers.backups);
         self.unwatched.set(numbers.unwatched);
         self.conditions.clear();
@@ -271,6 +288,7 @@ mod tests {
             certificates: vec![("ns/db".into(), 1)],
             backups: vec![("ns/db".into(), 1)],
             unwatched: 0,
+            ca_rotations: vec![("ns/db".into(), 1)],
         });
         let samples = text.lines().filter(|line| !line.starts_with('#'));
         let names: BTreeSet<_> = samples.filter_map(|line| line.split(['{', ' ']).next()).collect();
@@ -325,6 +343,7 @@ mod tests {
             certificates: vec![(name.into(), 1_800_000_000)],
             backups: vec![(name.into(), 1_700_000_000)],
             unwatched: 1,
+            ca_rotations: vec![],
         };
         metrics.text(numbers(9, "ns/gone"));
         let text = metrics.text(numbers(7, "ns/db"));

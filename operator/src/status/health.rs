@@ -14,6 +14,7 @@ use crate::obstacle::Obstacle;
 use crate::plan::Plan;
 use crate::plan::birth_record::{self, RecordStep};
 use crate::plan::growth::SmallVolumes;
+use crate::plan::rollout::RolloutHold;
 use crate::plan::size::{SizePlan, SizeStep};
 use crate::plan::{origin, other_volumes};
 use crate::validate::ValidatedCluster;
@@ -56,6 +57,12 @@ pub(crate) struct HealthInput<'a> {
     pub(crate) other_volumes: Option<String>,
     /// The sentence about pods that run another version than the template says.
     pub(crate) mismatch: Option<String>,
+    /// The reason why outdated pods are not evicted.
+    pub(crate) hold: Option<RolloutHold>,
+    /// The namespace from which the cluster's objects were copied.
+    pub(crate) copied_from: Option<&'a str>,
+    /// True until the founder has recorded the snapshot that it started from.
+    pub(crate) unrecorded: bool,
 }
 
 /// A cluster's phase and conditions.
@@ -173,6 +180,9 @@ impl<'a> HealthInput<'a> {
             small_volumes: plan.growth.small.clone(),
             other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: written::mismatch(observed, published),
+            hold: plan.rollout.hold,
+            copied_from: origin::copied_from(cluster, observed.record.as_ref()),
+            unrecorded: super::origin::is_unrecorded(observed.record.as_ref()),
         }
     }
 
@@ -354,7 +364,7 @@ impl<'a> HealthInput<'a> {
                 message: "The pods end; no member leaves.".into(),
             });
         }
-        if self.status.cluster_id.is_none() {
+        if self.status.cluster_id.is_none() || self.unrecorded {
             return Some(Progress {
                 phase: Phase::Creating,
                 reason: Reason::Creating,

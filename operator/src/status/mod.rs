@@ -7,6 +7,7 @@ use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::cluster::{EtcdCluster, Retention};
 use muster_api::names::Names;
+use muster_api::names::selector_text;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::transport::Transport;
 use muster_api::workload::replicas;
@@ -19,16 +20,20 @@ use crate::conditions::{
     EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY, RECONCILING, SEATS_SILENT,
     SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
+use crate::conditions::{CA_ROTATION, PROGRESSING};
 use crate::dereference::ObservedCluster;
 use crate::error::ReconcileError;
+use crate::legacy;
 use crate::ownership::Blocked;
-use crate::plan::birth_record::not_restored;
+
 use crate::plan::origin::endpoints;
 use crate::stored::Unreadable;
 use crate::validate::{Invalid, ValidatedCluster};
 use crate::written;
 
+mod ca_rotation;
 pub(crate) mod health;
+mod origin;
 mod report;
 #[cfg(test)]
 mod tests;
@@ -125,6 +130,9 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(blocker.phase.name().to_owned()),
+        summary: Some(blocker.phase.name().to_owned()),
+        bootstrapped: stored.bootstrapped,
+        restored_from: stored.restored_from,
         reason: Some(blocker.reason.name().to_owned()),
         conditions: conditions(cluster, blocker.findings(true), KEPT, now),
         replicas: stored.replicas,
@@ -144,6 +152,7 @@ const KEPT: &[&str] = &[
     DEGRADED,
     QUORUM_LOST,
     AGENTS_OUTDATED,
+    CA_ROTATION,
     CERTIFICATES_EXPIRING,
     CLOCK_SKEW,
     DATABASE_NEARLY_FULL,
@@ -195,27 +204,48 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         Outcome::Waiting(_) | Outcome::Stalled(_) => published.volume_size,
     };
     findings.extend(paused(cluster));
+    let mut bootstrapped = published.bootstrapped;
     if let Outcome::Applied(_, input) | Outcome::Paused(input) = outcome {
-        findings.extend(expiring(input.cluster, now.0));
-        findings.extend(plain_text(cluster, input.cluster));
-        let (snapshot, joins) = (input.cluster.snapshot.as_deref(), endpoints(input.cluster));
-        let told = not_restored(snapshot, &joins, observed.record.as_ref());
-        findings.extend(told.map(|message| Finding::new(NOT_RESTORED, true, Reason::NotRestored, message)));
+        findings.extend(warnings(observed, input, now.0));
+        bootstrapped = published.cluster_id.is_some() && !input.cluster.moving;
     }
+    let selector = legacy::selector(&Names::new(cluster.name_any()), observed.legacy_selector);
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(phase.name().to_owned()),
+        summary: Some(phase.name().to_owned()),
+        bootstrapped,
+        restored_from: origin::restored_from(observed),
         reason: cause.map(|reason| reason.name().to_owned()),
         conditions: conditions(cluster, findings, kept, now),
         replicas: Some(observed.pods.len() as i32),
         ready_replicas: Some(ready as i32),
-        selector: Some(Names::new(cluster.name_any()).selector_text()),
+        selector: Some(selector_text(&selector)),
         target_version: target.filter(|target| Some(target) != version.as_ref()),
         version,
         when_deleted,
         volume_size,
         ..EtcdClusterStatus::default()
     }
+}
+
+/// The conditions about certificates and about the origin of the data.
+fn warnings(
+    observed: &ObservedCluster,
+    input: &HealthInput<'_>,
+    now: Timestamp,
+) -> impl Iterator<Item = Finding> + use<> {
+    let valid = input.cluster;
+    let not_restored = origin::not_restored(valid.snapshot.as_deref(), &endpoints(valid), observed.record.as_ref());
+    // Until a member has served, there may be no data to continue with.
+    let not_restored = not_restored.filter(|_| input.status.cluster_id.is_some());
+    let findings = [
+        expiring(valid, now),
+        ca_rotation::finding(valid),
+        plain_text(&observed.cluster, valid),
+        not_restored.map(|message| Finding::new(NOT_RESTORED, true, Reason::NotRestored, message)),
+    ];
+    findings.into_iter().flatten()
 }
 
 /// The retention policy in effect. What the spec keeps was given up before any report. The operator owns claims only once
@@ -227,8 +257,8 @@ fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
     }
     let mut owners = observed.claims.iter().flat_map(|claim| &claim.owners);
     let owned = owners.any(|owner| Some(&owner.uid) == observed.cluster.metadata.uid.as_ref());
-    if storage.when_deleted == Retention::Retain || applied || owned {
-        return Some(storage.when_deleted.name().to_owned());
+    if storage.when_deleted() == Retention::Retain || applied || owned {
+        return Some(storage.when_deleted().name().to_owned());
     }
     observed.published().when_deleted
 }
@@ -281,6 +311,14 @@ fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: &[&str], now:
     let kept = kept.iter().filter_map(|kind| previous(cluster, kind).cloned());
     let found = findings.into_iter().map(|finding| finding.condition(cluster, now));
     let mut conditions: Vec<_> = found.chain(kept).collect();
+    let reconciling = conditions
+        .iter()
+        .find(|condition| condition.type_ == RECONCILING)
+        .cloned();
+    conditions.extend(reconciling.map(|condition| Condition {
+        type_: PROGRESSING.to_owned(),
+        ..condition
+    }));
     conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     conditions
 }
@@ -315,6 +353,9 @@ pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> b
     stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     stored.observed_generation == status.observed_generation
         && stored.phase == status.phase
+        && stored.summary == status.summary
+        && stored.bootstrapped == status.bootstrapped
+        && stored.restored_from == status.restored_from
         && stored.reason == status.reason
         && stored.replicas == status.replicas
         && stored.ready_replicas == status.ready_replicas

@@ -4,6 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType};
+use muster_api::Reason;
 use muster_api::cluster::{EtcdCluster, Retention};
 use muster_api::names::OPERATOR_MANAGER;
 use muster_api::status::EtcdClusterStatus;
@@ -30,7 +31,16 @@ pub(crate) async fn report(
     outcome: &Outcome<'_>,
 ) -> Result<(), ReconcileError> {
     let status = render(observed, outcome, &Time(Timestamp::now()));
-    publish(context, &observed.cluster, status).await
+    let source = status.restored_from.clone();
+    publish(context, &observed.cluster, status).await?;
+    let is_new = source != observed.published().restored_from && !super::origin::is_inherited(observed.record.as_ref());
+    if let Some(source) = source.filter(|_| is_new) {
+        let note = format!("The cluster started from {}.", source.describe());
+        let event = events::event(EventType::Normal, Reason::Restored, &note);
+        log(&named(&observed.cluster), &event, Level::INFO);
+        context.events.publish(&observed.cluster, &[event]).await;
+    }
+    Ok(())
 }
 
 /// Writes the status of a cluster whose volumes would still end with it, although its spec keeps them. The spec is not
@@ -65,7 +75,7 @@ pub(crate) async fn report_unreleased(
 pub(crate) async fn report_released(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {
     let stored = observed.published();
     let told = stored.when_deleted.as_deref() == Some(Retention::Delete.name());
-    if !told || observed.cluster.spec.storage.when_deleted == Retention::Delete {
+    if !told || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
         return Ok(());
     }
     let own = |condition: &Condition| condition.type_ != BACKED_UP;

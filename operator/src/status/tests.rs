@@ -38,6 +38,7 @@ fn observed() -> ObservedCluster {
         claims: Vec::new(),
         revision: None,
         obstacles: BTreeMap::new(),
+        legacy_selector: false,
     }
 }
 

@@ -120,6 +120,7 @@ fn act_on(cluster: EtcdCluster) {
         claims: Vec::new(),
         revision: None,
         obstacles: Default::default(),
+        legacy_selector: false,
     };
     if let Ok(plan) = plan(&observed, &observed.published(), &written, &valid) {
         drop(prepare(&valid, &observed, &plan, None));

@@ -93,6 +93,11 @@ pub(crate) enum Invalid {
         "size 0 would end all seats at once, and the members at spec.bootstrap.join.endpoints count on them for their quorum: scale to 1, or set spec.bootstrap.join.retire first"
     )]
     Counted,
+    /// A seat above its quota would stop all writes in the old cluster.
+    #[error(
+        "spec.etcdOptions lowers --quota-backend-bytes during a migration, which could make the old cluster refuse all writes: keep the value until the old members have left"
+    )]
+    QuotaLowered,
     /// The seats would be members of somebody else's cluster, and nobody would know.
     #[error(
         "the ConfigMap {0} says that the seats are members of an etcd cluster that runs elsewhere: set spec.bootstrap.join as it was. docs/moving-in.md says how the seats leave that cluster again"

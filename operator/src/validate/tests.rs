@@ -218,7 +218,7 @@ fn the_fingerprint_follows_what_pods_are_made_from_and_nothing_else() {
         (Defragmentation::MANUAL, base.clone())
     );
     assert_eq!(
-        check(|spec| spec.storage.when_deleted = Retention::Delete)
+        check(|spec| spec.storage.when_deleted = Some(Retention::Delete))
             .unwrap()
             .pods
             .fingerprint(),

@@ -48,6 +48,7 @@ pub(super) fn plan(name: &str, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>
         addresses: tls.addresses()?,
         life: tls.duration()?,
         renewal: None,
+        hold: tls.hold_rotation,
         maker,
     }))
 }

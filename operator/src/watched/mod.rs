@@ -56,6 +56,8 @@ pub(crate) struct ClusterEntry {
     backed_up: Option<i64>,
     /// The end of the first certificate, in seconds since 1970.
     certificates_end: Option<i64>,
+    /// The time of the next step of a CA rotation, in seconds since 1970.
+    ca_rotation: Option<i64>,
     record: Option<Packed<ConfigMap>>,
     pods: Vec<PodView>,
     claims: Vec<ClaimView>,
@@ -148,6 +150,15 @@ impl Watched {
             .iter()
             .filter_map(|(name, entry)| Some((name.clone(), entry.certificates_end?)));
         ends.collect()
+    }
+
+    /// The clusters whose CA is being rotated, and the time of the next step in seconds since 1970.
+    pub(crate) fn ca_rotations(&self) -> Vec<(String, i64)> {
+        let clusters = self.lock();
+        let times = clusters
+            .iter()
+            .filter_map(|(name, entry)| Some((name.clone(), entry.ca_rotation?)));
+        times.collect()
     }
 
     /// The clusters with a good backup, and the time of the last one in seconds since 1970.

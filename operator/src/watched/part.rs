@@ -97,6 +97,7 @@ impl Part for StatefulSet {
         }
         let noted = object.as_ref().and_then(Noted::on);
         let noted = noted.filter(|noted| !noted.awaits_certificates());
+        entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
         entry.certificates_end = noted.map(|noted| noted.end.at.as_second());
         replace(&mut entry.set, object.and_then(pack))
     }

@@ -99,6 +99,7 @@ fn running(version: &str) -> Case {
             claims: Vec::new(),
             revision: None,
             cluster,
+            legacy_selector: false,
         },
     }
 }
@@ -221,7 +222,7 @@ fn the_record_of_an_earlier_cluster_that_is_still_going_binds_nobody() {
     let mut case = running("3.6.16").made_again();
     let mut before = case.observed.cluster.clone();
     before.metadata.uid = Some("0".into());
-    before.spec.storage.when_deleted = Retention::Delete;
+    before.spec.storage.when_deleted = Some(Retention::Delete);
     let formed = BirthRecord {
         version: Some("3.6.16".into()),
         ..BirthRecord::formed("0", HexId(7))

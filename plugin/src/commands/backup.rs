@@ -58,7 +58,15 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
         match (status.phase, status.snapshot) {
             (Some(BackupPhase::Completed), Some(snapshot)) => {
                 let size = bytes(u64::try_from(snapshot.size).unwrap_or_default());
-                return print(&format!("{}: {size}, revision {}\n", snapshot.key, snapshot.revision));
+                let doubt = if snapshot.doubtful {
+                    ", doubtful: no quorum confirmed it, so it may lack writes"
+                } else {
+                    ""
+                };
+                return print(&format!(
+                    "{}: {size}, revision {}{doubt}\n",
+                    snapshot.key, snapshot.revision
+                ));
             }
             (Some(BackupPhase::Failed), _) => bail!("EtcdBackup {backup} has failed: {message}"),
             _ if status.message.is_some() && said != status.message => tell(&message),

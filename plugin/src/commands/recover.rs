@@ -20,6 +20,8 @@ use crate::objects::cluster;
 use crate::output::{print, tell};
 use crate::text::{row, table};
 
+mod backups;
+
 /// Pause between two looks at how far it is.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Number of looks within which a seat follows an order, if it can: its agent reads the record every few seconds.
@@ -45,7 +47,7 @@ pub(crate) struct RecoverArguments {
     /// Do it; without it, the command says what it would do
     #[arg(long)]
     yes: bool,
-    /// Do it although others still serve, or another seat has begun to go on: what they have written since is lost
+    /// Do it although others still serve, another seat has begun to go on, or a backup is newer: their later writes are lost
     #[arg(long, requires = "yes")]
     force: bool,
 }
@@ -76,15 +78,12 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
                 format!("{seat} cannot go on: it has no data, or has not been without a leader for long")
             })?
         }
-        None => survivors
-            .iter()
-            .max_by_key(|survivor| survivor.progress)
-            .with_context(|| {
-                format!(
-                    "{name} is not recovered: no seat that is left says that it has lost the quorum. \
+        None => most_complete(&survivors).with_context(|| {
+            format!(
+                "{name} is not recovered: no seat that is left says that it has lost the quorum. \
                  `kubectl muster why {name}` tells what each of them does"
-                )
-            })?,
+            )
+        })?,
     };
     let mut silent = silent(&look, &survivors);
     silent.retain(|seat| !serving.contains(seat));
@@ -96,6 +95,11 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
          to go on from with --from",
         silent.join(", ")
     );
+    let revision = chosen.progress.map(|progress| progress.revision);
+    if let Some(warning) = backups::newer_than(kubernetes, &look, seat, revision).await? {
+        ensure!(arguments.force || !arguments.yes, "{name} is not recovered: {warning}");
+        print(&format!("\nWarning: {warning}\n"))?;
+    }
     if !arguments.yes {
         return print(&format!(
             "\n{name} can go on from the data of {seat}. What only others have is lost. If one of them can be brought back instead, do \
@@ -113,6 +117,11 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     print(&format!(
         "{name} goes on from the data of {seat}, as cluster {successor}. The other seats join it: `kubectl muster status {name} --watch`\n"
     ))
+}
+
+/// The survivor with the longest log.
+fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
+    survivors.iter().max_by_key(|survivor| survivor.progress)
 }
 
 /// The seats whose members know a leader.
@@ -252,7 +261,7 @@ mod tests {
             survivor("db-1", Some(12)),
             survivor("db-2", Some(9)),
         ];
-        let most = survivors.iter().max_by_key(|survivor| survivor.progress).unwrap();
+        let most = most_complete(&survivors).unwrap();
         assert_eq!(most.seat, "db-1");
         assert!(speaks(&survivors, "db-1") && !speaks(&survivors, "db-0") && !speaks(&survivors, "db-3"));
         let shown = shown(&survivors, &["db-0".to_owned(), "db-3".to_owned()]);

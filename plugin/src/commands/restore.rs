@@ -1,21 +1,24 @@
 //! `restore`: a file becomes the beginning of a new cluster.
 
-use std::io::Read;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
-use http_body_util::channel::Channel;
+use http_body_util::channel::{Channel, Sender};
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt as _, Empty, Limited};
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Names;
 use muster_api::names::SNAPSHOT_PORT;
-use muster_api::snapshot_hash::SnapshotHash;
+use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_snapshot::{UnpackError, UnpackOptions, unpack};
+use tokio::runtime::Handle;
 
 use super::snapshot::progress::TransferProgress;
 use crate::forward::secured;
@@ -24,8 +27,6 @@ use crate::objects::{cluster, pods};
 use crate::output::{print, tell};
 use crate::text::bytes;
 
-/// Bytes that are sent at a time.
-const PART: usize = 256 << 10;
 /// Pause before the seat is asked again if it wants a snapshot.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Time for an answer that needs no work.
@@ -46,41 +47,42 @@ Examples:
   kubectl apply -f copy.yaml                   an EtcdCluster `copy` with spec.bootstrap.restore.fromFile: true
   kubectl muster restore copy db.snapshot
 
-Files of `etcdctl snapshot save` are good as well. It reads the Secret NAME-agent-tls for the certificate.")]
+The file may come from `etcdctl snapshot save` or another tool: plain, or packed with gzip, zlib, zstd, xz, bzip2, lz4, zip or tar, up to
+128 GiB unpacked. It reads the Secret NAME-agent-tls for the certificate.")]
 pub(crate) struct HandInArguments {
     /// Name of the EtcdCluster
     name: String,
     /// The file with the snapshot
     file: PathBuf,
+    /// Accept a database whose hash is missing or wrong, such as a copy of member/snap/db
+    #[arg(long)]
+    skip_hash_check: bool,
 }
 
 /// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> Result<()> {
     let (name, file) = (&arguments.name, &arguments.file);
-    let size = check(file).with_context(|| format!("{} was not sent", file.display()))?;
+    let options = UnpackOptions::new(arguments.skip_hash_check);
+    let (size, source) = check(file, options).with_context(|| format!("{} was not sent", file.display()))?;
     wait_for_seat(kubernetes, name).await?;
-    let (mut parts, body) = Channel::<Bytes, anyhow::Error>::new(1);
+    let (parts, body) = Channel::<Bytes, anyhow::Error>::new(1);
     // The body ends with it.
-    let send = async move {
-        let mut content = std::fs::File::open(file)?;
-        let (mut sent, mut progress) = (0, TransferProgress::start());
-        loop {
-            let mut part = vec![0; PART];
-            let read = content.read(&mut part)?;
-            if read == 0 {
-                return anyhow::Ok(());
-            }
-            part.truncate(read);
-            // The answer says why nobody reads on.
-            if parts.send_data(part.into()).await.is_err() {
-                return Ok(());
-            }
-            sent += read as u64;
-            progress.show(sent, size.saturating_sub(sent));
-        }
+    let upload = SnapshotUpload {
+        parts,
+        runtime: Handle::current(),
+        sent: 0,
+        size,
+        progress: TransferProgress::start(),
     };
-    let (sent, answer) = tokio::join!(send, ask_seat(kubernetes, name, Method::PUT, Some(size), body.boxed()));
-    sent.with_context(|| format!("cannot read {}", file.display()))?;
+    let content = std::fs::File::open(file)?;
+    let send = tokio::task::spawn_blocking(move || unpack(content, upload, options));
+    let request = ask_seat(kubernetes, name, Method::PUT, Some((size, &source)), body.boxed());
+    let (sent, answer) = tokio::join!(send, request);
+    match sent? {
+        // The answer says why the seat stopped reading.
+        Ok(_) | Err(UnpackError::Write(_)) => {}
+        Err(error) => return Err(error).with_context(|| format!("cannot read {}", file.display())),
+    }
     match answer? {
         (StatusCode::OK, _) => print(&format!(
             "{name}-0 has the snapshot ({}), and {name} begins with it.\n`kubectl muster status {name} --watch` shows it.\n",
@@ -90,19 +92,42 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> 
     }
 }
 
-/// Reads the file once: what is damaged need not travel. Returns its size.
-fn check(file: &Path) -> Result<u64> {
-    let mut content = std::fs::File::open(file)?;
-    let (mut hash, mut part) = (SnapshotHash::default(), vec![0; PART]);
-    loop {
-        match content.read(&mut part)? {
-            0 => break,
-            read => hash.push(&part[..read]),
-        }
+/// Reads the file once, so that a corrupt one is not sent. Returns the size of the snapshot in it, and its description.
+fn check(file: &Path, options: UnpackOptions) -> Result<(u64, SnapshotSource)> {
+    let content = std::fs::File::open(file)?;
+    let modified = content.metadata()?.modified().ok();
+    let modified = modified.and_then(|time| Timestamp::try_from(time).ok());
+    let source = SnapshotSource {
+        key: file.file_name().map(|name| name.to_string_lossy().into_owned()),
+        taken_at: modified.map(|time| format!("{time:.0}")),
+        ..SnapshotSource::default()
+    };
+    Ok((unpack(content, io::sink(), options)?, source))
+}
+
+/// The body of the request, as the unpacking thread writes it.
+struct SnapshotUpload {
+    parts: Sender<Bytes, anyhow::Error>,
+    runtime: Handle,
+    sent: u64,
+    size: u64,
+    progress: TransferProgress,
+}
+
+impl Write for SnapshotUpload {
+    fn write(&mut self, part: &[u8]) -> io::Result<usize> {
+        let sent = self
+            .runtime
+            .block_on(self.parts.send_data(Bytes::copy_from_slice(part)));
+        sent.map_err(io::Error::other)?;
+        self.sent += part.len() as u64;
+        self.progress.show(self.sent, self.size.saturating_sub(self.sent));
+        Ok(part.len())
     }
-    let size = hash.received();
-    hash.check()?;
-    Ok(size)
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Waits until the first member wants a snapshot.
@@ -136,7 +161,7 @@ async fn ask_seat(
     kubernetes: &ApiAccess,
     name: &str,
     method: Method,
-    size: Option<u64>,
+    snapshot: Option<(u64, &SnapshotSource)>,
     body: SeatRequestBody,
 ) -> Result<(StatusCode, String)> {
     let names = Names::new(name);
@@ -147,8 +172,10 @@ async fn ask_seat(
     // It ends with the answer.
     tokio::spawn(connection);
     let mut request = Request::builder().method(method).uri("/snapshot").header(HOST, name);
-    if let Some(size) = size {
-        request = request.header(CONTENT_LENGTH, size);
+    if let Some((size, source)) = snapshot {
+        request = request
+            .header(CONTENT_LENGTH, size)
+            .header(SOURCE_HEADER, source.to_header());
     }
     let answer = sender.send_request(request.body(body)?).await;
     let answer = answer.with_context(|| format!("{name}-0 does not answer"))?;
@@ -167,8 +194,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("notes.txt");
         std::fs::write(&file, "to do").unwrap();
-        let refusal = check(&file).unwrap_err().to_string();
-        assert!(refusal.contains("etcdctl snapshot save"), "{refusal}");
-        assert!(check(&folder.path().join("missing")).is_err());
+        let refusal = check(&file, UnpackOptions::new(false)).unwrap_err().to_string();
+        assert!(refusal.contains("no etcd database"), "{refusal}");
+        assert!(check(&folder.path().join("missing"), UnpackOptions::new(false)).is_err());
     }
 }

@@ -3,6 +3,7 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
+use muster_api::snapshot_source::SnapshotSource;
 use muster_api::status::LastBackup;
 use muster_api::{HexId, workload};
 use serde::Serialize;
@@ -31,6 +32,9 @@ pub(crate) struct ClusterLine {
     pub(crate) certificates_end: Option<Timestamp>,
     /// The last good backup; none if there never was one.
     pub(crate) last_backup: Option<LastBackup>,
+    /// The snapshot that the cluster was restored from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) restored_from: Option<SnapshotSource>,
 }
 
 impl ClusterLine {
@@ -51,6 +55,7 @@ impl ClusterLine {
             created: cluster.creation_timestamp().map(|time| time.0),
             certificates_end: set.and_then(workload::certificates_end),
             last_backup: status.last_backup,
+            restored_from: status.restored_from,
         }
     }
 

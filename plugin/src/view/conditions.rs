@@ -13,6 +13,8 @@ const AVAILABLE: &str = "Available";
 const BACKED_UP: &str = "BackedUp";
 /// The condition that is neither good nor bad news.
 pub(crate) const RECONCILING: &str = "Reconciling";
+/// Its deprecated alias.
+const PROGRESSING: &str = "Progressing";
 /// Conditions that tell of something out of order when they are true, the worst first. All others are news or warnings.
 pub(crate) const TROUBLES: [&str; 3] = ["Stalled", "QuorumLost", "Degraded"];
 
@@ -25,7 +27,7 @@ pub(crate) fn holds(condition: &Condition) -> bool {
 /// condition of its own.
 pub(crate) fn is_complaint(condition: &Condition) -> bool {
     match condition.type_.as_str() {
-        READY | AVAILABLE | RECONCILING => false,
+        READY | AVAILABLE | RECONCILING | PROGRESSING => false,
         BACKED_UP => condition.status == "False",
         _ => holds(condition),
     }

@@ -68,9 +68,12 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
             _ => writeln!(text, "The first certificate ends on {date}, in {}", duration(left)),
         };
     }
-    if let Some(LastBackup { name, taken_at }) = &cluster.last_backup {
+    if let Some(LastBackup { name, taken_at, .. }) = &cluster.last_backup {
         let ago = age(taken_at.parse().ok(), now);
         let _ = writeln!(text, "The last good backup is {name}, taken {ago} ago");
+    }
+    if let Some(source) = &cluster.restored_from {
+        let _ = writeln!(text, "Restored from {}", source.describe());
     }
     text
 }

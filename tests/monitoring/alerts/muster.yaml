@@ -185,6 +185,25 @@ tests:
           kubectl get etcdbackups,etcdbackupschedules --all-namespaces
         failure_mode: A backup fails
 
+- name: a CA rotation with a day left, and one that is held for a month
+  interval: 1m
+  input_series:
+  - series: muster_operator_ca_rotation_deadline_timestamp_seconds{job="muster-operator", namespace="shop", cluster="db"}
+    values: 86400x10
+  - series: muster_operator_ca_rotation_deadline_timestamp_seconds{job="muster-operator", namespace="shop", cluster="held"}
+    values: 2592000x10
+  alert_rule_test:
+  - alertname: MusterCARotation
+    eval_time: 2m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, cluster: db}
+      exp_annotations:
+        summary: The clients of an etcd cluster must reload their certificates.
+        description: >-
+          The CA of shop/db is being rotated. Clients that have not reloaded their
+          certificates by 1970-01-02 00:00:00 +0000 UTC are refused. The condition CARotation says what to do.
+        failure_mode: The CA is being rotated
+
 - name: a full disk, and an agent that does not answer
   interval: 1m
   input_series:

@@ -6,6 +6,7 @@ mod volume;
 
 use muster_api::HexId;
 use muster_api::birth::Claim;
+use muster_api::limits::QUOTA;
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Action, ClusterId, Decision, Reading, Time};
 
@@ -79,7 +80,8 @@ impl Agent {
             Action::ReturnClaim { volume } => self.return_claim(volume).await,
             Action::MarkFormed => {
                 self.observed.birth = Reading::default();
-                Ok(self.birth.mark_formed().await?)
+                let source = opened(&mut self.volume)?.identity().restored_from.clone();
+                Ok(self.birth.mark_formed(source).await?)
             }
             Action::RepublishBirth { cluster } => {
                 self.observed.birth = Reading::default();
@@ -144,6 +146,7 @@ impl Agent {
         volume.has_room_for_another()?;
         if self.observed.disk.foreign {
             database::check_version(&volume.database(), &self.config.etcd_image)?;
+            database::check_quota(&volume.database(), QUOTA.of(&self.config.options()?))?;
         }
         self.note_claim(token, cluster)?;
         let claim = Claim {

@@ -2,13 +2,17 @@
 
 use std::time::Duration;
 
+use muster_api::HexId;
+use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, StartPlan, founding_cluster_id};
 
 use super::volume::opened;
 use crate::flags::{SeatFlags, restore_args, start_flags};
+use crate::revision;
 use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
+use crate::volume::database;
 use crate::volume::{Archiving, FoundingClaim};
 
 /// Time that the kubelet gets to bring the present certificates.
@@ -26,7 +30,7 @@ impl Agent {
             self.age() > CERTIFICATES_PATIENCE || !self.config.certificates.are_outdated(),
             "the kubelet has not brought the present certificate authorities yet"
         );
-        if let StartPlan::New { token, .. } = plan {
+        if let StartPlan::New { token, from_snapshot } = plan {
             // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
             let claim = FoundingClaim {
                 token: token.clone(),
@@ -34,6 +38,8 @@ impl Agent {
             };
             self.update_volume(|id| id.claim = Some(claim))?;
             self.set_unborn_aside()?;
+            let source = from_snapshot.then(|| self.snapshot_source()).transpose()?;
+            self.update_volume(|id| id.restored_from = source)?;
         }
         if let StartPlan::Existing { .. } = plan {
             for archive in opened(&mut self.volume)?.make_room(self.observed.database)? {
@@ -52,6 +58,7 @@ impl Agent {
         let seat = SeatFlags {
             certificates: &self.config.certificates,
             common_name: (!beside_others).then_some(&common_name),
+            migrating: beside_others,
             name: &self.config.pod,
             data_dir: &data_dir,
             peer_url: &self.observed.me.peer_url,
@@ -102,9 +109,27 @@ impl Agent {
             anyhow::bail!("the snapshot is not known any more");
         };
         let made = volume.restored();
+        // If the file is no database, `etcdutl` says so.
+        let last = database::revisions(&snapshot).map_or(0, |revisions| revisions.last_key);
+        let bump = revision::bump(last, self.api.clock.now());
         Ok(RestoreOrder {
-            args: restore_args(seat, token, &snapshot, &made),
+            args: restore_args(seat, token, &snapshot, &made, bump),
             made,
+        })
+    }
+
+    /// Describes the snapshot that is here: by what its sender said, and by the database itself.
+    fn snapshot_source(&self) -> anyhow::Result<SnapshotSource> {
+        let (Some(record), Some(file)) = (self.observed.known_record(), self.awaited()) else {
+            anyhow::bail!("the snapshot is not known any more");
+        };
+        let sent = crate::volume::source_of(&file);
+        let revision = database::revisions(&file).and_then(|revisions| revisions.current.try_into().ok());
+        Ok(SnapshotSource {
+            source: record.snapshot.clone().unwrap_or_default(),
+            revision: revision.or(sent.revision),
+            cluster_id: record.predecessors.last().map(|id| HexId(id.0)).or(sent.cluster_id),
+            ..sent
         })
     }
 

@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use muster_api::version::{MINIMUM, MinorVersion, Version};
+use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
 
 use super::PEER_TIMEOUT;
+use super::old_limits::quota_gap;
 use super::unread::Cause;
+use crate::etcd::DatabaseRoom;
 use crate::sidecar::agent::Agent;
 
 /// Answers of those that were asked.
@@ -18,6 +21,8 @@ pub(super) struct ElsewhereAnswers {
     pub(super) statuses: BTreeMap<String, Reading<EtcdStatus>>,
     /// Their releases, in their own words.
     releases: Vec<String>,
+    /// The size and the quota of their databases.
+    rooms: Vec<DatabaseRoom>,
 }
 
 impl Agent {
@@ -32,6 +37,7 @@ impl Agent {
             let status = match answer {
                 Ok((sent, answer)) => {
                     answers.releases.push(answer.release.version);
+                    answers.rooms.push(answer.room);
                     Reading::saw(self.time(sent), answer.status)
                 }
                 Err(failure) => {
@@ -43,6 +49,47 @@ impl Agent {
             answers.statuses.insert(url, status);
         }
         answers
+    }
+
+    /// Notes a limit of the seats that is too low for the old cluster. Request limits are probed only before anybody joins.
+    pub(super) async fn compare_limits(&mut self, old: &ElsewhereAnswers) {
+        let options = self.config.options().unwrap_or_default();
+        let record = self.observed.known_record();
+        let probes =
+            record.is_some_and(|record| record.phase == BirthPhase::Unclaimed) && old.rooms.len() == old.statuses.len();
+        self.observed.limit_gap = match quota_gap(&old.rooms, &options) {
+            None if probes => {
+                self.old_limits
+                    .request_gap(&self.etcd, &self.etcd.elsewhere(), &options)
+                    .await
+            }
+            gap => gap,
+        };
+    }
+
+    /// True if the local etcd lists members that belong to no seat.
+    pub(super) fn has_old_members(&self) -> bool {
+        let mut members = self.observed.local_list.iter().flat_map(|list| list.members.values());
+        members.any(|member| member.seat.is_none())
+    }
+
+    /// The number of old members that answer and have a leader; none if there are no old members.
+    pub(crate) fn old_members_live(&self) -> Option<i32> {
+        let list = self.observed.local_list.as_ref().filter(|_| self.has_old_members())?;
+        let answers = self
+            .observed
+            .elsewhere
+            .values()
+            .filter_map(|status| status.fresh(self.now()));
+        let live: Vec<_> = answers
+            .filter(|status| status.identity.cluster == list.cluster && status.leader.is_some())
+            .map(|status| status.identity.member)
+            .collect();
+        let old = list
+            .members
+            .iter()
+            .filter(|(id, member)| member.seat.is_none() && live.contains(id));
+        i32::try_from(old.count()).ok()
     }
 }
 

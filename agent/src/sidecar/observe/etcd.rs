@@ -50,12 +50,16 @@ impl Agent {
         let addresses = self.known_addresses();
         let (local, elsewhere, others, members) = tokio::join!(
             self.ask_local(),
-            timed("members elsewhere", self.ask_elsewhere(at, peers)),
+            timed(
+                "members elsewhere",
+                self.ask_elsewhere(at, peers || self.has_old_members())
+            ),
             timed("the other seats", self.ask_peers(at, &addresses, peers)),
             timed("member list", self.ask_members(&addresses, list)),
         );
         if !elsewhere.statuses.is_empty() {
             self.observed.version_gap = elsewhere.gap(&self.config.etcd_image);
+            self.compare_limits(&elsewhere).await;
         }
         self.observed.elsewhere.extend(elsewhere.statuses);
         let before = view(&self.observed);

@@ -4,6 +4,7 @@ mod elsewhere;
 mod etcd;
 mod failed_starts;
 mod launcher;
+pub(super) mod old_limits;
 mod peers;
 mod read;
 mod unread;
@@ -63,6 +64,10 @@ impl Agent {
         });
         let peers = needs.contains(&Need::Peers);
         self.look_at_api_server(at, needs, list.is_some()).await;
+        if self.awaits_adoption() {
+            // At once, now that the record is known: the core would refuse the volume meanwhile.
+            self.look_at_volume();
+        }
         self.observed.retires = self.workload.retires();
         self.look_at_etcd(at, peers, list).await;
         self.forget_failed_starts();

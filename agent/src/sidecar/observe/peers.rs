@@ -114,6 +114,7 @@ impl Agent {
             learner_places: report.learner_places,
             beyond_3_5: report.beyond_3_5,
             downgrades: report.downgrades,
+            foreign_revision: report.adoptable_revision,
         });
         merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
         OtherSeat {
@@ -316,6 +317,7 @@ mod tests {
             settled_voters: Vec::new(),
             defragmentation: String::new(),
             data_hashes: Vec::new(),
+            adoptable_revision: None,
         }
     }
 

@@ -3,29 +3,19 @@
 use muster_membership::{ClusterId, Disk, Identity, MemberId, founding_cluster_id, founding_member_id, founding_urls};
 
 use crate::sidecar::agent::Agent;
+use crate::volume::database;
 use crate::volume::{Volume, VolumeError};
 
 impl Agent {
     /// Opens the volume if it is not open, and notes what is on it.
     pub(super) fn look_at_volume(&mut self) {
-        if self.volume.is_none() {
-            match Volume::open(
-                &self.config.volume,
-                &self.config.pod,
-                &self.config.home(),
-                rand::random(),
-            ) {
-                Ok(volume) => self.volume = Some(volume),
-                Err(VolumeError::OtherSeat { .. }) if self.adopts() => self.adopt_volume(),
-                Err(error) => {
-                    self.observed.disk = Disk {
-                        of_another: matches!(error, VolumeError::OtherSeat { .. }),
-                        unreadable: Some(error.to_string()),
-                        ..Disk::default()
-                    };
-                    return;
-                }
-            }
+        if let Err(error) = self.open_volume() {
+            self.observed.disk = Disk {
+                of_another: is_of_another(&error),
+                unreadable: Some(error.to_string()),
+                ..Disk::default()
+            };
+            return;
         }
         let Some(volume) = &self.volume else { return };
         self.observed.me.volume.clone_from(&volume.identity().volume);
@@ -40,14 +30,45 @@ impl Agent {
         record.is_some_and(|record| record.adopts)
     }
 
-    /// Takes a volume of another cluster over. Nobody starts etcd on it as it is.
-    fn adopt_volume(&mut self) {
-        let (pod, home) = (&self.config.pod, self.config.home());
-        match Volume::adopt(&self.config.volume, pod, home, rand::random()) {
-            Ok(volume) => self.volume = Some(volume),
-            Err(error) => tracing::warn!(%error, "the volume that came from elsewhere could not be taken over yet"),
-        }
+    /// True if the volume is to be adopted, and was not yet.
+    pub(super) fn awaits_adoption(&self) -> bool {
+        (self.observed.disk.nameless || self.observed.disk.of_another) && self.adopts()
     }
+
+    /// Opens the volume, and adopts it if it came from another cluster or tool and the birth record asks for that. etcd is never
+    /// started on adopted data as it is.
+    fn open_volume(&mut self) -> Result<(), VolumeError> {
+        let (root, pod, home) = (&self.config.volume, &self.config.pod, self.config.home());
+        let opened = match self.volume.take() {
+            Some(volume) => Ok(volume),
+            None => Volume::open(root, pod, &home, rand::random()),
+        };
+        let from_elsewhere = opened
+            .as_ref()
+            .map_or_else(is_of_another, |volume| volume.identity().home.is_none());
+        self.volume = Some(match from_elsewhere && self.adopts() {
+            true => Volume::adopt(root, pod, home, rand::random())?,
+            false => opened?,
+        });
+        Ok(())
+    }
+}
+
+/// True if the volume may hold the data of another cluster.
+fn is_of_another(error: &VolumeError) -> bool {
+    matches!(
+        error,
+        VolumeError::OtherSeat { .. } | VolumeError::Foreign { .. } | VolumeError::SeveralMembers { .. }
+    )
+}
+
+/// The last revision in adopted data.
+fn foreign_revision(volume: &Volume) -> u64 {
+    let revisions = volume
+        .identity()
+        .foreign
+        .then(|| database::revisions(&volume.database()));
+    revisions.flatten().map_or(0, |revisions| revisions.current)
 }
 
 /// The volume as the core sees it.
@@ -103,6 +124,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         former_name: identity.former_name.clone(),
         corrupt_before: identity.discarded_corrupt,
         foreign: identity.foreign,
+        foreign_revision: foreign_revision(volume),
         of_another: false,
         claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id)),
         snapshot: None,

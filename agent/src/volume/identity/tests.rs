@@ -323,3 +323,16 @@ fn a_damaged_identity_is_read_or_left_alone() {
         Ok(())
     });
 }
+
+#[test]
+fn a_released_identity_is_read_and_written_back_whole() {
+    for path in muster_test_compatibility::paths("stored/identity.json") {
+        let identity = read(path.parent().unwrap()).unwrap().unwrap();
+        assert!(identity.unknown.is_empty(), "{identity:?}");
+        let stored: Value = serde_json::from_str(&muster_test_compatibility::read(&path)).unwrap();
+        let written = serde_json::to_value(&identity).unwrap();
+        for (key, value) in stored.as_object().unwrap() {
+            assert_eq!(&written[key], value, "{key} of {}", path.display());
+        }
+    }
+}

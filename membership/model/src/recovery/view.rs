@@ -94,6 +94,7 @@ impl World {
             joins: vec![],
             begun: record.begun,
             adopts: false,
+            restore: None,
         }
     }
 
@@ -153,6 +154,7 @@ impl World {
                 snapshot_bytes: 0,
                 join_attempts: 0,
                 cut_off: false,
+                foreign_revision: None,
                 learner_places: 1,
                 beyond_3_5: false,
                 downgrades: false,

@@ -176,3 +176,45 @@ fn a_clock_that_is_days_behind_changes_no_authority() {
         assert_eq!(world.seen.trusted, before);
     }
 }
+
+#[test]
+fn a_held_rotation_waits_before_each_step_and_renews_certificates_meanwhile() {
+    let mut world = World::new(3);
+    let hour = |world: &mut World| {
+        let mut changes = Vec::new();
+        for _ in 0..12 {
+            changes.push(world.step().change);
+            (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
+            world.happen(Event::Minutes(5));
+            assert!(world.members_can_talk(), "{world:?}");
+        }
+        changes.retain(|change| *change != Change::Keep);
+        let next = progress(&world.seen, world::LEAF, world.now);
+        (changes, next.map(|rotation| (rotation.next, rotation.held)))
+    };
+    world.seen.hold = Some(RotationHold::BeforeSigning);
+    world.happen(Event::Ask);
+    assert_eq!(
+        hour(&mut world),
+        (vec![Change::Prepare], Some((RotationStep::Sign, true)))
+    );
+    world.seen.hold = Some(RotationHold::BeforeRetiring);
+    assert_eq!(
+        hour(&mut world),
+        (vec![Change::Promote], Some((RotationStep::Retire, true)))
+    );
+    world.seen.hold = None;
+    assert_eq!(hour(&mut world), (vec![Change::Retire], None));
+}
+
+#[test]
+fn a_hold_that_somebody_forgets_ends_before_the_ca_expires() {
+    let mut world = World::new(3);
+    world.seen.hold = Some(RotationHold::BeforeSigning);
+    for _ in 0..400 {
+        world.step();
+        (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
+        world.happen(Event::Minutes(5));
+        assert!(world.members_can_talk(), "{world:?}");
+    }
+}

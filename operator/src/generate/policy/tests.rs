@@ -144,7 +144,7 @@ fn an_etcd_cluster_whose_volumes_would_go_against_its_spec_is_not_deleted() {
     let allowed = |wanted: Value, in_effect: Value, namespace: Value| {
         let cluster = json!({ "spec": { "storage": wanted }, "status": in_effect });
         let policy = of_deletions();
-        let expression = &policy.spec.as_ref().unwrap().validations.as_ref().unwrap()[0].expression;
+        let expression = &policy.spec.as_ref().unwrap().validations.as_ref().unwrap()[1].expression;
         let evaluator = VapEvaluator::builder().old_object(cluster).namespace_object(namespace);
         let expression = VapExpression {
             expression: expression.clone(),
@@ -158,6 +158,7 @@ fn an_etcd_cluster_whose_volumes_would_go_against_its_spec_is_not_deleted() {
     assert!(deleted(when("Retain"), when("Retain")));
     assert!(deleted(when("Delete"), when("Delete")));
     assert!(deleted(when("Delete"), when("Retain")));
+    assert!(deleted(json!({ "retention": "Delete" }), when("Delete")), "its alias");
     assert!(deleted(json!({}), json!({})), "the operator has not seen it");
     assert!(!deleted(when("Retain"), when("Delete")));
     assert!(!deleted(json!({}), when("Delete")), "Retain is the default");

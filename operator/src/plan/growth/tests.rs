@@ -75,6 +75,7 @@ impl Case {
                 claims: (0..3).map(claim).collect(),
                 revision: None,
                 obstacles: BTreeMap::new(),
+                legacy_selector: false,
             },
             published: EtcdClusterStatus {
                 cluster_id: Some(HexId(7)),

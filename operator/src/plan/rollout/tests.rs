@@ -52,6 +52,7 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         data: DataInPods::None,
         without_certificates: false,
         unreadable: false,
+        elsewhere_live: 0,
     }
 }
 
@@ -378,4 +379,36 @@ fn pods_that_were_read_before_the_template_was_written_say_nothing() {
         "Kubernetes was quicker than the answer"
     );
     assert!(!read(None).is_unseen(&set(1, 1)), "a new one");
+}
+
+#[test]
+fn a_pod_with_ephemeral_data_is_evicted_only_if_the_others_are_a_quorum() {
+    for (size, data, evicts) in [
+        (1, DataInPods::Any, false),
+        (2, DataInPods::Any, false),
+        (3, DataInPods::Any, true),
+        (1, DataInPods::None, true),
+    ] {
+        let (pods, members) = (pods(&["old"; 3][..size]), voters(size as u64));
+        let input = RolloutInput {
+            wanted: size as u32,
+            data,
+            ..rollout(&pods, &members)
+        };
+        let hold = (!evicts).then_some(RolloutHold::Ephemeral);
+        assert_eq!((next(&input).is_some(), input.hold()), (evicts, hold), "{size}");
+    }
+}
+
+#[test]
+fn during_a_migration_no_pod_is_evicted_while_an_old_member_is_down() {
+    let (pods, members) = (pods(&["old"; 3]), voters(6));
+    let with_live = |elsewhere_live| {
+        next(&RolloutInput {
+            elsewhere: 3,
+            elsewhere_live,
+            ..rollout(&pods, &members)
+        })
+    };
+    assert_eq!([with_live(3), with_live(2)], [Some(1), None]);
 }

@@ -142,6 +142,7 @@ impl World {
             claims: Vec::new(),
             revision: None,
             obstacles: Default::default(),
+            legacy_selector: false,
         };
         let members = (0..3).zip(self.published).map(|(seat, listener)| MemberStatus {
             id: HexId(seat.into()),

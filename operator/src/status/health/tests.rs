@@ -109,6 +109,9 @@ impl Case {
             small_volumes: None,
             other_volumes: None,
             mismatch: None,
+            copied_from: None,
+            hold: None,
+            unrecorded: false,
         }
     }
 
@@ -475,4 +478,17 @@ fn members_that_share_a_node_are_warned_about_and_nothing_else() {
     let mut moving = on(&["a", "a"]);
     moving.pods[1].terminating = true;
     assert_eq!(told(&moving), None);
+}
+
+#[test]
+fn the_advice_for_lost_certificates_never_stops_pods_that_hold_the_data() {
+    let advice = |ephemeral: bool| {
+        let mut case = at_rest(3);
+        let noted = "a b 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z peer";
+        case.cluster.certificates = Some(noted.parse().unwrap());
+        case.cluster.claim = case.cluster.claim.filter(|_| !ephemeral);
+        case.assess().finding(STALLED).unwrap().message.clone()
+    };
+    assert!(advice(false).contains("--replicas=0"));
+    assert!(!advice(true).contains("--replicas=0") && advice(true).contains("kubectl muster snapshot"));
 }

@@ -5,6 +5,7 @@ use muster_api::status::{Quorum, SeatPhase, SeatStatus};
 
 use super::HealthInput;
 use crate::obstacle::Obstacle;
+use crate::plan::rollout::RolloutHold;
 use crate::plan::size::SizeStep;
 
 /// Something that is out of order.
@@ -19,7 +20,7 @@ impl Trouble {
     pub(super) fn waits_for_person(&self) -> bool {
         matches!(
             self.reason,
-            Reason::SeatRefused | Reason::BirthRecordDamaged | Reason::CertificatesLost
+            Reason::SeatRefused | Reason::BirthRecordDamaged | Reason::CertificatesLost | Reason::RolloutHeld
         )
     }
 }
@@ -43,7 +44,10 @@ impl HealthInput<'_> {
         }
         let refused = self.status.seats.iter().find(|seat| seat.phase == SeatPhase::Refused);
         if let Some(seat) = refused {
-            return trouble(Reason::SeatRefused, sentence(seat));
+            return trouble(
+                Reason::SeatRefused,
+                self.refused_copy().unwrap_or_else(|| sentence(seat)),
+            );
         }
         if let Some(message) = self.lost_certificates() {
             return trouble(Reason::CertificatesLost, message);
@@ -63,6 +67,9 @@ impl HealthInput<'_> {
         }
         if self.refusal.is_some() {
             return trouble(Reason::EvictionRefused, self.hindrances().join(" "));
+        }
+        if let Some(hold) = self.hold {
+            return trouble(Reason::RolloutHeld, self.held_rollout(hold));
         }
         if let Some(message) = self.awaited_snapshot {
             return trouble(Reason::RestoreHeldUp, message.to_owned());
@@ -94,6 +101,40 @@ impl HealthInput<'_> {
             .or(said)
     }
 
+    /// The beginning of a command for the cluster's namespace.
+    fn kubectl(&self) -> String {
+        let namespace = self.cluster.namespace.iter().map(|name| format!(" --namespace {name}"));
+        format!("kubectl{}", namespace.collect::<String>())
+    }
+
+    /// The message about a cluster that was copied from another namespace together with its volumes.
+    fn refused_copy(&self) -> Option<String> {
+        let home = self
+            .copied_from
+            .filter(|_| self.status.cluster_id.is_none() && !self.cluster.adopts)?;
+        Some(format!(
+            "This is a copy of a cluster in namespace {home}, and its volumes must not run as that cluster's members. To start a new cluster from their data: {} patch etcdcluster {} --type merge -p '{}'",
+            self.kubectl(),
+            self.names(),
+            r#"{"spec":{"bootstrap":{"volumes":{},"restore":null,"join":null}}}"#
+        ))
+    }
+
+    fn held_rollout(&self, hold: RolloutHold) -> String {
+        let scale = format!("{} scale etcdcluster {} --replicas=3", self.kubectl(), self.names());
+        match hold {
+            RolloutHold::Ephemeral => format!(
+                "Outdated pods are not replaced: storage is ephemeral, and with fewer than 3 members an eviction would lose the data or the quorum. Scale up, and down again when the cluster is ready: {scale}."
+            ),
+            RolloutHold::OldMembersDown(count) => format!(
+                "Outdated pods are not replaced: {count} of the old members at spec.bootstrap.join.endpoints are not known to be live, and an eviction could cost the quorum. Start them, or set spec.bootstrap.join.retire."
+            ),
+            RolloutHold::TooFewVoters => format!(
+                "Outdated pods are not replaced: the old cluster has no quorum without the one seat. Scale up first: {scale}."
+            ),
+        }
+    }
+
     /// The certificates that nobody can make again whom the pods trust, and the way out: all pods get others at once.
     fn lost_certificates(&self) -> Option<String> {
         let noted = self
@@ -104,12 +145,19 @@ impl HealthInput<'_> {
         let names = self.names();
         let lost = noted.stuck.iter().map(|certificate| names.certificate(*certificate));
         let lost: Vec<String> = lost.chain([names.authority()]).collect();
-        let namespace = self.cluster.namespace.iter().map(|name| format!(" --namespace {name}"));
-        let scale = format!("kubectl{} scale etcdcluster {names}", namespace.collect::<String>());
+        let scale = format!("{} scale etcdcluster {names}", self.kubectl());
+        let remedy = match self.cluster.claim {
+            Some(_) => format!(
+                "All data is kept if every pod gets new certificates at once, which stops the cluster meanwhile: {scale} --replicas=0, and when the pods are gone {scale} --replicas={}.",
+                self.plan.size
+            ),
+            None => format!(
+                "Storage is ephemeral, so do not delete the pods or scale down: the data would be lost. Put the Secrets back from a copy, or save the data (kubectl muster snapshot {names} FILE) and restore it into another EtcdCluster."
+            ),
+        };
         Some(format!(
-            "The Secrets {} are gone or no longer valid, and the pods trust no other authority. All data is kept if every pod gets new certificates at once: {scale} --replicas=0, and when the pods are gone {scale} --replicas={}.",
+            "The Secrets {} are gone or no longer valid, and the pods trust no other authority. {remedy}",
             lost.join(" and "),
-            self.plan.size,
         ))
     }
 
@@ -176,13 +224,12 @@ impl HealthInput<'_> {
         if self.plan.step == SizeStep::Rescue {
             return format!("{}{said}", self.plan.why);
         }
-        let namespace = self.cluster.namespace.iter().map(|name| format!(" --namespace {name}"));
-        let kubectl = format!("kubectl{}", namespace.collect::<String>());
+        let kubectl = self.kubectl();
         format!(
             "{} of {voters} voters answer without a quorum: {}. It is back as soon as enough of the others are: {kubectl} get pods --selector {}.{own}{said}",
             lost.len(),
             names.join(", "),
-            self.names().selector_text(),
+            muster_api::names::selector_text(&self.cluster.selector()),
         )
     }
 

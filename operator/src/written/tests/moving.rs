@@ -67,3 +67,15 @@ fn the_version_can_be_corrected_until_the_first_seat_has_joined() {
     case.published = EtcdClusterStatus::default();
     assert_eq!(case.validated(Some("3.7.3")), Ok(v("3.7.3")));
 }
+
+#[test]
+fn the_quota_may_rise_during_a_migration_but_not_fall() {
+    let allows = |case: Case, bytes: u64| {
+        case.written()
+            .check_quota(&[format!("--quota-backend-bytes={bytes}")])
+            .is_ok()
+    };
+    let migrating = || joining("http://a:2379").joined("http://a:2379");
+    assert!(allows(migrating(), 8 << 30) && allows(running("3.5.21"), 1 << 30));
+    assert!(!allows(migrating(), 1 << 30));
+}

@@ -53,6 +53,8 @@ const KEPT: &[&str] = &[
     "plaintextClients",
     "statefulSetScalePolicy",
     "whenDeleted",
+    "retention",
+    "holdRotation",
     "whenScaled",
     "storageClassName",
     "volumeName",

@@ -61,6 +61,7 @@ impl World {
             leaves: BTreeMap::new(),
             pods: Pods::None,
             asked: false,
+            hold: None,
         };
         let mut world = Self {
             now: Timestamp::UNIX_EPOCH,

@@ -1,0 +1,83 @@
+//! The comparison of the seats' limits with those of a cluster that they are to join.
+//!
+//! A member whose database exceeds its own quota raises `NOSPACE` for all members. Request limits are checked only by the
+//! member that a client talks to, so lower ones would refuse clients as they move to the seats.
+
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use muster_api::limits::{EtcdLimit, QUOTA, REQUEST_BYTES, TXN_OPS};
+use muster_membership::LimitGap;
+
+use crate::etcd::{DatabaseRoom, Etcd};
+
+/// Time for which the result of the probes is kept.
+const KEPT: Duration = Duration::from_secs(30);
+
+/// The result of the last probes for request limits.
+#[derive(Debug, Default)]
+pub(crate) struct OldLimits(Option<(Instant, Option<LimitGap>)>);
+
+impl OldLimits {
+    /// Returns a request limit that is higher at one of `urls` than with `options`.
+    pub(super) async fn request_gap(&mut self, etcd: &Etcd, urls: &[String], options: &[String]) -> Option<LimitGap> {
+        if self.0.as_ref().is_none_or(|(at, _)| at.elapsed() > KEPT) {
+            let gaps = join_all(urls.iter().map(|url| probe(etcd, url, options))).await;
+            self.0 = Some((Instant::now(), gaps.into_iter().flatten().next()));
+        }
+        self.0.clone()?.1
+    }
+}
+
+async fn probe(etcd: &Etcd, url: &str, options: &[String]) -> Option<LimitGap> {
+    let gap = |limit: EtcdLimit| LimitGap {
+        flag: limit.flag,
+        here: limit.of(options),
+        needed: None,
+    };
+    if etcd.accepts_more_operations(url, TXN_OPS.of(options)).await {
+        return Some(gap(TXN_OPS));
+    }
+    let larger = etcd.accepts_more_bytes(url, REQUEST_BYTES.of(options)).await;
+    larger.then(|| gap(REQUEST_BYTES))
+}
+
+/// Returns the quota that the seats need, if `options` give them less: that of the old members. etcd 3.5 does not report
+/// its quota, so there it is the size of the database and a quarter.
+pub(super) fn quota_gap(old: &[DatabaseRoom], options: &[String]) -> Option<LimitGap> {
+    let needs = |room: &DatabaseRoom| {
+        room.quota
+            .map_or(room.size + room.size / 4, |quota| quota.max(room.size))
+    };
+    let (needed, here) = (old.iter().map(needs).max()?, QUOTA.of(options));
+    (here < needed).then_some(LimitGap {
+        flag: QUOTA.flag,
+        here,
+        // A quota of none is written as a negative number.
+        needed: Some(i64::try_from(needed).unwrap_or(-1)),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_seats_need_the_old_quota_or_room_above_the_old_database() {
+        let needed = |size, quota, here: &str| {
+            let old = DatabaseRoom {
+                size,
+                quota,
+                ..DatabaseRoom::default()
+            };
+            let options = [format!("--quota-backend-bytes={here}")];
+            quota_gap(&[DatabaseRoom::default(), old], &options).and_then(|gap| gap.needed)
+        };
+        assert_eq!(needed(12_000_000, None, "8000000"), Some(15_000_000));
+        assert_eq!(needed(12_000_000, None, "15000000"), None);
+        assert_eq!(needed(1, Some(8 << 30), "0"), Some(8 << 30));
+        assert_eq!(needed(1, Some(2 << 30), "0"), None);
+        assert_eq!(needed(1, Some(u64::MAX), "0"), Some(-1));
+        assert_eq!(needed(1, Some(u64::MAX), "-1"), None);
+    }
+}

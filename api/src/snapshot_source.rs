@@ -1,0 +1,96 @@
+//! The source of a cluster's first data: what the sender of a snapshot reports, and what the founding agent records.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::backup_result::SavedSnapshot;
+use crate::id::HexId;
+
+/// The HTTP header in which the sender of a snapshot describes it, as the JSON of a [`SnapshotSource`].
+pub const SOURCE_HEADER: &str = "muster-snapshot-source";
+
+/// The data that a cluster started from.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SnapshotSource {
+    /// Source as it was requested: the snapshot in spec.bootstrap.restore, or the
+    /// pod whose volume the cluster was recovered from.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub source: String,
+    /// Key of the snapshot in its store, or the name of the file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// Time at which the snapshot was taken, in RFC 3339 format. For a snapshot of
+    /// another tool, the time at which its file was last modified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taken_at: Option<String>,
+    /// Last revision in the data, as read from the database itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<i64>,
+    /// ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
+    /// a snapshot of another tool, which does not record it.
+    #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<HexId>,
+    /// True if no quorum confirmed the snapshot, so that it may lack writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub doubtful: bool,
+}
+
+impl SnapshotSource {
+    /// The value of [`SOURCE_HEADER`]. Headers are ASCII, so other characters are escaped.
+    #[must_use]
+    pub fn to_header(&self) -> String {
+        let json = serde_json::to_string(self).unwrap_or_default();
+        let escaped = json.encode_utf16().map(|unit| match u8::try_from(unit) {
+            Ok(byte) if byte < 0x7f => char::from(byte).to_string(),
+            _ => format!("\\u{unit:04x}"),
+        });
+        escaped.collect()
+    }
+
+    /// Describes the data for a message, for example `EtcdBackup b (key prod/db/…, revision 12)`.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        let facts = [
+            self.key.as_ref().map(|key| format!("key {key}")),
+            self.taken_at.as_ref().map(|time| format!("taken at {time}")),
+            self.revision.map(|revision| format!("revision {revision}")),
+            self.cluster_id.map(|id| format!("cluster ID {id}")),
+            self.doubtful.then(|| "not confirmed by a quorum".to_owned()),
+        ];
+        let facts: Vec<String> = facts.into_iter().flatten().collect();
+        match facts.is_empty() {
+            true => self.source.clone(),
+            false => format!("{} ({})", self.source, facts.join(", ")),
+        }
+    }
+}
+
+impl From<&SavedSnapshot> for SnapshotSource {
+    fn from(saved: &SavedSnapshot) -> Self {
+        Self {
+            source: String::new(),
+            key: Some(saved.key.clone()),
+            taken_at: Some(saved.taken_at.clone()),
+            revision: Some(saved.revision),
+            cluster_id: Some(saved.cluster_id),
+            doubtful: saved.doubtful,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_name_in_any_script_survives_the_header() {
+        let source = SnapshotSource {
+            key: Some("Sicherung März 💾\u{7f}\n.db".into()),
+            ..SnapshotSource::default()
+        };
+        let header = source.to_header();
+        assert!(header.bytes().all(|byte| (b' '..0x7f).contains(&byte)), "{header}");
+        assert_eq!(serde_json::from_str::<SnapshotSource>(&header).unwrap(), source);
+    }
+}

@@ -1,0 +1,102 @@
+//! The snapshot that a command names: one of Muster's, or an object that another tool has put into the store.
+
+use std::io::{self, Write};
+use std::path::Path;
+
+use hyper::body::Bytes;
+use muster_api::Reason;
+use muster_api::backup_result::SavedSnapshot;
+use muster_api::snapshot_source::SnapshotSource;
+use muster_snapshot::{UnpackError, UnpackOptions, unpack};
+use object_store::ObjectMeta;
+use tokio::sync::mpsc;
+
+use crate::error::BackupError;
+use crate::store::SnapshotStore;
+use crate::stored;
+
+/// A snapshot in a store.
+#[derive(Debug, Clone)]
+pub(crate) enum ChosenSnapshot {
+    /// It has an entry.
+    Own(SavedSnapshot),
+    /// It is an object without an entry, in any format that [`unpack`] knows.
+    Foreign { object: ObjectMeta, skip_hash_check: bool },
+}
+
+impl ChosenSnapshot {
+    /// Describes it for the cluster's status.
+    pub(crate) fn source(&self) -> SnapshotSource {
+        match self {
+            Self::Own(saved) => saved.into(),
+            Self::Foreign { object, .. } => SnapshotSource {
+                key: Some(object.location.to_string()),
+                taken_at: Some(object.last_modified.to_rfc3339_opts(chrono::SecondsFormat::Secs, true)),
+                ..SnapshotSource::default()
+            },
+        }
+    }
+
+    /// Bytes of the snapshot, if they are known before it is unpacked.
+    pub(crate) fn size(&self) -> Option<u64> {
+        match self {
+            Self::Own(saved) => Some(saved.size),
+            Self::Foreign { .. } => None,
+        }
+    }
+
+    /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it. The last part comes only if every check has passed.
+    ///
+    /// # Errors
+    /// The store fails, the snapshot is corrupt, or `sink` fails.
+    pub(crate) async fn pass_on(
+        &self,
+        store: &SnapshotStore,
+        settings: Option<&Path>,
+        mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
+    ) -> Result<(), BackupError> {
+        let (object, options) = match self {
+            Self::Own(saved) => return stored::pass_on(store, settings, saved, sink).await,
+            Self::Foreign {
+                object,
+                skip_hash_check,
+            } => (object, UnpackOptions::new(*skip_hash_check)),
+        };
+        let (sender, mut parts) = mpsc::channel(1);
+        let reader = store.reader(object);
+        let unpacking = tokio::task::spawn_blocking(move || unpack(reader, PartWriter(sender), options));
+        while let Some(part) = parts.recv().await {
+            sink(part).await?;
+        }
+        let unpacked = unpacking
+            .await
+            .unwrap_or_else(|error| Err(UnpackError::Read(error.into())));
+        unpacked.map(drop).map_err(|error| unusable(object, &error))
+    }
+}
+
+/// The error of the store if that is the cause, so that a store which is silent is tried again.
+fn unusable(object: &ObjectMeta, error: &UnpackError) -> BackupError {
+    let of_store = match error {
+        UnpackError::Read(error) => error.get_ref().and_then(|cause| cause.downcast_ref::<BackupError>()),
+        _ => None,
+    };
+    of_store.cloned().unwrap_or_else(|| {
+        let message = format!("the object {} cannot be restored: {error}", object.location);
+        BackupError::new(Reason::BackupUnreadable, message)
+    })
+}
+
+/// Passes what is written from the unpacking thread to the runtime.
+struct PartWriter(mpsc::Sender<Bytes>);
+
+impl Write for PartWriter {
+    fn write(&mut self, part: &[u8]) -> io::Result<usize> {
+        let sent = self.0.blocking_send(Bytes::copy_from_slice(part));
+        sent.map(|()| part.len()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+//! Stores after a disaster: the newest snapshot is not the one that has the data.
+
+use muster_api::Reason;
+use muster_api::backup_result::{BackupResult, SavedSnapshot};
+
+use crate::etcd::{Member, member, snapshot};
+use crate::seat::Seat;
+use crate::world::{CLUSTER, World};
+
+/// Saves a snapshot of a member at this revision. It gets the next second of 2020, so that the order is certain.
+async fn save(world: &World, revision: u64, member: Member, more: &[&str]) -> SavedSnapshot {
+    let saved = world.save(&Member { revision, ..member }.start().await, more).await;
+    let path = |key: &str, end: &str| world.path("store").join(format!("{key}.{end}"));
+    let second = world.files().len();
+    let dated = SavedSnapshot {
+        key: format!("{CLUSTER}/20200101T0000{second:02}Z-{revision}"),
+        taken_at: format!("2020-01-01T00:00:{second:02}Z"),
+        ..saved.clone()
+    };
+    std::fs::rename(path(&saved.key, "db.zst"), path(&dated.key, "db.zst")).unwrap();
+    std::fs::remove_file(path(&saved.key, "json")).unwrap();
+    std::fs::write(path(&dated.key, "json"), serde_json::to_vec(&dated).unwrap()).unwrap();
+    dated
+}
+
+fn voter() -> Member {
+    member(snapshot(2))
+}
+
+#[tokio::test]
+async fn latest_of_stops_when_an_empty_cluster_has_taken_the_name() {
+    let world = World::new();
+    let real = save(&world, 21, voter(), &[]).await;
+    let empty = save(&world, 1, Member { cluster: 6, ..voter() }, &[]).await;
+    let seat = Seat::start(&[], &[], None).await;
+    let failure = world
+        .failure(&["restore", "--latest-of", CLUSTER, "--to", &seat.url])
+        .await;
+    assert_eq!(failure.reason, Reason::BackupAmbiguous.name());
+    for entry in [real, empty] {
+        let (key, id, revision, time) = (entry.key, entry.cluster_id, entry.revision, entry.taken_at);
+        let named = format!("{key} (cluster ID {id}, revision {revision}, taken at {time})");
+        assert!(failure.message.contains(&named), "{failure:?}");
+    }
+    assert!(seat.talk.lock().unwrap().whole.is_empty());
+}
+
+#[tokio::test]
+async fn a_snapshot_without_a_quorum_is_marked_and_loses_to_a_better_one() {
+    let world = World::new();
+    let good = save(&world, 4, voter(), &[]).await;
+    save(
+        &world,
+        1,
+        Member {
+            cut_off: true,
+            ..voter()
+        },
+        &[],
+    )
+    .await;
+    let list = world.run(&["list"]).await.unwrap();
+    let marks: Vec<bool> = list.lines().skip(1).map(|line| line.contains("doubtful")).collect();
+    assert_eq!(marks, [false, true], "{list}");
+    let key = world.run(&["resolve", "--latest-of", CLUSTER]).await.unwrap();
+    assert_eq!(key.trim(), good.key);
+    assert_eq!(world.result(), BackupResult::Resolved(good));
+}
+
+#[tokio::test]
+async fn an_unreadable_newest_entry_does_not_make_an_older_snapshot_the_newest() {
+    let world = World::new();
+    save(&world, 4, voter(), &[]).await;
+    let newest = save(&world, 9, voter(), &[]).await;
+    std::fs::write(world.path("store").join(format!("{}.json", newest.key)), "{").unwrap();
+    let failure = world.failure(&["resolve", "--latest-of", CLUSTER]).await;
+    assert_eq!(failure.reason, Reason::BackupUnreadable.name());
+}
+
+#[tokio::test]
+async fn neither_a_copy_nor_a_rolled_back_cluster_prunes_the_snapshots_of_the_original() {
+    let world = World::new();
+    let nightly = |instance| ["--schedule", "nightly", "--keep-last", "1", "--instance", instance];
+    let original = save(&world, 50, voter(), &nightly("original")).await;
+    let copy = save(&world, 60, voter(), &nightly("copy")).await;
+    let rolled_back = save(&world, 40, voter(), &nightly("original")).await;
+    assert_eq!((copy.pruned.len(), rolled_back.pruned.len()), (0, 0));
+    let later = save(&world, 70, voter(), &nightly("original")).await;
+    assert_eq!(later.pruned, [original.key, rolled_back.key]);
+}
+
+#[tokio::test]
+async fn a_member_with_the_alarm_corrupt_gives_no_snapshot() {
+    let world = World::new();
+    let alarmed = |id, applied, pages| Member {
+        id,
+        applied,
+        alarm: "memberID:2 alarm:CORRUPT ",
+        ..member(snapshot(pages))
+    };
+    let (right, wrong) = (alarmed(1, 7, 2).start().await, alarmed(2, 9, 3).start().await);
+    let saved = world.save(&format!("{right},{wrong}"), &[]).await;
+    assert_eq!(saved.size, snapshot(2).len() as u64);
+}

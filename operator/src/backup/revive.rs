@@ -1,0 +1,152 @@
+//! EtcdBackups that come back without their status, as Velero restores them. Client required.
+//!
+//! A finished EtcdBackup keeps a copy of its status in an annotation, from which the status is written again. The operator
+//! lists no finished backups at its start, since there may be a hundred thousand. It finds such objects in two ways: by a watch
+//! that begins without a list, and when it takes over the birth record of their cluster.
+
+use std::time::Duration;
+
+use futures::TryStreamExt as _;
+use kube::api::{DynamicObject, ListParams, Patch, WatchEvent, WatchParams};
+use kube::{Api, Client, ResourceExt};
+use muster_api::Reason;
+use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
+use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
+use serde_json::json;
+
+use super::reconcile::objects;
+use crate::answers;
+use crate::apply::merging;
+use crate::error::ReconcileError;
+use crate::readable::Readable;
+use crate::stored::decode;
+
+/// The pause before a watch that has failed begins again.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// The status of a stored EtcdBackup: its own, or the one that it had before it was restored.
+pub(super) fn status(backup: &DynamicObject) -> EtcdBackupStatus {
+    let own = decode::<EtcdBackupStatus>("status", &backup.data["status"]).unwrap_or_default();
+    if own.phase.is_some() {
+        return own;
+    }
+    let restored = || EtcdBackupStatus::from_annotation(&backup.metadata).or_else(|| from_label(backup));
+    restored().unwrap_or(own)
+}
+
+/// The status of a backup that finished before the annotation existed. Its label has only the phase.
+fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
+    let completed = backup.labels().get(BACKUP_ENDED)? == BackupPhase::Completed.name();
+    Some(EtcdBackupStatus {
+        phase: Some(if completed {
+            BackupPhase::Completed
+        } else {
+            BackupPhase::Failed
+        }),
+        reason: Some(Reason::BackupInterrupted.name().to_owned()),
+        message: Some(
+            "This object was restored without its status. `muster-backup list` shows the snapshots in its store."
+                .to_owned(),
+        ),
+        ..EtcdBackupStatus::default()
+    })
+}
+
+/// Revives finished backups as they appear, for as long as the future lives.
+pub(super) async fn watch(finished: Api<Readable<DynamicObject>>, client: Client) {
+    loop {
+        if let Err(error) = follow(&finished, &client).await {
+            tracing::debug!(%error, "the watch for restored EtcdBackups starts again");
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+async fn follow(finished: &Api<Readable<DynamicObject>>, client: &Client) -> kube::Result<()> {
+    let first = finished.list(&ListParams::default().limit(1)).await?;
+    let mut version = first.metadata.resource_version.unwrap_or_default();
+    loop {
+        let events = finished
+            .watch(&WatchParams::default().labels(BACKUP_ENDED), &version)
+            .await?;
+        let mut events = std::pin::pin!(events);
+        while let Some(event) = events.try_next().await? {
+            match event {
+                WatchEvent::Added(Readable(backup)) => {
+                    version = backup.resource_version().unwrap_or_default();
+                    repair(client, &backup).await;
+                }
+                WatchEvent::Modified(Readable(backup)) | WatchEvent::Deleted(Readable(backup)) => {
+                    version = backup.resource_version().unwrap_or_default();
+                }
+                WatchEvent::Bookmark(bookmark) => version = bookmark.metadata.resource_version,
+                WatchEvent::Error(status) => return Err(kube::Error::Api(status)),
+            }
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+/// Revives the finished backups of a namespace. A failure is only logged: restores read the annotation anyway.
+pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
+    let (backups, finished) = (
+        objects::<EtcdBackup>(client, namespace),
+        ListParams::default().labels(BACKUP_ENDED),
+    );
+    let incomplete = |Readable(backup): Readable<DynamicObject>| {
+        (backup.data["status"]["phase"].is_null() || !backup.annotations().contains_key(BACKUP_RESULT))
+            .then_some(backup)
+    };
+    match answers::list(&backups, &finished, incomplete).await {
+        Ok(found) => {
+            for backup in found {
+                repair(client, &backup).await;
+            }
+        }
+        Err(error) => {
+            tracing::warn!(namespace, %error, "EtcdBackups that were restored without a status cannot be listed")
+        }
+    }
+}
+
+/// Writes the status or its copy, whichever is missing.
+async fn repair(client: &Client, backup: &DynamicObject) {
+    let (backups, name) = (
+        objects::<EtcdBackup>(client, &backup.namespace().unwrap_or_default()),
+        backup.name_any(),
+    );
+    let status = json!(status(backup));
+    let written = if backup.data["status"]["phase"].is_null() {
+        let patch = Patch::Merge(json!({ "status": status }));
+        backups.patch_status(&name, &merging(), &patch).await
+    } else if !backup.annotations().contains_key(BACKUP_RESULT) {
+        let patch = Patch::Merge(json!({ "metadata": { "annotations": { BACKUP_RESULT: status.to_string() } } }));
+        backups.patch(&name, &merging(), &patch).await
+    } else {
+        return;
+    };
+    if let Err(error) = written.map_err(ReconcileError::writing(format!("repair EtcdBackup {name}"))) {
+        tracing::warn!(%error, "a finished EtcdBackup lacks its status or the copy of it");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_without_a_status_has_that_of_its_annotation_or_at_least_its_phase() {
+        let restored = |metadata| status(&serde_json::from_value(json!({ "metadata": metadata })).unwrap());
+        let labels = json!({ BACKUP_ENDED: "Completed" });
+        let kept = restored(
+            json!({ "labels": labels, "annotations": { BACKUP_RESULT: r#"{"phase":"Completed","message":"kept"}"# } }),
+        );
+        assert_eq!(
+            (kept.phase, kept.message.as_deref()),
+            (Some(BackupPhase::Completed), Some("kept"))
+        );
+        let older = restored(json!({ "labels": labels }));
+        assert_eq!((older.phase, older.snapshot), (Some(BackupPhase::Completed), None));
+        assert_eq!(restored(json!({})), EtcdBackupStatus::default());
+    }
+}

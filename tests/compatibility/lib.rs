@@ -1,0 +1,75 @@
+//! The fixtures of released commits in `releases/COMMIT/`, for the tests of each program: see `docs/compatibility.md`.
+//!
+//! Lists of names (`*.txt`) may only grow. `RELEASE=COMMIT cargo test --workspace released` writes those of a new release. Its
+//! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made.
+
+#![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+fn releases() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("releases")
+}
+
+/// The file or directory of this name in each release that has it. At least one has.
+#[must_use]
+pub fn paths(name: &str) -> Vec<PathBuf> {
+    let releases = fs::read_dir(releases()).expect("the directory of the releases");
+    let paths = releases.map(|release| release.expect("a release").path().join(name));
+    let paths: Vec<PathBuf> = paths.filter(|path| path.exists()).collect();
+    assert!(!paths.is_empty(), "no release has {name}");
+    paths
+}
+
+/// The text of a fixture.
+#[must_use]
+pub fn read(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Asserts that each line of each release's `list` is among the `present` ones.
+pub fn assert_kept(list: &str, present: &BTreeSet<String>) {
+    if let Some(release) = std::env::var_os("RELEASE") {
+        let (directory, lines) = (releases().join(release), present.iter().map(|line| format!("{line}\n")));
+        fs::create_dir_all(&directory).expect("a directory for the release");
+        fs::write(directory.join(list), lines.collect::<String>()).expect("the list is written");
+    }
+    for path in paths(list) {
+        let released = read(&path);
+        let gone: Vec<&str> = released.lines().filter(|line| !present.contains(*line)).collect();
+        assert!(gone.is_empty(), "{} has what is gone now: {gone:#?}", path.display());
+    }
+}
+
+/// Asserts that a program has the subcommands, flags, values and environment variables of each release.
+pub fn assert_commands_kept(program: &str, command: &clap::Command) {
+    let mut present = BTreeSet::new();
+    list_commands(program, command, &mut present);
+    assert_kept(&format!("{program}.txt"), &present);
+}
+
+fn list_commands(path: &str, command: &clap::Command, lines: &mut BTreeSet<String>) {
+    lines.insert(path.to_owned());
+    for argument in command.get_arguments() {
+        let long = argument
+            .get_long()
+            .into_iter()
+            .chain(argument.get_all_aliases().unwrap_or_default());
+        let words = long
+            .map(|flag| format!("--{flag}"))
+            .chain(argument.get_short().map(|flag| format!("-{flag}")))
+            .chain(argument.get_env().map(|name| format!("${}", name.to_string_lossy())));
+        lines.extend(words.map(|word| format!("{path} {word}")));
+        let flag = argument.get_long().map(|flag| format!("--{flag}=")).unwrap_or_default();
+        let values = argument.get_possible_values();
+        let values = values.iter().filter(|_| argument.get_action().takes_values());
+        lines.extend(values.map(|value| format!("{path} {flag}{}", value.get_name())));
+    }
+    for subcommand in command.get_subcommands() {
+        for name in subcommand.get_all_aliases().chain([subcommand.get_name()]) {
+            list_commands(&format!("{path} {name}"), subcommand, lines);
+        }
+    }
+}

@@ -1,0 +1,15 @@
+apiVersion: etcd.etcd.io/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: etcd
+spec:
+  size: 3
+  version: 3.6.16
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+    limits:
+      memory: 1Gi
+  etcdOptions:
+    - --quota-backend-bytes=4294967296
