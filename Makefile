@@ -7,11 +7,12 @@
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's gets TLS at the end
 # JOBS=n                 e2e: scenarios at a time, where they do not disturb each other; faults: cases
 # MINUTES=n SEED=n[,n]   churn: how long, and which schedules (each on a cluster of its own)
+# STEPS=n SEED=n[,n]     drill: how many moves, and which
 # CLUSTERS=n PODS=1      bench-operator: how many, and with a pod each
 # CHANGES=minutes        bench-operator: how long sizes are changed at the end
 # SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
 # LARGE=n                bench-operator: objects of 1 MiB that somebody gives the operator's label
-# BASE=commit            skew: the other release
+# BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: for machines with another processor than this one
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
 # CHECKS="bans licenses sources"  deny: what it can check without a network (default: all, with the advisories)
@@ -32,6 +33,7 @@ JOBS ?= 1
 FAULT_JOBS := $(if $(filter-out file,$(origin JOBS)),$(JOBS),4)
 MINUTES ?= 5
 SEED ?= 1
+STEPS ?= 30
 CLUSTERS ?= 1000
 PODS ?=
 BASE ?=
@@ -201,6 +203,7 @@ e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux
 	@$(call built_for,tls-clock,watchmaker)
 	@$(call built_for,backup-s3,versitygw)
 	@$(call built_for,backup-samples,versitygw)
+	@$(call built_for,namespace-restored,versitygw)
 	@$(call built_for,backup-clouds,fake-gcs-server)
 	@$(call built_for,backup-clouds,azurite)
 	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
@@ -218,10 +221,14 @@ churn: ## random scaling and faults; the clients' history is checked afterwards 
 	$(call say,churn: $(MINUTES) minutes$(comma) seed $(SEED))
 	@hack/on-bed.sh $(e2e) churn --minutes $(MINUTES) --seed $(SEED) $(if $(ETCD),--etcd $(ETCD))
 
+.PHONY: drill
+drill: ## random disasters; the data is checked against the status and the acknowledged writes (SEED= STEPS= ETCD=)
+	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) $(MAKE) e2e SCENARIO=drill
+
 .PHONY: skew
-skew: ## this work tree's operator and agents beside those of another commit (BASE=commit)
-	$(call say,skew: $(BASE))
-	@hack/skew.sh $(BASE) $(if $(filter 0,$(TLS)),--plain)
+skew: ## upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
+	$(call say,skew: $(or $(BASE),each released commit))
+	@hack/skew.sh $(if $(filter 0,$(TLS)),--plain) $(BASE)
 
 # Memory is measured, too, so its images are those of a release.
 .PHONY: bench

@@ -52,6 +52,17 @@ impl Kubectl {
         self.call(&["apply", "-f", "-"], Some(manifest.to_string())).await
     }
 
+    /// `kubectl create -f -`.
+    pub(crate) async fn create(&self, manifest: &Value) -> Result<String> {
+        self.call(&["create", "-f", "-"], Some(manifest.to_string())).await
+    }
+
+    /// `kubectl apply --server-side --force-conflicts -f -`.
+    pub(crate) async fn apply_by_force(&self, manifest: &Value) -> Result<String> {
+        let args = ["apply", "--server-side", "--force-conflicts", "-f", "-"];
+        self.call(&args, Some(manifest.to_string())).await
+    }
+
     /// `kubectl create -f -` with the rights of another account: `--as=…`.
     pub(crate) async fn create_as(&self, account: &str, manifest: &Value) -> Result<String> {
         self.call(&["create", "-f", "-", account], Some(manifest.to_string()))

@@ -42,6 +42,12 @@ pub(crate) async fn create(cluster: &Cluster<'_>, size: u32, options: &[&str]) -
     Ok(start)
 }
 
+/// The Services of such a cluster, and last its StatefulSet.
+pub(crate) fn objects(cluster: &Cluster<'_>, size: u32, options: &[&str]) -> Vec<Value> {
+    let services = services(cluster.name()).into_iter();
+    services.chain([stateful_set(cluster, size, options)]).collect()
+}
+
 /// Removes what such a cluster has besides its StatefulSet.
 pub(crate) async fn remove_services(cx: &Ctx, name: &str) -> Result<()> {
     cx.kubectl

@@ -304,7 +304,8 @@ pub(super) fn volume(size: &str) -> Value {
     json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
 }
 
-async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
+/// Applies the Secret `s3` for the gateway.
+pub(super) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
     let keys = json!({
         "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": key, "ca.crt": authority(cx).await?,
     });

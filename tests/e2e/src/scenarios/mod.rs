@@ -16,6 +16,7 @@ mod create;
 mod cycles;
 mod dashboards;
 mod deputy;
+mod disaster;
 mod dns;
 mod failures;
 mod growth;
@@ -53,6 +54,7 @@ mod tls_brought;
 mod tls_clock;
 mod tls_rotation;
 mod tls_switch;
+mod upgrade_from;
 mod upgrades;
 mod versions;
 mod volumes;
@@ -124,10 +126,22 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     maintenance::HARD,
     moving::HARD,
     wrong_data::HARD,
+    disaster::restoring::SCENARIOS,
+    disaster::harmless::SCENARIOS,
+    disaster::migration::SCENARIOS,
+    disaster::backup_health::SCENARIOS,
+    disaster::velero::SCENARIOS,
+    disaster::other_tools::SCENARIOS,
+    disaster::drill::SCENARIOS,
 ];
 
 /// Those in no suite: they need more than this work tree, or only measure.
-pub(crate) const APART: &[&[Scenario]] = &[skew::SCENARIOS, recovery_times::SCENARIOS, backup_times::SCENARIOS];
+pub(crate) const APART: &[&[Scenario]] = &[
+    skew::SCENARIOS,
+    upgrade_from::SCENARIOS,
+    recovery_times::SCENARIOS,
+    backup_times::SCENARIOS,
+];
 
 /// All scenarios, in the order in which they are run.
 pub(crate) fn all() -> impl Iterator<Item = &'static Scenario> {

@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use etcd_client::{WatchOptions, WatchStream};
 use muster_api::Names;
 use muster_test_support::authority::TestAuthority;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::backups::revision;
 use crate::api_load::ApiLoad;
@@ -231,7 +231,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
 }
 
 /// Waits until the first seat says what it waits for, with these words.
-async fn told(new: &Cluster<'_>, words: &str) -> Result<()> {
+pub(super) async fn told(new: &Cluster<'_>, words: &str) -> Result<()> {
     let why = until(&format!("a sentence with {words:?}"), secs(90), async || {
         let seat = new.seat_status(0).await?;
         let why = seat["why"].as_str().unwrap_or_default().to_owned();
@@ -248,7 +248,9 @@ async fn of_another_version(cx: &Ctx) -> Result<()> {
     let before = begin(&old, &[]).await?;
     let writer = Writer::start(&old).await?;
     let later = cx.world.versions.resolve("newest-3.7")?;
-    join_with(&new, Some(later.trim_start_matches('v'))).await?;
+    let mut manifest = joining(&new);
+    manifest["spec"]["version"] = json!(later.trim_start_matches('v'));
+    cx.kubectl.apply(&manifest).await?;
     told(&new, "spec.version").await?;
     let after = old.converged(3, secs(30)).await?;
     ensure!(after == before, "{before:?} became {after:?}");
@@ -320,37 +322,35 @@ async fn undone(cx: &Ctx) -> Result<()> {
 }
 
 /// The old cluster, with some data.
-async fn begin(old: &Cluster<'_>, options: &[&str]) -> Result<Settled> {
+pub(super) async fn begin(old: &Cluster<'_>, options: &[&str]) -> Result<Settled> {
     plain::create(old, 3, options).await?;
     let before = old.converged(3, secs(120)).await?;
     old.put_data("before").await?;
     Ok(before)
 }
 
-async fn join(new: &Cluster<'_>) -> Result<()> {
-    join_with(new, None).await
+pub(super) async fn join(new: &Cluster<'_>) -> Result<()> {
+    new.cx.step("an EtcdCluster joins it");
+    new.cx.kubectl.apply(&joining(new)).await.map(drop)
 }
 
-/// Applies the seats, with another version than the old cluster's if one is given.
-async fn join_with(new: &Cluster<'_>, version: Option<&str>) -> Result<()> {
+/// The manifest of seats that join the old cluster.
+pub(super) fn joining(new: &Cluster<'_>) -> Value {
     let namespace = &new.cx.namespace;
     let scheme = if new.has_tls() { "https" } else { "http" };
     let url = |seat: u32| format!("{scheme}://{OLD}-{seat}.{OLD}-peer.{namespace}.svc.cluster.local:2379");
     let mut manifest = new.manifest(3);
     manifest["spec"]["bootstrap"] = json!({ "join": { "endpoints": (0..3).map(url).collect::<Vec<_>>() } });
-    if let Some(version) = version {
-        manifest["spec"]["version"] = json!(version);
-    }
+
     if new.has_tls() {
         let names = json!({ "server": "new-my-server", "peer": "new-my-peer", "agent": "new-my-agent" });
         manifest["spec"]["tls"] = json!({ "mode": "Secrets", "secretNames": names });
     }
-    new.cx.step("an EtcdCluster joins it");
-    new.cx.kubectl.apply(&manifest).await.map(drop)
+    manifest
 }
 
 /// Waits until the members of both sides vote.
-async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> {
+pub(super) async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> {
     until("six voters", secs(240), async || {
         let view = new.cx.world.etcd.view(&new.address(0).await?).await?;
         ensure!(view.cluster_id == before.cluster_id, "it is another cluster");
@@ -364,7 +364,7 @@ async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> {
 }
 
 /// Waits until the status has so many voters.
-async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
+pub(super) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
     until("the status to have all voters", secs(60), async || {
         let object = new.object().await?.context("no EtcdCluster")?;
         let members = object["status"]["members"].as_array().into_iter().flatten();
@@ -375,7 +375,7 @@ async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
     .await
 }
 
-async fn retire(new: &Cluster<'_>) -> Result<()> {
+pub(super) async fn retire(new: &Cluster<'_>) -> Result<()> {
     new.cx.step("its own members are to go");
     let retire = json!({ "spec": { "bootstrap": { "join": { "retire": true } } } }).to_string();
     let patch = ["patch", "etcdcluster", new.name(), "--type", "merge", "-p", &retire];

@@ -59,7 +59,7 @@ pub(super) async fn read(cx: &Ctx, manifest: &Path) -> Result<Vec<Value>> {
 }
 
 /// kubectl prints one object after the other.
-fn objects(text: &str) -> Result<Vec<Value>> {
+pub(super) fn objects(text: &str) -> Result<Vec<Value>> {
     let objects: Result<Vec<Value>, _> = serde_json::Deserializer::from_str(text).into_iter().collect();
     let objects = objects.context("the manifest")?;
     Ok(objects

@@ -41,7 +41,8 @@ async fn refused(cx: &Ctx) -> Result<()> {
     waits(&cloned, "all are empty").await?;
 
     let copy = begin(cx, "copy", VERSION, &from_file).await?;
-    std::fs::write(plugin.folder.join("junk.db"), junk()?)?;
+    let whole = std::fs::read(plugin.folder.join("demo.db"))?;
+    std::fs::write(plugin.folder.join("junk.db"), junk(&whole)?)?;
     plugin.tell("restore copy junk.db").await?;
     waits(&copy, "could not be used").await?;
     plugin.tell("restore copy demo.db").await?;
@@ -131,9 +132,10 @@ async fn waits(cluster: &Cluster<'_>, words: &str) -> Result<()> {
     Ok(())
 }
 
-/// A file that ends with its hash, as a snapshot does, and is no database.
-fn junk() -> Result<Vec<u8>> {
-    let (mut bytes, mut hash) = (vec![b'x'; 32 << 10], Sha256::default());
+/// A file with the two meta pages of `snapshot` and a hash that matches, and no database between them.
+fn junk(snapshot: &[u8]) -> Result<Vec<u8>> {
+    let (mut bytes, mut hash) = (snapshot[..8 << 10].to_vec(), Sha256::default());
+    bytes.resize(snapshot.len() - 32, b'x');
     hash.update(&bytes);
     for digits in hash.hexadecimal().as_bytes().chunks(2) {
         bytes.push(u8::from_str_radix(str::from_utf8(digits)?, 16)?);

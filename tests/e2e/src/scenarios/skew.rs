@@ -35,12 +35,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 ];
 
 /// The tag of the earlier release's images.
-const EARLIER: &str = "MUSTER_EARLIER_RELEASE";
-/// The earlier release's `deploy/no-operator.yaml`.
-const EARLIER_MANIFEST: &str = "MUSTER_EARLIER_MANIFEST";
+pub(super) const EARLIER: &str = "MUSTER_EARLIER_RELEASE";
+/// The earlier release's directory `deploy`.
+pub(super) const EARLIER_DEPLOY: &str = "MUSTER_EARLIER_DEPLOY";
 
 /// Reads a setting of `make skew`.
-fn setting(name: &str) -> Result<String> {
+pub(super) fn setting(name: &str) -> Result<String> {
     std::env::var(name).with_context(|| format!("{name} is not set: run `make skew`"))
 }
 
@@ -140,12 +140,12 @@ async fn gets_tls(cx: &Ctx, older: &Cluster<'_>, after: &Settled) -> Result<()> 
 
 /// Without an operator, so that the templates change when the test says so.
 async fn mixed(cx: &Ctx) -> Result<()> {
-    let (earlier, manifest) = (setting(EARLIER)?, setting(EARLIER_MANIFEST)?);
+    let (earlier, deploy) = (setting(EARLIER)?, setting(EARLIER_DEPLOY)?);
     let cluster = apply(cx, "no-operator.yaml").await?.without_tls();
     let one = cluster.converged(1, secs(90)).await?;
     cluster.put_data("before").await?;
     let present = template(&read(cx, &cx.world.bed.root().join("deploy/no-operator.yaml")).await?)?;
-    let mut former = template(&read(cx, Path::new(&manifest)).await?)?;
+    let mut former = template(&read(cx, &Path::new(&deploy).join("no-operator.yaml")).await?)?;
     replace_tag(&mut former, "/agent", &earlier);
     let writer = Writer::start(&cluster).await?;
     // Seat 0, seats 1 and 2, and seats 3 and 4 are of either release, in each way that is mixed.
