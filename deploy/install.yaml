@@ -3622,11 +3622,10 @@ spec:
                         type: object
                     type: object
                   retention:
-                    description: Retention policy for volumes.
+                    description: Deprecated alias of whenDeleted. Different values in both are refused.
                     enum:
                     - Retain
                     - Delete
-                    nullable: true
                     type: string
                   size:
                     description: |-
@@ -3647,11 +3646,13 @@ spec:
                     nullable: true
                     type: string
                   whenDeleted:
-                    description: Retention policy for volumes.
+                    description: |-
+                      Retention policy for all volumes, the TLS Secrets and the root password when
+                      the EtcdCluster is deleted. With Retain, a new EtcdCluster of the same name
+                      resumes the cluster from them. Default: Retain.
                     enum:
                     - Retain
                     - Delete
-                    nullable: true
                     type: string
                   whenScaled:
                     default: Retain
@@ -3717,11 +3718,14 @@ spec:
                         self.all(name,
                         name.matches('^([*][.])?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$'))
                   holdRotation:
-                    description: Step before which a CA rotation waits.
+                    description: |-
+                      Step before which a CA rotation waits. BeforeSigning: etcd keeps its certificate
+                      of the old CA, so clients need not trust the new one yet. BeforeRetiring: etcd
+                      still accepts client certificates of the old CA. A hold ends when a certificate
+                      would otherwise expire. Default: none.
                     enum:
                     - BeforeSigning
                     - BeforeRetiring
-                    nullable: true
                     type: string
                   ipAddresses:
                     description: Further IP addresses under which clients reach etcd.
@@ -4050,7 +4054,7 @@ spec:
                   clusterID:
                     description: |-
                       ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
-                      a snapshot of another tool, which does not record it.
+                      a file or a snapshot of another tool, which do not record it.
                     nullable: true
                     pattern: ^[0-9a-f]{16}$
                     type: string
@@ -4075,8 +4079,8 @@ spec:
                     type: string
                   takenAt:
                     description: |-
-                      Time at which the snapshot was taken, in RFC 3339 format. For a snapshot of
-                      another tool, the time at which its file was last modified.
+                      Time at which the snapshot was taken, in RFC 3339 format. For a file or a
+                      snapshot of another tool, the time at which it was last modified.
                     nullable: true
                     type: string
                 type: object

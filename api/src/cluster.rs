@@ -302,10 +302,13 @@ pub struct Storage {
     /// the EtcdCluster is deleted. With Retain, a new EtcdCluster of the same name
     /// resumes the cluster from them. Default: Retain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    // The schema of an optional enum would have the enum's description in place of this one.
+    #[schemars(with = "Retention")]
     pub when_deleted: Option<Retention>,
 
     /// Deprecated alias of whenDeleted. Different values in both are refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Retention")]
     pub retention: Option<Retention>,
 
     /// Retention policy for the volume of a seat (pod ordinal) that was scaled

@@ -20,15 +20,15 @@ pub struct SnapshotSource {
     /// Key of the snapshot in its store, or the name of the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// Time at which the snapshot was taken, in RFC 3339 format. For a snapshot of
-    /// another tool, the time at which its file was last modified.
+    /// Time at which the snapshot was taken, in RFC 3339 format. For a file or a
+    /// snapshot of another tool, the time at which it was last modified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_at: Option<String>,
     /// Last revision in the data, as read from the database itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
     /// ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
-    /// a snapshot of another tool, which does not record it.
+    /// a file or a snapshot of another tool, which do not record it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
     /// True if no quorum confirmed the snapshot, so that it may lack writes.

@@ -73,6 +73,7 @@ pub struct Tls {
     /// still accepts client certificates of the old CA. A hold ends when a certificate
     /// would otherwise expire. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "RotationHold")]
     pub hold_rotation: Option<RotationHold>,
 }
 

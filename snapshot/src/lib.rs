@@ -69,7 +69,7 @@ pub enum UnpackError {
     #[error("the hash at its end does not match the database: the snapshot is corrupt")]
     WrongHash,
     /// The database is shorter than its own header says.
-    #[error("the database is truncated: its header says {expected} bytes, and it has {found}")]
+    #[error("the database is truncated: its header says {expected} bytes, and it ends after about {found}")]
     Truncated {
         /// Bytes of the pages that are in use.
         expected: u64,
@@ -80,11 +80,11 @@ pub enum UnpackError {
     #[error("it unpacks to more than the limit of {0} bytes")]
     TooLarge(u64),
     /// The input failed, or a layer of it is corrupt.
-    #[error("it cannot be read or unpacked: {0}")]
-    Read(#[source] io::Error),
+    #[error("it is truncated, corrupt or unreadable: {0}")]
+    Read(io::Error),
     /// The output failed.
     #[error("{0}")]
-    Write(#[source] io::Error),
+    Write(io::Error),
 }
 
 /// Writes the snapshot in `input` to `output`, and returns its size in bytes.

@@ -141,7 +141,7 @@ fn an_input_without_exactly_one_intact_database_is_refused_with_the_cause() {
         (zip(&[&snapshot(), &snapshot()]), "more than one"),
         (b"age-encryption.org/v1\n".to_vec(), "decrypt it first"),
         (changed, "does not match"),
-        (wrong_checksum, "cannot be read or unpacked"),
+        (wrong_checksum, "truncated, corrupt or unreadable"),
     ] {
         let error = unpacked(&input, UnpackOptions::new(false)).map(drop).unwrap_err();
         assert!(error.to_string().contains(cause), "{cause}: {error}");

@@ -77,13 +77,16 @@ impl Bootstrap {
     }
 }
 
+/// The snapshot of `fromFile`, as a birth record names it.
+pub const AWAITED_FILE: &str = "a file, which you bring with `kubectl muster restore NAME FILE`";
+
 impl Restore {
     fn name(&self) -> String {
         if let Some(backup) = &self.backup_name {
             return format!("EtcdBackup {backup}");
         }
         if self.from_file {
-            return "a file, which you bring with `kubectl muster restore NAME FILE`".to_owned();
+            return AWAITED_FILE.to_owned();
         }
         let store = self.store.as_ref().map(BackupStore::name).unwrap_or_default();
         match (&self.key, &self.latest_of) {

@@ -121,7 +121,17 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
 
 /// Every volume is gone: nothing happens until a person decides.
 fn lost(input: &HealthInput<'_>, message: &str) -> Health {
-    let finding = |kind, holds| Finding::new(kind, holds, Reason::ClusterLost, message);
+    // The seat's message ends with the command, which without a snapshot in the spec gives an empty cluster.
+    let last = input.status.last_backup.as_ref();
+    let last = last.map(|backup| format!(" (the last good one is {} of {})", backup.name, backup.taken_at));
+    let message = match input.cluster.snapshot {
+        Some(_) => message.to_owned(),
+        None => format!(
+            "To restore a backup{}, first delete the EtcdCluster and create it with spec.bootstrap.restore. {message}",
+            last.unwrap_or_default()
+        ),
+    };
+    let finding = |kind, holds| Finding::new(kind, holds, Reason::ClusterLost, &message);
     let mut findings = vec![
         finding(READY, false),
         finding(AVAILABLE, false),

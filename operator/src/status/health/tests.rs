@@ -395,6 +395,11 @@ fn a_cluster_whose_every_volume_is_gone_is_lost_until_a_person_decides() {
             "{kind}"
         );
         assert!(finding.message.contains("kubectl patch"), "{}", finding.message);
+        assert!(
+            finding.message.starts_with("To restore a backup,"),
+            "{}",
+            finding.message
+        );
     }
     for kind in [READY, RECONCILING] {
         assert_eq!(health.holds(kind), Some(false), "{kind}");
