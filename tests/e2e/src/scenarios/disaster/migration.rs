@@ -59,7 +59,9 @@ async fn limits(cx: &Ctx) -> Result<()> {
         "a seat that leads would compact: {arguments}"
     );
     retire(&new).await?;
-    ready(&new, 3).await.map(drop)
+    ready(&new, 3).await?;
+    // The EtcdCluster cannot be deleted while its status has old members.
+    lists(&new, 3).await
 }
 
 async fn rollout(cx: &Ctx) -> Result<()> {
