@@ -1,6 +1,7 @@
 //! The origin of the cluster's data in its status: what it started from, and whether that is what the spec asks for. No client.
 
 use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::backup::restore::AWAITED_FILE;
 use muster_api::birth::{BirthRecord, Founding, key};
 use muster_api::snapshot_source::SnapshotSource;
 
@@ -16,12 +17,17 @@ pub(super) fn restored_from(observed: &ObservedCluster) -> Option<SnapshotSource
     let Some(record) = parsed(observed.record.as_ref()).map(|record| record.effective()) else {
         return published();
     };
-    match &record.phase {
+    let mut source = match &record.phase {
         Founding::Formed(formed) if formed.claim.is_none() => record.restored_from.or_else(published),
         Founding::Formed(_) => record.restored_from,
         Founding::Claimed(_) if !record.predecessors.is_empty() && !record.begun => published(),
         Founding::Claimed(_) | Founding::Unclaimed => None,
+    }?;
+    // Only here: the record must keep the name that the spec has, or the restore would look like one from another source.
+    if source.source == AWAITED_FILE {
+        "a file".clone_into(&mut source.source);
     }
+    Some(source)
 }
 
 /// True if a new cluster may serve before its founder has recorded what it started from.

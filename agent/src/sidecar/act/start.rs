@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use muster_api::HexId;
-use muster_api::backup::restore::AWAITED_FILE;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, StartPlan, founding_cluster_id};
 
@@ -126,12 +125,8 @@ impl Agent {
         };
         let sent = crate::volume::source_of(&file);
         let revision = database::revisions(&file).and_then(|revisions| revisions.current.try_into().ok());
-        let source = match record.snapshot.as_deref() {
-            Some(AWAITED_FILE) => "a file",
-            other => other.unwrap_or_default(),
-        };
         Ok(SnapshotSource {
-            source: source.to_owned(),
+            source: record.snapshot.clone().unwrap_or_default(),
             revision: revision.or(sent.revision),
             cluster_id: record.predecessors.last().map(|id| HexId(id.0)).or(sent.cluster_id),
             ..sent

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::steps::{apply_restore, back_up, delete, ready, store};
+use super::steps::{apply_restore, back_up, condition, delete, ready, store};
 use crate::cluster::{CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::plain;
@@ -67,10 +67,17 @@ async fn foreign(cx: &Ctx) -> Result<()> {
     .await?;
     let saved = revision(&demo).await?;
     for cluster in [&file, &stored, &bare] {
-        let source = ready(cluster, 1).await?["restoredFrom"].take();
-        ensure!(source["revision"] == saved, "{source}");
+        let status = ready(cluster, 1).await?;
+        ensure!(status["restoredFrom"]["revision"] == saved, "{status}");
+        ensure!(
+            condition(&status, "NotRestored").is_null(),
+            "{}",
+            condition(&status, "NotRestored")
+        );
         cluster.check_data("before").await?;
     }
+    let source = ready(&file, 1).await?["restoredFrom"].take();
+    ensure!(source["source"] == "a file", "{source}");
     Ok(())
 }
 
