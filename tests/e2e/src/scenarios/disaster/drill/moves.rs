@@ -14,7 +14,7 @@ pub(super) enum Origin {
     Latest,
 }
 
-/// One thing that happens to a cluster of three, or that a person does.
+/// One thing that happens to a cluster of three, or that an administrator does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Move {
     BackUp,

@@ -1,4 +1,4 @@
-//! Makes the moves of a drill on one cluster, and follows the status as a person would.
+//! Makes the moves of a drill on one cluster, and follows the status as an administrator would.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use etcd_client::GetOptions;
