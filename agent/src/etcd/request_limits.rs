@@ -7,7 +7,9 @@ use etcd_client::{Client, GetOptions, Txn, TxnOp};
 use super::{Etcd, Failure};
 
 /// Time for a probe.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The messages with which etcd and gRPC reject a request above a limit.
+const OVER_LIMIT: [&str; 3] = ["too many operations", "larger than max", "request is too large"];
 /// Bytes that gRPC accepts on top of `--max-request-bytes` (`grpcOverheadBytes` in etcd).
 const OVERHEAD: u64 = 512 << 10;
 /// The largest probes. Seats with higher limits are not compared.
@@ -16,9 +18,9 @@ const MOST_OPERATIONS: u64 = 50_000;
 
 impl Etcd {
     /// True if the member accepts a transaction with more than `operations`.
-    pub(crate) async fn accepts_more_operations(&self, url: &str, operations: u64) -> bool {
+    pub(crate) async fn accepts_more_operations(&self, url: &str, operations: u64) -> Result<bool, Failure> {
         if operations > MOST_OPERATIONS {
-            return false;
+            return Ok(false);
         }
         let reads: Vec<TxnOp> = (0..=operations).map(|_| TxnOp::get("\0", Some(nothing()))).collect();
         let probe = |mut client: Client| async move { client.txn(Txn::new().and_then(reads)).await.map(drop) };
@@ -26,9 +28,9 @@ impl Etcd {
     }
 
     /// True if the member accepts a request of more than `bytes`.
-    pub(crate) async fn accepts_more_bytes(&self, url: &str, bytes: u64) -> bool {
+    pub(crate) async fn accepts_more_bytes(&self, url: &str, bytes: u64) -> Result<bool, Failure> {
         if bytes > MOST_BYTES {
-            return false;
+            return Ok(false);
         }
         let key = vec![0; (bytes + OVERHEAD) as usize];
         let probe = |mut client: Client| async move { client.get(key, Some(nothing())).await.map(drop) };
@@ -41,8 +43,30 @@ fn nothing() -> GetOptions {
     GetOptions::new().with_serializable().with_count_only()
 }
 
-fn accepted(answer: Result<(), Failure>) -> bool {
-    answer
-        .inspect_err(|error| tracing::debug!(%error, "an old member does not accept a request above the seats' limit"))
-        .is_ok()
+/// Interprets the result of a probe. A failure that says nothing about the limit, such as a timeout, stays a failure.
+fn accepted(answer: Result<(), Failure>) -> Result<bool, Failure> {
+    match answer {
+        Ok(()) => Ok(true),
+        // etcd checks the limits before the permissions.
+        Err(failure) if failure.is_of_user() => Ok(true),
+        Err(Failure::Unknown(why)) if !OVER_LIMIT.iter().any(|words| why.contains(words)) => Err(Failure::Unknown(why)),
+        Err(_) => Ok(false),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_rejection_shows_that_the_limit_is_not_higher() {
+        let unknown = |why: &str| accepted(Err(Failure::Unknown(why.to_owned()))).ok();
+        assert_eq!(unknown("etcdserver: too many operations in txn request"), Some(false));
+        assert_eq!(
+            unknown("grpc: received message larger than max (2097160 vs. 2097152)"),
+            Some(false)
+        );
+        assert_eq!(unknown("no answer from http://old:2379 within 5 s"), None);
+        assert_eq!(unknown("etcdserver: permission denied"), Some(true));
+    }
 }

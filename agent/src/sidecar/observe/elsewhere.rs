@@ -52,16 +52,25 @@ impl Agent {
     }
 
     /// Notes a limit of the seats that is too low for the old cluster. Request limits are probed only before anybody joins.
-    pub(super) async fn compare_limits(&mut self, old: &ElsewhereAnswers) {
+    /// A member whose probe is inconclusive counts as not answering, so nobody joins yet.
+    pub(super) async fn compare_limits(&mut self, old: &mut ElsewhereAnswers) {
         let options = self.config.options().unwrap_or_default();
         let record = self.observed.known_record();
         let probes =
             record.is_some_and(|record| record.phase == BirthPhase::Unclaimed) && old.rooms.len() == old.statuses.len();
         self.observed.limit_gap = match quota_gap(&old.rooms, &options) {
             None if probes => {
-                self.old_limits
+                let probed = self
+                    .old_limits
                     .request_gap(&self.etcd, &self.etcd.elsewhere(), &options)
-                    .await
+                    .await;
+                probed.unwrap_or_else(|(url, failure)| {
+                    tracing::warn!(%url, error = %failure, "cannot probe the request limits of an old member");
+                    let mut status = Reading::default();
+                    status.fail(self.now(), failure.unread());
+                    old.statuses.insert(url, status);
+                    None
+                })
             }
             gap => gap,
         };

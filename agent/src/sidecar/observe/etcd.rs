@@ -48,7 +48,7 @@ impl Agent {
     /// Asks the etcds, and notes the answers. `list` asks for a fenced list, preferably of the cluster in it.
     pub(super) async fn look_at_etcd(&mut self, at: Time, peers: bool, list: Option<Option<ClusterId>>) {
         let addresses = self.known_addresses();
-        let (local, elsewhere, others, members) = tokio::join!(
+        let (local, mut elsewhere, others, members) = tokio::join!(
             self.ask_local(),
             timed(
                 "members elsewhere",
@@ -59,7 +59,7 @@ impl Agent {
         );
         if !elsewhere.statuses.is_empty() {
             self.observed.version_gap = elsewhere.gap(&self.config.etcd_image);
-            self.compare_limits(&elsewhere).await;
+            self.compare_limits(&mut elsewhere).await;
         }
         self.observed.elsewhere.extend(elsewhere.statuses);
         let before = view(&self.observed);

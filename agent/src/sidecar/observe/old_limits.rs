@@ -5,11 +5,11 @@
 
 use std::time::{Duration, Instant};
 
-use futures::future::join_all;
+use futures::future::try_join_all;
 use muster_api::limits::{EtcdLimit, QUOTA, REQUEST_BYTES, TXN_OPS};
 use muster_membership::LimitGap;
 
-use crate::etcd::{DatabaseRoom, Etcd};
+use crate::etcd::{DatabaseRoom, Etcd, Failure};
 
 /// Time for which the result of the probes is kept.
 const KEPT: Duration = Duration::from_secs(30);
@@ -20,26 +20,42 @@ pub(crate) struct OldLimits(Option<(Instant, Option<LimitGap>)>);
 
 impl OldLimits {
     /// Returns a request limit that is higher at one of `urls` than with `options`.
-    pub(super) async fn request_gap(&mut self, etcd: &Etcd, urls: &[String], options: &[String]) -> Option<LimitGap> {
-        if self.0.as_ref().is_none_or(|(at, _)| at.elapsed() > KEPT) {
-            let gaps = join_all(urls.iter().map(|url| probe(etcd, url, options))).await;
-            self.0 = Some((Instant::now(), gaps.into_iter().flatten().next()));
+    ///
+    /// # Errors
+    /// The URL of a member whose probe was inconclusive, and the cause. The next call probes again.
+    pub(super) async fn request_gap(
+        &mut self,
+        etcd: &Etcd,
+        urls: &[String],
+        options: &[String],
+    ) -> Result<Option<LimitGap>, (String, Failure)> {
+        if let Some((at, gap)) = &self.0
+            && at.elapsed() <= KEPT
+        {
+            return Ok(gap.clone());
         }
-        self.0.clone()?.1
+        let probes = urls.iter().map(async |url| {
+            probe(etcd, url, options)
+                .await
+                .map_err(|failure| (url.clone(), failure))
+        });
+        let gap = try_join_all(probes).await?.into_iter().flatten().next();
+        self.0 = Some((Instant::now(), gap.clone()));
+        Ok(gap)
     }
 }
 
-async fn probe(etcd: &Etcd, url: &str, options: &[String]) -> Option<LimitGap> {
+async fn probe(etcd: &Etcd, url: &str, options: &[String]) -> Result<Option<LimitGap>, Failure> {
     let gap = |limit: EtcdLimit| LimitGap {
         flag: limit.flag,
         here: limit.of(options),
         needed: None,
     };
-    if etcd.accepts_more_operations(url, TXN_OPS.of(options)).await {
-        return Some(gap(TXN_OPS));
+    if etcd.accepts_more_operations(url, TXN_OPS.of(options)).await? {
+        return Ok(Some(gap(TXN_OPS)));
     }
-    let larger = etcd.accepts_more_bytes(url, REQUEST_BYTES.of(options)).await;
-    larger.then(|| gap(REQUEST_BYTES))
+    let larger = etcd.accepts_more_bytes(url, REQUEST_BYTES.of(options)).await?;
+    Ok(larger.then(|| gap(REQUEST_BYTES)))
 }
 
 /// Returns the quota that the seats need, if `options` give them less: that of the old members. etcd 3.5 does not report
