@@ -87,6 +87,15 @@ pub(crate) fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {
     owners.find(|owner| owner.controller == Some(true))
 }
 
+/// True if `owner` controls the object, or if the object has no controller and `label` names the owner, as after a restore by
+/// Velero.
+pub(crate) fn belongs_to(object: &ObjectMeta, owner: &ObjectMeta, label: &str) -> bool {
+    match controller(object) {
+        Some(controller) => Some(&controller.uid) == owner.uid.as_ref(),
+        None => object.labels.as_ref().and_then(|labels| labels.get(label)) == owner.name.as_ref(),
+    }
+}
+
 /// True of a StatefulSet of that name: of Kubernetes' own, as others have a kind of this name, too.
 pub(crate) fn is_stateful_set(owner: &OwnerReference, name: &str) -> bool {
     owner.kind == "StatefulSet" && owner.api_version.starts_with("apps/") && owner.name == name

@@ -34,7 +34,7 @@ use crate::apply::{exactly, merging};
 use crate::context::Context;
 use crate::dereference::ObservedCluster;
 use crate::error::ReconcileError;
-use crate::ownership::controller;
+use crate::ownership::{belongs_to, controller};
 use crate::readable::Readable;
 use crate::stored::decode;
 
@@ -68,7 +68,9 @@ pub(crate) async fn advance(
         return Ok(None);
     }
     let job = observe::job(context, &namespace, &name).await?;
-    let ours = job.as_ref().is_some_and(|job| is_of(job, cluster));
+    let ours = job
+        .as_ref()
+        .is_some_and(|job| belongs_to(&job.metadata, &cluster.metadata, BACKUP_OF));
     match (stage, job) {
         (Stage::Formed, Some(job)) if ours => delete(context, &namespace, &job).await.map(|()| None),
         (Stage::Formed, _) => Ok(None),
@@ -161,14 +163,6 @@ impl Stage {
             Some(record) if record.snapshot.is_some() && record.predecessors.is_empty() => Self::Awaited,
             _ => Self::Unknown,
         }
-    }
-}
-
-/// True if the cluster owns the Job, or if it has no owner and the cluster's label, as after a restore by Velero.
-fn is_of(job: &JobView, cluster: &EtcdCluster) -> bool {
-    match controller(&job.metadata) {
-        Some(owner) => Some(&owner.uid) == cluster.metadata.uid.as_ref(),
-        None => job.metadata.labels.as_ref().and_then(|labels| labels.get(BACKUP_OF)) == cluster.metadata.name.as_ref(),
     }
 }
 

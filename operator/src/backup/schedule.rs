@@ -23,7 +23,7 @@ use crate::answers;
 use crate::apply::merging;
 use crate::context::Context;
 use crate::error::ReconcileError;
-use crate::ownership::controller;
+use crate::ownership::{belongs_to, controller};
 use crate::readable::Readable;
 use crate::stored::decode;
 
@@ -165,7 +165,10 @@ async fn time(
         .await
         .map_err(ReconcileError::reading("CronJob"))?;
     let found = found.map(Readable::into_inner);
-    if found.as_ref().is_some_and(|found| !is_of(found, schedule)) {
+    if found
+        .as_ref()
+        .is_some_and(|found| !belongs_to(&found.metadata, &schedule.metadata, BACKUP_SCHEDULE))
+    {
         let message = format!(
             "CronJob {name} exists and does not belong to this schedule. Delete it, or give the schedule another name."
         );
@@ -200,14 +203,6 @@ async fn time(
             Ok((Some(format!("Nothing is backed up: {error}.")), Action::requeue(WAIT)))
         }
         Err(error) => Err(error),
-    }
-}
-
-/// True if the schedule owns the CronJob, or if that has no owner and the schedule's label, as after a restore by Velero.
-fn is_of(cron_job: &CronJob, schedule: &EtcdBackupSchedule) -> bool {
-    match controller(&cron_job.metadata) {
-        Some(owner) => Some(&owner.uid) == schedule.metadata.uid.as_ref(),
-        None => cron_job.labels().get(BACKUP_SCHEDULE) == schedule.metadata.name.as_ref(),
     }
 }
 
