@@ -7,14 +7,14 @@ use std::{env, fs};
 
 /// Folders of the product, in which no two types share a name.
 const PRODUCT: &[&str] = &[
-    "reasons/src/",
-    "membership/src/",
-    "api/src/",
+    "crates/reasons/src/",
+    "crates/membership/src/",
+    "crates/api/src/",
     "agent/src/",
     "operator/src/",
     "plugin/src/",
     "backup/src/",
-    "snapshot/src/",
+    "crates/snapshot/src/",
 ];
 
 /// A file of the repository.

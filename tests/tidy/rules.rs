@@ -31,13 +31,13 @@ const FOR_AGENTS: &[&str] = &[
 
 const WALLS: &[Wall] = &[
     Wall {
-        folder: "membership/src/",
+        folder: "crates/membership/src/",
         except: None,
         texts: &["kube::", "k8s_openapi", "tokio::"],
         why: "the core is pure",
     },
     Wall {
-        folder: "membership/src/",
+        folder: "crates/membership/src/",
         except: Some("advice.rs"),
         texts: &["kubectl"],
         why: "commands are advice",

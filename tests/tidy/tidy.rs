@@ -67,7 +67,11 @@ fn each_rule_can_fail() {
             ("a.rs", "#[path = \"b.rs\"]\n"),
             ("a.rs", "mod tests;\n"),
         ),
-        (rules::reasons, ("agent/src/a.rs", literal), ("api/src/a.rs", literal)),
+        (
+            rules::reasons,
+            ("agent/src/a.rs", literal),
+            ("crates/api/src/a.rs", literal),
+        ),
         (
             rules::reasons,
             ("operator/src/a.rs", literal),
@@ -75,8 +79,8 @@ fn each_rule_can_fail() {
         ),
         (
             rules::walls,
-            ("membership/src/a.rs", "kubectl\n"),
-            ("membership/src/advice.rs", "kubectl\n"),
+            ("crates/membership/src/a.rs", "kubectl\n"),
+            ("crates/membership/src/advice.rs", "kubectl\n"),
         ),
         (
             rules::walls,
@@ -101,11 +105,11 @@ fn each_rule_can_fail() {
 #[test]
 fn each_rule_about_several_files_can_fail() {
     let twice = [
-        file("api/src/a.rs", "pub struct Seat(u32);\n"),
+        file("crates/api/src/a.rs", "pub struct Seat(u32);\n"),
         file("agent/src/b.rs", "pub(crate) enum Seat {\n"),
     ];
     assert_eq!((twins(&twice).len(), twins(&twice[..1]).len()), (1, 0));
-    let associated = file("api/src/a.rs", "    type Err = ();\n    type Err = ();\n");
+    let associated = file("crates/api/src/a.rs", "    type Err = ();\n    type Err = ();\n");
     assert!(twins(&[associated]).is_empty());
     let manifests = [
         file("Cargo.toml", "[workspace.dependencies]\nserde = \"1\"\nclap = \"4\"\n"),
@@ -122,10 +126,13 @@ fn each_rule_about_several_files_can_fail() {
 
 #[test]
 fn each_rule_about_documents_can_fail() {
-    let named = file("README.md", "See `api/src/a.rs`, [there](docs/b.md#c) and docs/b.md.\n");
+    let named = file(
+        "README.md",
+        "See `crates/api/src/a.rs`, [there](docs/b.md#c) and docs/b.md.\n",
+    );
     assert_eq!(
-        dead_paths(&named, &["api", "docs"], |path| path == "docs/b.md"),
-        ["README.md:1: there is no `api/src/a.rs`"]
+        dead_paths(&named, &["crates", "docs"], |path| path == "docs/b.md"),
+        ["README.md:1: there is no `crates/api/src/a.rs`"]
     );
     let documents = [
         file(

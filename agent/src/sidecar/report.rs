@@ -309,7 +309,7 @@ mod tests {
 
     #[test]
     fn the_reasons_of_the_core_are_those_that_the_table_has_for_seats() {
-        let core = Path::new(env!("CARGO_MANIFEST_DIR")).join("../membership/src");
+        let core = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/membership/src");
         assert_eq!(named(&core), listed(Place::Seat));
     }
 

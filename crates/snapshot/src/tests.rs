@@ -8,7 +8,7 @@ use super::*;
 
 /// A database of etcd 3.6 without a hash.
 fn database() -> Vec<u8> {
-    let file = include_bytes!("../../tests/corpus/database/etcd-3.6.16.db");
+    let file = include_bytes!("../../../tests/corpus/database/etcd-3.6.16.db");
     file[..file.len() / 512 * 512].to_vec()
 }
 
