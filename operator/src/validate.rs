@@ -20,7 +20,7 @@ use muster_api::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
 use muster_api::defragmentation::Defragmentation;
-use muster_api::move_in::MoveIn;
+use muster_api::migration::Migration;
 use muster_api::names::{MAX_NAME_LENGTH, Names, RENEW_AUTHORITY};
 use muster_api::network::Network;
 use muster_api::options;
@@ -65,7 +65,7 @@ pub(crate) struct ValidatedCluster {
     /// The snapshot that it is to be formed from, as people call it.
     pub(crate) snapshot: Option<String>,
     /// The cluster that runs elsewhere and that it joins.
-    pub(crate) joins: Option<MoveIn>,
+    pub(crate) joins: Option<Migration>,
     /// True as long as that cluster's own members are there, or are to come.
     pub(crate) moving: bool,
     /// The etcd clusters whose place it has taken.

@@ -1,5 +1,5 @@
 //! The places for learners that the seat's etcd has. All members of a cluster have the same number for life, since each
-//! checks it by itself (see `crates/membership/src/line.rs`); so it is noted on the volume.
+//! checks it by itself (see `crates/membership/src/join_order.rs`); so it is noted on the volume.
 //!
 //! ```text
 //!   founder   told to have several ── its Status: 3.5 ─▶ notes 1

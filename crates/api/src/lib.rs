@@ -17,7 +17,7 @@ mod duration;
 mod event_note;
 pub mod id;
 pub mod limits;
-pub mod move_in;
+pub mod migration;
 pub mod names;
 pub mod network;
 pub mod options;

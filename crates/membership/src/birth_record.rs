@@ -8,7 +8,7 @@ use crate::ids::Time;
 use crate::memory::{Attempts, Memory};
 use crate::observed::{Birth, BirthPhase, EtcdStatus, Freshness, Observed};
 use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, TIME_TO_DEPUTISE};
-use crate::{deputy, due, publication};
+use crate::{deputy, pending_work, publication};
 
 /// Decides what this agent does about the record. `None`: nothing.
 ///
@@ -39,7 +39,7 @@ pub(crate) fn birth_record(
     };
     let record = match observed.birth.check(now) {
         // With what housekeeping needs: read in turns, one would be stale when the other is there, without end.
-        Freshness::Stale if due::something_is_due(observed) => return Some(Draft::look(all)),
+        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::look(all)),
         Freshness::Stale if !leads && publication::is_due(observed, memory) => {
             return Some(Draft::look(deputy::RECORDS));
         }
@@ -83,7 +83,7 @@ pub(crate) fn birth_record(
 /// True if it is time to look at the record.
 fn is_due(observed: &Observed, leads: bool, memory: &mut Memory, now: Time) -> bool {
     // A seat whose volume is gone needs it too, and its old member is still listed: hence the second pace.
-    let interval = if due::lacks_members(observed) {
+    let interval = if pending_work::lacks_members(observed) {
         BIRTH_RECORD_INTERVAL
     } else {
         BIRTH_RECORD_INTERVAL_AT_REST

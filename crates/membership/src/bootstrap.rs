@@ -10,7 +10,7 @@ use crate::ids::{ClusterId, Seat, Time, founding_cluster_id};
 use crate::memory::Memory;
 use crate::observed::{Birth, BirthPhase, Freshness, Observed, Unread, Wanted};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL};
-use crate::{advice, claim, join, moving, recovery};
+use crate::{advice, bootstrap_claim, join, migration, recovery};
 
 /// Decides over a volume without a WAL.
 pub(crate) fn without_data(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
@@ -48,7 +48,9 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
             bootstrap(observed, birth, attested, now)
         }
         _ if given_up => bootstrap(observed, birth, false, now),
-        (BirthPhase::Claimed, None) if claim::is_free(observed, birth) => claim::take_over(observed, birth, now),
+        (BirthPhase::Claimed, None) if bootstrap_claim::is_free(observed, birth) => {
+            bootstrap_claim::take_over(observed, birth, now)
+        }
         (BirthPhase::Claimed, Some((token, ..))) if observed.disk.join.is_none() => {
             recovery::may_found(observed, birth, now)?;
             Ok(found(observed, birth, token))
@@ -137,7 +139,7 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
         return Err(wait_to_bootstrap(Reason::WaitingForVolume, &why).reading([Need::Peers]));
     }
     if !birth.joins.is_empty() {
-        return moving::join_elsewhere(observed, birth, now);
+        return migration::join_elsewhere(observed, birth, now);
     }
     Ok(Draft::act(
         Phase::Founding,

@@ -7,7 +7,7 @@ use crate::ids::Time;
 use crate::memory::Memory;
 use crate::observed::{Launcher, Observed};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
-use crate::{adoption, bootstrap, claim, failed_starts, leave, pace, resume, running};
+use crate::{adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, resume, running};
 
 /// Decides what this seat's agent does next.
 ///
@@ -46,7 +46,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
                 )
             }
             _ if observed.hook_waits => leave::cut_short(observed, &memory, now)
-                .or_else(|| claim::give_back(observed, &memory, now))
+                .or_else(|| bootstrap_claim::give_back(observed, &memory, now))
                 .unwrap_or_else(|| nothing_to_leave(observed)),
             Launcher::Absent => Draft::wait(
                 Phase::Waiting,
@@ -71,8 +71,8 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
         }
     };
     failed_starts::tell(&mut draft, observed, now);
-    pace::tell_setback(&mut draft, observed, &memory);
-    pace::pace(&mut draft, observed, &mut memory, now);
+    backoff::tell_setback(&mut draft, observed, &memory);
+    backoff::pace(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)
 }
 

@@ -12,7 +12,7 @@ use crate::memory::Memory;
 use crate::observed::{EtcdStatus, Freshness, Identity, Live, Member, MemberList, Observed, Wanted};
 use crate::progress::{self, Look};
 use crate::timing::{BUSY_INTERVAL, NOTES_LIFETIME, RETRY_INTERVAL, TIME_TO_LEAVE, TIME_TO_PROMOTE};
-use crate::{deputy, due, promote, quorum};
+use crate::{deputy, pending_work, promote, quorum};
 
 /// Decides what is to be done for other members. `None`: nothing.
 pub(crate) fn housekeeping(
@@ -22,7 +22,7 @@ pub(crate) fn housekeeping(
     memory: &mut Memory,
     now: Time,
 ) -> Option<Draft> {
-    if !due::something_is_due(observed) {
+    if !pending_work::something_is_due(observed) {
         forget_notes(memory);
         memory.due_since = None;
         return None;
@@ -158,7 +158,7 @@ impl Household<'_> {
     fn awaited(&self) -> String {
         let members = self.list.members.values();
         let leaving: Vec<_> = members
-            .filter(|member| due::is_unwanted(member, self.wanted))
+            .filter(|member| pending_work::is_unwanted(member, self.wanted))
             .map(Member::label)
             .collect();
         if leaving.is_empty() {
@@ -175,13 +175,13 @@ impl Household<'_> {
         memory.noted_at = Some(now);
         memory
             .unwanted_since
-            .retain(|id, _| listed(id).is_some_and(|member| due::is_unwanted(member, self.wanted)));
+            .retain(|id, _| listed(id).is_some_and(|member| pending_work::is_unwanted(member, self.wanted)));
         memory.ready_since.retain(|id, _| self.is_ready(*id));
         memory
             .learners
             .retain(|id, _| listed(id).is_some_and(|member| member.learner));
         for (id, member) in &self.list.members {
-            if due::is_unwanted(member, self.wanted) {
+            if pending_work::is_unwanted(member, self.wanted) {
                 memory.unwanted_since.entry(*id).or_insert(now);
             }
             if member.learner {
@@ -254,7 +254,9 @@ impl Household<'_> {
             .list
             .members
             .iter()
-            .filter(|(id, member)| **id != self.me && due::is_unwanted(member, self.wanted) && overdue(id, member))
+            .filter(|(id, member)| {
+                **id != self.me && pending_work::is_unwanted(member, self.wanted) && overdue(id, member)
+            })
             .collect();
         candidates.sort_by_key(|(id, member)| (self.live.answering.contains(id), Reverse(member.seat)));
         let staying = self.observed.staying(self.list, self.wanted, self.now);
@@ -301,7 +303,7 @@ impl Household<'_> {
             let answers = self.live.answering.contains(id);
             let stuck = !answers || (another_waits && !self.has_caught_up(*id));
             let tried = progress::had_its_time(*watch, answers, self.now);
-            let of_wanted_seat = member.seat.is_some() && !due::is_unwanted(member, self.wanted);
+            let of_wanted_seat = member.seat.is_some() && !pending_work::is_unwanted(member, self.wanted);
             (stuck && tried && of_wanted_seat).then(|| (*id, member.label()))
         })?;
         Some(match quorum::may_remove(self.list, &self.live, self.wanted, id) {

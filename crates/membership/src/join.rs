@@ -9,7 +9,7 @@ use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
 use crate::observed::{Endpoint, Freshness, Identity, Member, MemberList, Observed, Unread, Wanted};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
-use crate::{advice, line, quorum};
+use crate::{advice, join_order, quorum};
 
 /// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
 ///
@@ -137,8 +137,9 @@ fn step(
     }
     if let Some(join) = registered {
         memory.line = None;
-        let learner_places = line::places_of_members(observed, list, now).ok_or_else(|| line::unknown(list))?;
-        line::wait_to_start(observed, list, memory, now)?;
+        let learner_places =
+            join_order::places_of_members(observed, list, now).ok_or_else(|| join_order::unknown(list))?;
+        join_order::wait_to_start(observed, list, memory, now)?;
         return Ok(Draft::act(
             Phase::Joining,
             Reason::Joining,
@@ -159,8 +160,8 @@ fn step(
         ));
     }
     // The old cluster's database may have grown since the first seat joined.
-    crate::moving::limits_fit(observed)?;
-    line::wait_in_line(observed, list, wanted, memory, now)?;
+    crate::migration::limits_fit(observed)?;
+    join_order::wait_in_line(observed, list, wanted, memory, now)?;
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (
             Reason::RefusedByEtcd,

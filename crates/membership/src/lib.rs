@@ -29,7 +29,7 @@
 //! The invariants that every action keeps, whatever crashes, restarts, or is cut off meanwhile:
 //!
 //! 1. **One cluster.** After the birth record is claimed nothing starts etcd as `new`, except the
-//!    very volume that the record names, while it never had a WAL ([`bootstrap`], [`claim`]).
+//!    very volume that the record names, while it never had a WAL ([`bootstrap`], [`bootstrap_claim`]).
 //! 2. **No amnesia.** An empty volume never starts under a member ID that an earlier volume used:
 //!    the old member is removed and a new learner is added ([`join`]).
 //! 3. **Quorum.** Joining is always as a learner; a voter is removed, or a learner promoted, only
@@ -46,25 +46,25 @@
 mod address;
 mod adoption;
 mod advice;
+mod backoff;
 mod birth_record;
 mod bootstrap;
-mod claim;
+mod bootstrap_claim;
 mod decide;
 mod decision;
 mod deputy;
-mod due;
 mod failed_starts;
 mod housekeeping;
 mod ids;
 mod join;
+mod join_order;
 mod leave;
-mod line;
 mod memory;
-mod moving;
+mod migration;
 mod observed;
 mod origin;
 mod outage;
-mod pace;
+mod pending_work;
 mod progress;
 mod promote;
 mod publication;
@@ -78,7 +78,7 @@ pub use address::founding_urls;
 pub use decide::decide;
 pub use decision::{Action, ArchiveReason, Decision, Need, Phase, StartPlan};
 pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id};
-pub use line::LEARNER_PLACES;
+pub use join_order::LEARNER_PLACES;
 pub use memory::{Attempts, LearnerWatch, Line, Memory, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{

@@ -7,7 +7,7 @@ use crate::ids::Time;
 use crate::memory::Memory;
 use crate::observed::{EtcdStatus, Identity, Observed};
 use crate::timing::{PROMOTION_LAG, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_HOLD, TURN_INTERVAL};
-use crate::{line, quorum};
+use crate::{join_order, quorum};
 
 /// Decides beside the local etcd while it is a learner.
 ///
@@ -68,7 +68,7 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
     if lag > PROMOTION_LAG {
         return Err(wait(Reason::CatchingUp, "catches up with the leader").reading(again));
     }
-    if let Some(seat) = line::next_to_come(observed, list, wanted, now)
+    if let Some(seat) = join_order::next_to_come(observed, list, wanted, now)
         && now.since(*memory.held_since.get_or_insert(now)) < TIME_TO_HOLD
     {
         let why = format!("has caught up; {seat} is added first: with this vote, etcd would keep it waiting");

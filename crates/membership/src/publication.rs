@@ -12,7 +12,7 @@ use crate::ids::{MemberId, Time};
 use crate::memory::{Attempts, Memory};
 use crate::observed::{EtcdStatus, Freshness, MemberList, Observed, Published};
 use crate::timing::RETRY_INTERVAL;
-use crate::{deputy, due};
+use crate::{deputy, pending_work};
 
 /// True if the members or the leader may be others than those published.
 pub(crate) fn is_due(observed: &Observed, memory: &Memory) -> bool {
@@ -41,7 +41,7 @@ pub(crate) fn publication(
     let all = deputy::needs(cluster);
     let published = match observed.published.check(now) {
         // With what the other duties need.
-        Freshness::Stale if due::something_is_due(observed) => return Some(Draft::look(all)),
+        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::look(all)),
         Freshness::Stale => return Some(Draft::look(deputy::RECORDS)),
         Freshness::Failed(_) => return None,
         Freshness::Fresh(published) => published,

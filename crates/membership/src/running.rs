@@ -9,7 +9,7 @@ use crate::ids::Time;
 use crate::memory::{Attempts, Memory};
 use crate::observed::{Demand, EtcdStatus, Observed, Workload};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
-use crate::{address, birth_record, housekeeping, leave, moving, outage, promote, publication, recovery};
+use crate::{address, birth_record, housekeeping, leave, migration, outage, promote, publication, recovery};
 
 /// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
 const TIME_TO_END: Duration = Duration::from_secs(15);
@@ -153,7 +153,7 @@ fn for_others(observed: &Observed, status: &EtcdStatus, leads: bool, memory: &mu
     birth_record::birth_record(observed, status, leads, memory, now)
         .or_else(|| publication::publication(observed, status, leads, memory, now))
         .or_else(|| housekeeping::housekeeping(observed, status, leads, memory, now))
-        .or_else(|| moving::retirement(observed, status, leads, now))
+        .or_else(|| migration::retirement(observed, status, leads, now))
 }
 
 fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {

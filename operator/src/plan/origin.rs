@@ -138,7 +138,7 @@ mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
     use muster_api::cluster::EtcdClusterSpec;
     use muster_api::id::HexId;
-    use muster_api::move_in::MoveIn;
+    use muster_api::migration::Migration;
 
     use super::*;
     use crate::build::birth_record;
@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn what_came_from_elsewhere_is_forgotten_when_only_seats_vote() {
         let mut cluster = crate::validate::spec("db", &EtcdClusterSpec::of_size(2)).unwrap();
-        cluster.joins = Some(MoveIn {
+        cluster.joins = Some(Migration {
             endpoints: vec!["https://old-0:2379".into()],
             retire: false,
         });

@@ -1,6 +1,6 @@
 //! An etcd cluster that runs elsewhere and that the seats join: as long as its members are there, both are one cluster.
 
-use muster_api::move_in::MoveIn;
+use muster_api::migration::Migration;
 use muster_api::transport::Transport;
 
 use super::Invalid;
@@ -9,7 +9,7 @@ use super::Invalid;
 ///
 /// # Errors
 /// The seats would not be reached by them, or would all end at once.
-pub(super) fn check(join: &MoveIn, transport: Transport, size: u32) -> Result<(), Invalid> {
+pub(super) fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invalid> {
     let secure = |url: &&String| url.starts_with("https://");
     let (advice, unlike) = match transport {
         Transport::Both => (
@@ -40,7 +40,7 @@ mod tests {
 
     #[test]
     fn seats_and_members_elsewhere_speak_alike_and_the_seats_do_not_all_end() {
-        let join = |url: &str| MoveIn {
+        let join = |url: &str| Migration {
             endpoints: vec![url.to_owned()],
             retire: false,
         };

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::store::BackupStore;
 use super::{BackupJob, rules};
-use crate::move_in::MoveIn;
+use crate::migration::Migration;
 
 /// The origin of a new cluster's data.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -20,7 +20,7 @@ pub struct Bootstrap {
     /// Etcd cluster that runs elsewhere, and that this one joins and takes over
     /// (docs/moving-in.md). Default: the cluster is one of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub join: Option<MoveIn>,
+    pub join: Option<Migration>,
     /// Set, as {}, if the PVCs of the cluster's name hold the data of another etcd
     /// cluster, such as clones or those of a Helm chart: a new cluster starts from it.
     /// Default: such volumes are refused.

@@ -1,13 +1,13 @@
 //! A cluster that joins another one: what the record says, and what the published members say without one.
 
 use muster_api::backup::restore::Bootstrap;
-use muster_api::move_in::MoveIn;
+use muster_api::migration::Migration;
 use muster_api::status::{MemberStatus, Role};
 
 use super::*;
 
 fn joining(url: &str) -> Case {
-    let join = MoveIn {
+    let join = Migration {
         endpoints: vec![url.to_owned()],
         retire: true,
     };

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// An etcd cluster that runs elsewhere. The seats join it as further members, with all data, revisions and leases.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct MoveIn {
+pub struct Migration {
     /// Client URLs of all its members: http or https, a host and a port.
     #[schemars(
         length(min = 1, max = 9),
