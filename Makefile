@@ -89,7 +89,7 @@ golden: ## write the golden texts of the core, of certificates and of the plugin
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test golden
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib stories
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins
-	git diff --stat -- crates/membership/tests/golden operator/src/certificates/rotation/golden plugin/tests/golden
+	git diff --stat -- crates/membership/tests/golden operator/src/pki/rotation/golden plugin/tests/golden
 
 ##@ Checks that change nothing
 

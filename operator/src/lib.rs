@@ -11,37 +11,13 @@
 //!
 //! A cluster of which the watches say that nothing is to be done does not get that far (`watched`, `rest`).
 
-mod answers;
-mod apply;
 mod backup;
-mod build;
-mod certificates;
 pub mod cli;
-mod conditions;
-mod context;
-mod controller;
-mod dereference;
-mod error;
-mod events;
+mod cluster;
 pub mod generate;
-mod legacy;
-mod managed_fields;
-mod obstacle;
-mod ownership;
-mod plan;
-mod platform;
-mod readable;
-mod reconcile;
-mod rest;
+mod k8s;
+mod pki;
 pub mod run;
-mod service;
-mod sources;
-mod status;
-mod stored;
-mod template_digest;
-mod validate;
-mod versions;
-mod watched;
-mod written;
+mod runtime;
 
-pub use service::logs;
+pub use runtime::logs;

@@ -15,16 +15,16 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::answers::Answers;
 use crate::backup;
 use crate::cli::Settings;
-use crate::context::Context;
-use crate::controller;
-use crate::error::said;
-use crate::events::recorder::EventRecorder;
-use crate::platform::{Platform, Users};
-use crate::service::http::{self, Vitals};
-use crate::service::lease::Candidate;
+use crate::cluster::controller;
+use crate::k8s::error::said;
+use crate::k8s::events::EventRecorder;
+use crate::k8s::platform::{Platform, Users};
+use crate::k8s::response_limits::Answers;
+use crate::runtime::context::Context;
+use crate::runtime::http::{self, Vitals};
+use crate::runtime::lease::Candidate;
 
 /// Time that reconciliations which have begun get at the end of the operator, and after them the return of the Lease.
 const FINISH: Duration = Duration::from_secs(3);

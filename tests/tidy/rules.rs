@@ -61,13 +61,13 @@ const WALLS: &[Wall] = &[
         why: "the hook is a part of the launcher, which is to be small",
     },
     Wall {
-        folder: "operator/src/plan/",
+        folder: "operator/src/cluster/plan/",
         except: None,
         texts: &["kube::Client", "Api<", ".await"],
         why: "a plan is pure",
     },
     Wall {
-        folder: "operator/src/build/",
+        folder: "operator/src/cluster/build/",
         except: None,
         texts: &["kube::Client", "Api<", ".await"],
         why: "building is pure",

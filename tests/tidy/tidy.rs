@@ -92,8 +92,8 @@ fn each_rule_can_fail() {
         ),
         (
             rules::walls,
-            ("operator/src/plan/a.rs", "a.await\n"),
-            ("operator/src/apply/a.rs", "a.await\n"),
+            ("operator/src/cluster/plan/a.rs", "a.await\n"),
+            ("operator/src/cluster/apply/a.rs", "a.await\n"),
         ),
     ];
     for (at, (rule, bad, good)) in cases.iter().enumerate() {

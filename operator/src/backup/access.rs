@@ -9,38 +9,38 @@ use muster_api::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::workload::replicas;
 
 use super::BackupCause;
-use crate::build::pod::transport;
-use crate::written::image;
+use crate::cluster::build::pod::transport;
+use crate::cluster::desired::version::image;
 
 /// The variable of a Job's container with the pod's own namespace. Arguments name no namespace themselves, so that a Job or
 /// CronJob that is copied to another one, as Velero does, never reaches the original cluster or its snapshots.
-pub(super) const NAMESPACE_VARIABLE: &str = "POD_NAMESPACE";
+pub(crate) const NAMESPACE_VARIABLE: &str = "POD_NAMESPACE";
 /// The reference to it, which the kubelet expands in arguments.
-pub(super) const OWN_NAMESPACE: &str = "$(POD_NAMESPACE)";
+pub(crate) const OWN_NAMESPACE: &str = "$(POD_NAMESPACE)";
 
 /// The addresses of a cluster's members, and what it takes to talk to them.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Access {
-    pub(super) names: Names,
-    pub(super) namespace: String,
+pub(crate) struct Access {
+    pub(crate) names: Names,
+    pub(crate) namespace: String,
     /// Number of seats that have pods. Nobody asks DNS for the others: servers keep the answer "no such name" for a while,
     /// and a member that joins meanwhile would not be found.
     seats: u32,
     /// The pods whose data differs from that of most members.
     differing: Vec<String>,
     /// The UID of the EtcdCluster.
-    pub(super) instance: String,
+    pub(crate) instance: String,
     /// True if the members have certificates and want one.
-    pub(super) tls: bool,
+    pub(crate) tls: bool,
     /// The image of the members' etcd.
-    pub(super) etcd_image: String,
+    pub(crate) etcd_image: String,
     /// Credentials for the registry, which are those of the cluster's own images.
-    pub(super) pull_secrets: Vec<LocalObjectReference>,
+    pub(crate) pull_secrets: Vec<LocalObjectReference>,
 }
 
 impl Access {
     /// The access to a cluster with that StatefulSet.
-    pub(super) fn new(cluster: &EtcdCluster, set: &StatefulSet) -> Self {
+    pub(crate) fn new(cluster: &EtcdCluster, set: &StatefulSet) -> Self {
         let (names, namespace) = (Names::new(cluster.name_any()), cluster.namespace().unwrap_or_default());
         let template = set.spec.as_ref().map(|spec| &spec.template);
         Self {
@@ -61,7 +61,7 @@ impl Access {
 
     /// The client URLs of the seats that may give a snapshot, separated by commas. A seat whose data differs may not, unless
     /// nobody knows which members are right.
-    pub(super) fn endpoints(&self) -> String {
+    pub(crate) fn endpoints(&self) -> String {
         let is_right = |seat: &u32| self.is_in_doubt() || !self.differing.contains(&self.names.pod(*seat));
         let urls: Vec<String> = (0..self.seats)
             .filter(is_right)
@@ -71,12 +71,12 @@ impl Access {
     }
 
     /// True if the members' data differs, and no majority agrees.
-    pub(super) fn is_in_doubt(&self) -> bool {
+    pub(crate) fn is_in_doubt(&self) -> bool {
         !self.differing.is_empty() && 2 * self.differing.len() >= self.seats as usize
     }
 
     /// The URL at which the founding seat takes a snapshot.
-    pub(super) fn snapshot_url(&self) -> String {
+    pub(crate) fn snapshot_url(&self) -> String {
         format!("{}/snapshot", self.url(0, SNAPSHOT_PORT))
     }
 
@@ -90,7 +90,7 @@ impl Access {
 
 /// The answer to the question whether a cluster can be backed up now.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Reach {
+pub(crate) enum Reach {
     Open(Access),
     /// Not before something changes.
     Closed(BackupCause),
@@ -98,7 +98,7 @@ pub(super) enum Reach {
 
 impl Reach {
     /// Judges a cluster of that name by what there is.
-    pub(super) fn new(name: &str, cluster: Option<&EtcdCluster>, set: Option<&StatefulSet>) -> Self {
+    pub(crate) fn new(name: &str, cluster: Option<&EtcdCluster>, set: Option<&StatefulSet>) -> Self {
         let closed = |reason, message: String| Self::Closed(BackupCause::new(reason, message));
         let Some(cluster) = cluster else {
             let message = format!("There is no EtcdCluster {name} in this namespace. The backup begins when there is.");

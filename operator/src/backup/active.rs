@@ -6,23 +6,23 @@ use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, E
 
 use super::overdue::LATE;
 use super::reconcile::objects;
-use crate::answers;
-use crate::context::Context;
-use crate::error::ReconcileError;
-use crate::stored::decode;
+use crate::k8s::decode::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::response_limits;
+use crate::runtime::context::Context;
 
 /// Lists the schedules of a cluster that are not suspended, by name.
 ///
 /// # Errors
 /// The request failed.
-pub(super) async fn schedules(
+pub(crate) async fn schedules(
     context: &Context,
     namespace: &str,
     cluster: &str,
 ) -> Result<Vec<EtcdBackupSchedule>, ReconcileError> {
     let stored = objects::<EtcdBackupSchedule>(&context.client, namespace);
     let all = ListParams::default();
-    let found = answers::list(&stored, &all, |schedule| {
+    let found = response_limits::list(&stored, &all, |schedule| {
         let schedule = schedule.into_inner();
         let spec = decode::<EtcdBackupScheduleSpec>("spec", &schedule.data["spec"]).ok()?;
         let active = spec.template.cluster_name == cluster && !spec.suspend;

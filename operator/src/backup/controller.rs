@@ -27,8 +27,8 @@ use tokio::time::timeout;
 
 use super::feed::{BackupFeed, Generations, ObjectPlace, place};
 use super::{BackupKey, ScheduleKey, reconcile, revive, schedule};
-use crate::context::Context;
-use crate::error::{ReconcileError, named};
+use crate::k8s::error::{ReconcileError, named};
+use crate::runtime::context::Context;
 
 /// Backups, and schedules, that are looked at at a time. Clusters come first.
 const AT_A_TIME: u16 = 4;

@@ -14,7 +14,7 @@ const GOOD: i32 = 5;
 const FAILED: i32 = 1;
 
 /// Builds the CronJob. Each of its Jobs says which EtcdBackup it is.
-pub(super) fn build(schedule: &EtcdBackupSchedule, setting: &Setting<'_>) -> CronJob {
+pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &Setting<'_>) -> CronJob {
     let (name, spec) = (schedule.name_any(), &schedule.spec);
     let labels = Some(labels(&setting.access.names, Some(&name)));
     let template = serde_json::json!(spec.template).to_string();

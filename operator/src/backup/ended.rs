@@ -15,11 +15,11 @@ use super::observe::JobView;
 use super::reconcile::{is_of, objects};
 use super::report::{is_doubtful, report};
 use super::revive;
-use crate::answers;
-use crate::apply::{exactly, merging};
-use crate::context::Context;
-use crate::error::ReconcileError;
-use crate::readable::Readable;
+use crate::cluster::apply::{exactly, merging};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::response_limits;
+use crate::runtime::context::Context;
 
 /// Number of failed backups of a schedule that stay. Nothing else would ever delete them.
 const FAILED_KEPT: usize = 3;
@@ -58,7 +58,7 @@ pub(super) async fn follow_up(
     };
     let backups = objects::<EtcdBackup>(&context.client, namespace);
     let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED}"));
-    let past = answers::list(&backups, &of, |backup| Some(PastBackup::new(&backup.into_inner()))).await;
+    let past = response_limits::list(&backups, &of, |backup| Some(PastBackup::new(&backup.into_inner()))).await;
     for past in outdated(past.map_err(ReconcileError::reading("EtcdBackups"))?, pruned) {
         match backups.delete(&past.name, &exactly(&past.uid, None)).await {
             Err(kube::Error::Api(status)) if status.is_not_found() || status.is_conflict() => {}

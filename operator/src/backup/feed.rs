@@ -15,9 +15,9 @@ use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::names::CLUSTER_LABEL;
 use muster_api::workload::DIFFERING;
 
-use crate::readable::{self, Readable};
-use crate::service::watches::Watches;
-use crate::sources::{Kind, events};
+use crate::cluster::watch::{Kind, events};
+use crate::k8s::lenient::{self, Readable};
+use crate::k8s::watch_health::Watches;
 
 /// A namespace, and a name in it.
 pub(super) type ObjectPlace = (String, String);
@@ -52,7 +52,7 @@ impl BackupFeed {
     {
         let scope = watcher::Config::default().labels(selector);
         working(self.watches.clone(), events(self.objects::<K>(), scope))
-            .map(move |event| Ok(mapped(readable::event(event), |object| key(&object, cluster))))
+            .map(move |event| Ok(mapped(lenient::event(event), |object| key(&object, cluster))))
     }
 
     /// Watches the metadata of objects with these labels.
@@ -65,7 +65,7 @@ impl BackupFeed {
             None => Api::all(self.client.clone()),
         };
         let scope = watcher::Config::default().labels(selector);
-        working(self.watches.clone(), events(api, scope)).map(readable::event)
+        working(self.watches.clone(), events(api, scope)).map(lenient::event)
     }
 }
 

@@ -15,9 +15,9 @@ use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, Certificate, Names};
 use muster_api::version::Version;
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
-use crate::build::pod::{confined, field, mount, quantities, unprivileged, value};
-use crate::certificates::key;
-use crate::platform::Users;
+use crate::cluster::build::pod::{confined, field, mount, quantities, unprivileged, value};
+use crate::k8s::platform::Users;
+use crate::pki::key;
 
 /// The place of a volume that is a store.
 const STORE_DIR: &str = "/backups";
@@ -41,7 +41,7 @@ const RESOLVE: &str = "resolve";
 
 /// A step of a restore, which is one Job.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum RestoreStep {
+pub(crate) enum RestoreStep {
     /// Find the key of a cluster's newest snapshot.
     Resolve { latest_of: String },
     /// Send a snapshot to the founding seat, which runs this version of etcd.
@@ -50,21 +50,21 @@ pub(super) enum RestoreStep {
 
 /// The parts of a Job that do not follow from its spec.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Setting<'a> {
-    pub(super) access: &'a Access,
+pub(crate) struct Setting<'a> {
+    pub(crate) access: &'a Access,
     /// Image with `muster-backup`.
-    pub(super) image: &'a str,
-    pub(super) users: Users,
+    pub(crate) image: &'a str,
+    pub(crate) users: Users,
 }
 
 impl Setting<'_> {
     /// The Job of one backup.
-    pub(super) fn backup(&self, name: &str, owner: OwnerReference, spec: &EtcdBackupSpec) -> Job {
+    pub(crate) fn backup(&self, name: &str, owner: OwnerReference, spec: &EtcdBackupSpec) -> Job {
         self.job(name, owner, self.save(spec, None))
     }
 
     /// The spec of a Job that makes a backup; with the name and the retention of its schedule, if it has one.
-    pub(super) fn save(&self, spec: &EtcdBackupSpec, schedule: Option<(&str, Option<&BackupRetention>)>) -> JobSpec {
+    pub(crate) fn save(&self, spec: &EtcdBackupSpec, schedule: Option<(&str, Option<&BackupRetention>)>) -> JobSpec {
         let names = &self.access.names;
         let mut arguments = vec![
             "--cluster".to_owned(),
@@ -103,7 +103,7 @@ impl Setting<'_> {
     }
 
     /// The Job for one step of a restore from `store`.
-    pub(super) fn restore(
+    pub(crate) fn restore(
         &self,
         owner: OwnerReference,
         restore: &Restore,
@@ -277,7 +277,7 @@ impl Work<'_> {
 }
 
 /// The labels of a Job, which is not one of the cluster's pods.
-pub(super) fn labels(names: &Names, schedule: Option<&str>) -> BTreeMap<String, String> {
+pub(crate) fn labels(names: &Names, schedule: Option<&str>) -> BTreeMap<String, String> {
     let mut labels = names.selector();
     labels.insert(BACKUP_OF.to_owned(), names.cluster().to_owned());
     labels.extend(schedule.map(|name| (BACKUP_SCHEDULE.to_owned(), name.to_owned())));

@@ -15,26 +15,24 @@ use muster_api::backup::EtcdBackup;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup_result::BackupFailure;
 
-use crate::obstacle::Obstacle;
+use crate::k8s::diagnose::Obstacle;
 
-mod access;
-mod active;
+pub(crate) mod access;
+pub(crate) mod active;
 pub(crate) mod controller;
-mod cron_job;
+pub(crate) mod cron_job;
 mod ended;
 mod feed;
-mod job;
-mod observe;
+pub(crate) mod job;
+pub(crate) mod observe;
 mod overdue;
 mod plan;
-mod reconcile;
-mod report;
-pub(crate) mod restore;
+pub(crate) mod reconcile;
+pub(crate) mod report;
 pub(crate) mod revive;
 mod schedule;
 #[cfg(test)]
 pub(crate) mod tests;
-pub(crate) mod upgrade;
 
 /// An EtcdBackup in the queue: its name, and its cluster as a label.
 type BackupKey = PartialObjectMeta<EtcdBackup>;
@@ -43,11 +41,11 @@ type ScheduleKey = PartialObjectMeta<EtcdBackupSchedule>;
 
 /// The cause for which a backup or a restore does not go on.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct BackupCause {
+pub(crate) struct BackupCause {
     /// One word of the table of reasons.
     reason: String,
     /// A sentence for people.
-    message: String,
+    pub(crate) message: String,
 }
 
 impl BackupCause {

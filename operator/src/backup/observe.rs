@@ -13,49 +13,49 @@ use muster_api::backup_result::BackupResult;
 
 use super::BackupCause;
 use super::access::Reach;
-use crate::answers;
-use crate::context::Context;
-use crate::dereference::of_job;
-use crate::error::ReconcileError;
-use crate::obstacle::Obstacle;
-use crate::readable::Readable;
-use crate::stored;
+use crate::cluster::observe::of_job;
+use crate::k8s::decode;
+use crate::k8s::diagnose::Obstacle;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::response_limits;
+use crate::runtime::context::Context;
 
 /// A Job, and what its pods say.
 #[derive(Debug, Clone, Default)]
-pub(super) struct JobView {
-    pub(super) metadata: ObjectMeta,
-    pub(super) started: Option<Time>,
-    pub(super) end: Option<JobEnd>,
+pub(crate) struct JobView {
+    pub(crate) metadata: ObjectMeta,
+    pub(crate) started: Option<Time>,
+    pub(crate) end: Option<JobEnd>,
     /// True if a container of it works at the moment.
-    pub(super) works: bool,
+    pub(crate) works: bool,
     /// The last words of the newest pod that has left any.
-    pub(super) words: Option<BackupResult>,
+    pub(crate) words: Option<BackupResult>,
     /// The obstacle that keeps its newest pod from running, or has ended it.
-    pub(super) obstacle: Option<Obstacle>,
+    pub(crate) obstacle: Option<Obstacle>,
 }
 
 /// The end of a Job.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct JobEnd {
-    pub(super) at: Option<Time>,
+pub(crate) struct JobEnd {
+    pub(crate) at: Option<Time>,
     /// Kubernetes' words, if it has failed for good.
-    pub(super) failure: Option<String>,
+    pub(crate) failure: Option<String>,
 }
 
 /// Reads whether a cluster can be backed up, and how its members are reached.
 ///
 /// # Errors
 /// A request failed.
-pub(super) async fn reach(context: &Context, namespace: &str, name: &str) -> Result<Reach, ReconcileError> {
-    let clusters = stored::clusters(&context.client, namespace);
+pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Result<Reach, ReconcileError> {
+    let clusters = decode::clusters(&context.client, namespace);
     let sets: Api<Readable<StatefulSet>> = Api::namespaced(context.client.clone(), namespace);
     let (cluster, set) = futures::try_join!(
         clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
         sets.get_opt(name).map_err(ReconcileError::reading("StatefulSet")),
     )?;
     let cluster = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none());
-    let cluster = match cluster.map(|cluster| stored::read(cluster.into_inner())).transpose() {
+    let cluster = match cluster.map(|cluster| decode::read(cluster.into_inner())).transpose() {
         Ok(cluster) => cluster,
         Err(unreadable) => {
             let message = format!("EtcdCluster {name}: {unreadable}.");
@@ -70,7 +70,7 @@ pub(super) async fn reach(context: &Context, namespace: &str, name: &str) -> Res
 ///
 /// # Errors
 /// A request failed.
-pub(super) async fn job(context: &Context, namespace: &str, name: &str) -> Result<Option<JobView>, ReconcileError> {
+pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Result<Option<JobView>, ReconcileError> {
     let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
     let found = jobs.get_opt(name).await.map_err(ReconcileError::reading("Job"))?;
     let Some(job) = found.map(Readable::into_inner) else {
@@ -96,7 +96,7 @@ pub(super) async fn job(context: &Context, namespace: &str, name: &str) -> Resul
             }
         })
     };
-    let mut pods = answers::list(&pods, &of, owned)
+    let mut pods = response_limits::list(&pods, &of, owned)
         .await
         .map_err(ReconcileError::reading("pods"))?;
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.creation_timestamp()));

@@ -96,7 +96,7 @@ mod tests {
 
     use super::*;
     use crate::backup::tests::schedule;
-    use crate::obstacle::Obstacle;
+    use crate::k8s::diagnose::Obstacle;
     use muster_api::Reason;
 
     fn time(text: &str) -> Timestamp {

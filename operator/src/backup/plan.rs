@@ -112,7 +112,7 @@ mod tests {
 
     use super::*;
     use crate::backup::observe::JobEnd;
-    use crate::obstacle::Obstacle;
+    use crate::k8s::diagnose::Obstacle;
 
     fn now() -> Time {
         Time(Timestamp::UNIX_EPOCH)

@@ -20,11 +20,11 @@ use super::feed::place;
 use super::job::Setting;
 use super::observe::{self, JobView};
 use super::{BackupCause, BackupKey, ended, plan};
-use crate::context::Context;
-use crate::error::ReconcileError;
-use crate::ownership::controller;
-use crate::readable::Readable;
-use crate::stored::decode;
+use crate::k8s::decode::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::controller;
+use crate::runtime::context::Context;
 
 /// The pause of looks at a backup whose cluster cannot be backed up yet.
 const WAIT: Duration = Duration::from_secs(30);
@@ -87,7 +87,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
 }
 
 /// The stored objects of a kind of our own: none is decoded before it is looked at.
-pub(super) fn objects<K>(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>>
+pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
 {
@@ -165,7 +165,7 @@ async fn begin(
 }
 
 /// Creates a Job. One that is there already is looked at next.
-pub(super) async fn create(context: &Context, namespace: &str, job: Job) -> Result<(), ReconcileError> {
+pub(crate) async fn create(context: &Context, namespace: &str, job: Job) -> Result<(), ReconcileError> {
     let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
     let parameters = PostParams {
         field_manager: Some(OPERATOR_MANAGER.into()),

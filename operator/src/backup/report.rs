@@ -15,12 +15,12 @@ use muster_api::status::LastBackup;
 use serde_json::json;
 
 use super::active;
-use crate::apply::apply_status;
-use crate::conditions::{BACKED_UP, Finding};
-use crate::context::Context;
-use crate::error::ReconcileError;
-use crate::events::event;
-use crate::stored;
+use crate::cluster::apply::apply_status;
+use crate::cluster::status::events::event;
+use crate::k8s::conditions::{BACKED_UP, Finding};
+use crate::k8s::decode;
+use crate::k8s::error::ReconcileError;
+use crate::runtime::context::Context;
 
 /// Tells a cluster how its last backup ended, if the cluster is still there.
 ///
@@ -60,7 +60,7 @@ pub(super) async fn report(
 }
 
 /// True if the backup has a snapshot that no quorum confirmed. It counts as a failure wherever a good backup is asked for.
-pub(super) fn is_doubtful(status: &EtcdBackupStatus) -> bool {
+pub(crate) fn is_doubtful(status: &EtcdBackupStatus) -> bool {
     status.snapshot.as_ref().is_some_and(|snapshot| snapshot.doubtful)
 }
 
@@ -96,9 +96,9 @@ pub(super) async fn overdue(
 }
 
 async fn find(context: &Context, namespace: &str, cluster: &str) -> Result<Option<EtcdCluster>, ReconcileError> {
-    let found = stored::clusters(&context.client, namespace).get_opt(cluster).await;
+    let found = decode::clusters(&context.client, namespace).get_opt(cluster).await;
     let found = found.map_err(ReconcileError::reading("EtcdCluster"))?;
-    Ok(found.map(|found| match stored::read(found.into_inner()) {
+    Ok(found.map(|found| match decode::read(found.into_inner()) {
         Ok(cluster) => cluster,
         Err(unreadable) => unreadable.cluster,
     }))

@@ -15,17 +15,17 @@ use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
 use serde_json::json;
 
 use super::reconcile::objects;
-use crate::answers;
-use crate::apply::merging;
-use crate::error::ReconcileError;
-use crate::readable::Readable;
-use crate::stored::decode;
+use crate::cluster::apply::merging;
+use crate::k8s::decode::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::response_limits;
 
 /// The pause before a watch that has failed begins again.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// The status of a stored EtcdBackup: its own, or the one that it had before it was restored.
-pub(super) fn status(backup: &DynamicObject) -> EtcdBackupStatus {
+pub(crate) fn status(backup: &DynamicObject) -> EtcdBackupStatus {
     let own = decode::<EtcdBackupStatus>("status", &backup.data["status"]).unwrap_or_default();
     if own.phase.is_some() {
         return own;
@@ -97,7 +97,7 @@ pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
         (backup.data["status"]["phase"].is_null() || !backup.annotations().contains_key(BACKUP_RESULT))
             .then_some(backup)
     };
-    match answers::list(&backups, &finished, incomplete).await {
+    match response_limits::list(&backups, &finished, incomplete).await {
         Ok(found) => {
             for backup in found {
                 repair(client, &backup).await;

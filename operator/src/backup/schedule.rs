@@ -19,13 +19,13 @@ use super::feed::place;
 use super::job::Setting;
 use super::reconcile::objects;
 use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
-use crate::answers;
-use crate::apply::merging;
-use crate::context::Context;
-use crate::error::ReconcileError;
-use crate::ownership::{belongs_to, controller};
-use crate::readable::Readable;
-use crate::stored::decode;
+use crate::cluster::apply::merging;
+use crate::k8s::decode::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{belongs_to, controller};
+use crate::k8s::response_limits;
+use crate::runtime::context::Context;
 
 /// Bytes of an EtcdBackup's spec in a Job's annotation.
 const LONGEST_SPEC: usize = 64 << 10;
@@ -87,7 +87,7 @@ async fn record(
 ) -> Result<(Option<(String, Option<Time>)>, Option<String>), ReconcileError> {
     let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
     let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},!{BACKUP_ENDED}"));
-    let mut jobs = answers::list(&jobs, &of, |job| Some(slim(job.into_inner().metadata)))
+    let mut jobs = response_limits::list(&jobs, &of, |job| Some(slim(job.into_inner().metadata)))
         .await
         .map_err(ReconcileError::reading("Jobs"))?;
     let backups = objects::<EtcdBackup>(&context.client, namespace);

@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 use super::access::Access;
 use super::cron_job;
 use super::job::{RestoreStep, Setting};
-use crate::plan::size;
-use crate::plan::size_input::SizeInput;
-use crate::platform::Users;
-use crate::{build, validate};
+use crate::cluster::plan::size;
+use crate::cluster::plan::size_input::SizeInput;
+use crate::cluster::{build, spec};
+use crate::k8s::platform::Users;
 
 /// A cluster `db` in the namespace `prod`, and its StatefulSet with that many pods.
 pub(super) fn cluster(pods: u32, tls: bool) -> (EtcdCluster, StatefulSet) {
@@ -24,7 +24,7 @@ pub(super) fn cluster(pods: u32, tls: bool) -> (EtcdCluster, StatefulSet) {
     cluster.metadata.namespace = Some("prod".into());
     cluster.metadata.uid = Some("u1".into());
     cluster.spec.tls = tls.then(Tls::default);
-    let mut valid = validate::spec("db", &cluster.spec).unwrap();
+    let mut valid = spec::spec("db", &cluster.spec).unwrap();
     valid.pods.trust = tls.then(|| "t".to_owned());
     let size = size::plan(&SizeInput {
         size: pods,
@@ -35,7 +35,7 @@ pub(super) fn cluster(pods: u32, tls: bool) -> (EtcdCluster, StatefulSet) {
     (cluster, set)
 }
 
-pub(super) fn access(pods: u32, tls: bool) -> Access {
+pub(crate) fn access(pods: u32, tls: bool) -> Access {
     let (cluster, set) = cluster(pods, tls);
     Access::new(&cluster, &set)
 }
@@ -58,7 +58,7 @@ fn with_setting<T>(build: impl FnOnce(Setting<'_>) -> T) -> T {
 }
 
 /// The schedule `nightly`, which keeps seven snapshots.
-pub(super) fn schedule() -> EtcdBackupSchedule {
+pub(crate) fn schedule() -> EtcdBackupSchedule {
     let spec = json!({
         "schedule": "0 3 * * *", "retention": { "last": 7, "monthly": 2 },
         "template": { "clusterName": "db", "store": { "url": "s3://bucket/etcd" } },
@@ -145,7 +145,7 @@ fn a_snapshot_is_tried_with_the_etcd_of_the_cluster() {
         install.args.as_deref(),
         Some(&["install".to_owned(), "/trial".to_owned()][..])
     );
-    let etcd = build::template(&validate::spec("db", &EtcdClusterSpec::of_size(3)).unwrap(), "agent:1");
+    let etcd = build::template(&spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap(), "agent:1");
     assert_eq!(backup.image, etcd.pod.spec.unwrap().containers[0].image);
     assert_eq!(
         backup.command.as_deref(),

@@ -8,10 +8,10 @@ use muster_api::names::Certificate;
 use muster_api::tls::Tls;
 
 use super::{manifest, yaml};
-use crate::build::metadata;
-use crate::certificates::{Data, Request, Running, Secrets, advance};
 use crate::cli::NewCertificates;
-use crate::validate;
+use crate::cluster::build::metadata;
+use crate::cluster::spec;
+use crate::pki::{Data, Request, Running, Secrets, advance};
 
 /// Returns the manifest.
 ///
@@ -26,7 +26,7 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
         }),
         ..EtcdClusterSpec::of_size(1)
     };
-    let mut cluster = validate::spec(&wanted.name, &spec)?;
+    let mut cluster = spec::spec(&wanted.name, &spec)?;
     cluster.namespace = Some(wanted.namespace.clone());
     let plan = cluster.tls.as_ref().ok_or_else(|| anyhow::anyhow!("no TLS"))?;
     let request = Request::new(&cluster.names, &wanted.namespace, &wanted.cluster_domain, plan);

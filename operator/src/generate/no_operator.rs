@@ -10,11 +10,11 @@ use muster_api::cluster::EtcdClusterSpec;
 use muster_api::tls::Tls;
 
 use super::{manifest, yaml};
-use crate::build::{self, birth_record};
 use crate::cli::AGENT_IMAGE;
-use crate::plan::size;
-use crate::plan::size_input::SizeInput;
-use crate::validate;
+use crate::cluster::build::{self, birth_record};
+use crate::cluster::plan::size;
+use crate::cluster::plan::size_input::SizeInput;
+use crate::cluster::spec;
 
 /// The cluster's name.
 const NAME: &str = "etcd";
@@ -51,7 +51,7 @@ fn cluster(comment: &str, tls: Option<Tls>) -> anyhow::Result<String> {
         tls,
         ..EtcdClusterSpec::of_size(1)
     };
-    let mut cluster = validate::spec(NAME, &spec)?;
+    let mut cluster = spec::spec(NAME, &spec)?;
     cluster.pods.trust = cluster.transport.has_tls().then(String::new);
     let plan = size::plan(&SizeInput {
         size: cluster.size,

@@ -14,8 +14,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::{manifest, rights, yaml};
-use crate::build::pod::value;
 use crate::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
+use crate::cluster::build::pod::value;
 
 pub(super) const NAME: &str = "muster-operator";
 pub(super) const NAMESPACE: &str = "muster-system";

@@ -157,7 +157,7 @@ fn labels_legacy_record() -> String {
     )
 }
 
-/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::legacy::is_claim`].
+/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::cluster::observe::format_v1::is_claim`].
 fn is_legacy_claim() -> String {
     let labels = "oldObject.metadata.labels";
     format!(

@@ -4,7 +4,7 @@
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use muster_api::names::GROUP;
 
-use crate::service::lease;
+use crate::runtime::lease;
 
 /// The rights in the namespaces of EtcdClusters.
 pub(super) fn of_clusters() -> Vec<PolicyRule> {
@@ -117,8 +117,8 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
-    use crate::build;
-    use crate::validate::{self, ValidatedCluster};
+    use crate::cluster::build;
+    use crate::cluster::spec::{self, ValidatedCluster};
 
     /// Each group, resource and verb of a rule.
     fn single(rules: &[PolicyRule]) -> Vec<(String, String, String)> {
@@ -139,7 +139,7 @@ mod tests {
     fn the_operator_has_what_it_gives_to_agents() {
         let cluster = ValidatedCluster {
             owner: Some(OwnerReference::default()),
-            ..validate::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
+            ..spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
         };
         let given = build::dependents(&cluster).role.rules.unwrap();
         let own = single(&of_clusters());

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::places::{argument, entries, filled, lasting_place, place};
 use super::{RELEASE, documents, text};
-use crate::build::pod::value;
+use crate::cluster::build::pod::value;
 use crate::generate::operator::{Installation, NAMESPACES, labels};
 use crate::generate::yaml;
 

@@ -9,8 +9,8 @@ use muster_api::cluster::EtcdClusterSpec;
 use muster_api::names::CLUSTER_LABEL;
 
 use super::{list, policy, validation, writes};
-use crate::build;
-use crate::validate::{self, ValidatedCluster};
+use crate::cluster::build;
+use crate::cluster::spec::{self, ValidatedCluster};
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 /// The name of the cluster whose Role is the model. Each name in its rules begins with it.
@@ -20,7 +20,7 @@ const MODEL: &str = "model";
 pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
     let model = ValidatedCluster {
         owner: Some(OwnerReference::default()),
-        ..validate::spec(MODEL, &EtcdClusterSpec::of_size(1))?
+        ..spec::spec(MODEL, &EtcdClusterSpec::of_size(1))?
     };
     let rules = build::dependents(&model).role.rules.unwrap_or_default();
     let known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();

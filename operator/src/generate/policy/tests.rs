@@ -12,10 +12,10 @@ use serde_json::{Value, json};
 
 use super::pods::{APP_ARMOR, of_pods};
 use super::*;
-use crate::plan::size;
-use crate::plan::size_input::SizeInput;
-use crate::validate::ValidatedCluster;
-use crate::{build, validate};
+use crate::cluster::plan::size;
+use crate::cluster::plan::size_input::SizeInput;
+use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::{build, spec};
 
 /// The sentences with which a policy refuses a request.
 fn refused(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value, request: AdmissionRequest) -> Vec<String> {
@@ -72,7 +72,7 @@ fn cluster() -> ValidatedCluster {
     ValidatedCluster {
         namespace: Some("ns".into()),
         owner: Some(OwnerReference::default()),
-        ..validate::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
+        ..spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
     }
 }
 

@@ -1,0 +1,121 @@
+//! Adoption of the size that somebody gave the StatefulSet. Client required.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kube::ResourceExt;
+use kube::api::Patch;
+use kube::core::Status;
+use muster_api::cluster::EtcdCluster;
+use serde_json::json;
+
+use super::{Target, merging};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::{decode, managed_fields};
+
+impl Target<'_> {
+    /// Gives the EtcdCluster the size that somebody gave its StatefulSet, unless its own size has changed since it was
+    /// read. Returns the metadata that it has then.
+    ///
+    /// Agents write the status all the time while a cluster is scaled: a precondition on the whole object would fail again
+    /// and again.
+    pub(crate) async fn adopt(&self, cluster: &EtcdCluster, size: u32) -> Result<ObjectMeta, ReconcileError> {
+        let what = format!("set the size of EtcdCluster {} to {size}", cluster.name_any());
+        let steps = json!([
+            { "op": "test", "path": "/spec/size", "value": cluster.spec.size },
+            { "op": "replace", "path": "/spec/size", "value": size },
+        ]);
+        let steps = serde_json::from_value(steps).map_err(kube::Error::SerdeError);
+        let steps = steps.map_err(ReconcileError::writing(what.clone()))?;
+        let clusters = decode::clusters(self.client, self.namespace);
+        let patch = Patch::Json::<()>(steps);
+        let written = match clusters.patch(&cluster.name_any(), &merging(), &patch).await {
+            // A test that fails makes the whole patch invalid. So does an admission policy that refuses it.
+            Err(kube::Error::Api(status)) if status.is_invalid() => {
+                let now = clusters.get(&cluster.name_any()).await;
+                let now = now.map_err(ReconcileError::reading("EtcdCluster"))?;
+                let resized = now.0.data["spec"]["size"] != json!(cluster.spec.size);
+                Err(kube::Error::Api(if resized { conflict(*status) } else { status }))
+            }
+            written => written,
+        };
+        Ok(written.map_err(ReconcileError::writing(what))?.0.metadata)
+    }
+
+    /// Gives up the ownership of the size that [`Self::adopt`] wrote: the next server-side apply of the user, with
+    /// another size, would be refused for it. If somebody writes to the EtcdCluster at the same moment, the next
+    /// reconciliation does it.
+    pub(crate) async fn give_up_size(&self, cluster: &ObjectMeta) -> Result<(), ReconcileError> {
+        let Some(owners) = managed_fields::given_up(cluster.managed_fields.as_deref().unwrap_or_default()) else {
+            return Ok(());
+        };
+        let name = cluster.name.clone().unwrap_or_default();
+        let patch = json!({
+            "metadata": { "resourceVersion": cluster.resource_version, "managedFields": owners },
+        });
+        let clusters = decode::clusters(self.client, self.namespace);
+        let what = format!("give up the size of EtcdCluster {name}");
+        let written = clusters.patch(&name, &merging(), &Patch::Merge(patch)).await;
+        match written.map_err(ReconcileError::writing(what)) {
+            Err(error) if !error.is_conflict() => Err(error),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The status that says that somebody else was quicker.
+fn conflict(invalid: Status) -> Box<Status> {
+    Box::new(Status {
+        code: 409,
+        reason: "Conflict".to_owned(),
+        ..invalid
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::{Request, Response, StatusCode};
+    use kube::Client;
+    use kube::client::Body;
+    use muster_api::cluster::EtcdClusterSpec;
+
+    use super::*;
+    use crate::k8s::ownership::Claimant;
+
+    /// The error of the adoption of 5 instead of 3, if the API server calls it invalid and has that size afterwards.
+    async fn refused(size_then: i32) -> ReconcileError {
+        let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+        let client = Client::new(service, "ns");
+        let target = Target {
+            client: &client,
+            namespace: "ns",
+            cluster: Claimant { name: "db", uid: "u" },
+        };
+        let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
+        let invalid =
+            json!({ "kind": "Status", "status": "Failure", "message": "no", "reason": "Invalid", "code": 422 });
+        let now = json!({
+            "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster",
+            "metadata": { "name": "db" }, "spec": { "size": size_then },
+        });
+        let answering = async {
+            for (code, body) in [(StatusCode::UNPROCESSABLE_ENTITY, invalid), (StatusCode::OK, now)] {
+                let (_, send) = server.next_request().await.unwrap();
+                let body = Body::from(body.to_string().into_bytes());
+                send.send_response(Response::builder().status(code).body(body).unwrap());
+            }
+            std::future::pending().await
+        };
+        tokio::select! {
+            () = answering => unreachable!(),
+            adopted = target.adopt(&cluster, 5) => adopted.unwrap_err(),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_refused_adoption_is_a_conflict_only_if_the_size_has_changed() {
+        let conflict = refused(4).await;
+        assert!(conflict.is_conflict(), "{conflict}");
+        let refusal = refused(3).await;
+        assert!(!refusal.is_conflict(), "{refusal}");
+        assert_eq!(refusal.refused(), Some("no"));
+    }
+}

@@ -1,0 +1,190 @@
+//! The Secrets with a cluster's certificates.
+
+use std::collections::BTreeMap;
+
+use futures::TryFutureExt;
+use futures::future::try_join_all;
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{Patch, PatchParams, PostParams};
+use kube::{Api, ResourceExt};
+use muster_api::names::{Certificate, OPERATOR_MANAGER};
+
+use super::Target;
+use crate::cluster::build;
+use crate::cluster::spec::{TlsPlan, ValidatedCluster};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{self, Blocked};
+use crate::pki::{Data, FirstEnd, Noted, Request, Running, Secrets, advance, later, longest_pause, take};
+
+impl Target<'_> {
+    /// Looks at the Secrets, makes the steps that are due, and returns the state to note.
+    ///
+    /// # Errors
+    /// A Secret of one of the names belongs to somebody else, or a request failed.
+    pub(crate) async fn certificates(
+        &self,
+        cluster: &ValidatedCluster,
+        plan: &TlsPlan,
+        running: &Running,
+        domain: &str,
+    ) -> Result<Noted, ReconcileError> {
+        let (secrets, names) = (self.secrets(), cluster.names.secrets());
+        let found = self.read_secrets(cluster, &names).await?;
+        let mut before = found.iter().map(|secret| secret.as_ref().map(data));
+        let before = Secrets {
+            authority: before.next().flatten(),
+            certificates: Certificate::ALL
+                .into_iter()
+                .zip(before)
+                .filter_map(|(which, data)| Some((which, data?)))
+                .collect(),
+        };
+        let request = Request::new(&cluster.names, self.namespace, domain, plan);
+        let now = Timestamp::now();
+        let next = match self.sources(cluster, &plan.maker, &request, &secrets).await? {
+            Some(sources) => take(&before, &sources, &request, running, now),
+            None => advance(&before, &request, running, plan.renewal.as_deref(), now)?,
+        };
+        // The authority first: a certificate whose authority was never stored would be made again.
+        let authority = next.secrets.authority.as_ref();
+        let authority = authority.filter(|data| before.authority.as_ref() != Some(data));
+        if let Some(data) = authority {
+            self.write_secret(&secrets, cluster, &names[0], found[0].as_ref(), data)
+                .await?;
+        }
+        let certificates = Certificate::ALL.into_iter().zip(names.iter().zip(&found).skip(1));
+        let changed = certificates.filter_map(|(which, (name, read))| {
+            let data = next.secrets.certificates.get(&which)?;
+            (before.certificates.get(&which) != Some(data)).then_some((name, read.as_ref(), data))
+        });
+        let writes = changed.map(|(name, read, data)| self.write_secret(&secrets, cluster, name, read, data));
+        try_join_all(writes).await?;
+        let is_missing = |certificate: &Certificate| !next.secrets.certificates.contains_key(certificate);
+        let incomplete = Certificate::MOUNTED.iter().any(is_missing);
+        // Pods that run are looked after all the same.
+        if *running == Running::Nothing && incomplete {
+            return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
+        }
+        let awaited = *running == Running::WithoutTls && incomplete;
+        Ok(Noted {
+            request: cluster.certificate_request(plan),
+            trust: if awaited { Noted::AWAITED.to_owned() } else { next.trust },
+            look: next.look.min(later(now, longest_pause(plan.life))),
+            end: if awaited { FirstEnd::NONE } else { next.end },
+            stuck: next.stuck,
+            problem: next.problem,
+            rotation: next.rotation,
+        })
+    }
+
+    /// Reads the Secrets of these names, and gives them and the root password the owner that the retention policy asks for.
+    async fn read_secrets(
+        &self,
+        cluster: &ValidatedCluster,
+        names: &[String],
+    ) -> Result<Vec<Option<Secret>>, ReconcileError> {
+        let secrets = self.secrets();
+        let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
+        let read = read.map_err(ReconcileError::reading("certificates")).await?;
+        for Readable(secret) in read.iter().flatten() {
+            ownership::check("Secret", &secret.metadata, self.cluster)?;
+        }
+        let mut found = Vec::new();
+        for secret in read {
+            found.push(match secret {
+                Some(Readable(secret)) => Some(self.set_owner(secret, cluster.data_owner()).await?),
+                None => None,
+            });
+        }
+        self.set_owner_of(&cluster.names.root_password(), cluster.data_owner())
+            .await?;
+        Ok(found)
+    }
+
+    /// Makes sure that there is a password for etcd's user root. The one that is there stays, whoever keeps the Secret: people
+    /// and other controllers may have chosen it.
+    ///
+    /// # Errors
+    /// A Secret of the name has no password or is about to go, or a request failed.
+    pub(crate) async fn root_password(&self, cluster: &ValidatedCluster) -> Result<(), ReconcileError> {
+        let secrets = self.secrets();
+        let name = cluster.names.root_password();
+        let found = secrets
+            .get_opt(&name)
+            .map_err(ReconcileError::reading("Secret"))
+            .await?;
+        if let Some(secret) = found.map(Readable::into_inner) {
+            let ours = match ownership::check("Secret", &secret.metadata, self.cluster) {
+                Err(Blocked::Foreign { .. }) => false,
+                checked => checked.map(|()| true)?,
+            };
+            if !build::root_password::is_in(&secret) {
+                return Err(ReconcileError::NoPassword(name));
+            }
+            if ours {
+                self.set_owner(secret, cluster.data_owner()).await?;
+            }
+            return Ok(());
+        }
+        let wanted = Readable(build::root_password::build(cluster));
+        let failed = ReconcileError::writing(format!("create Secret {name}"));
+        secrets.create(&as_operator(), &wanted).map_err(failed).await?;
+        Ok(())
+    }
+
+    /// Writes a Secret, unless somebody else has written it since it was read.
+    async fn write_secret(
+        &self,
+        secrets: &Api<Readable<Secret>>,
+        cluster: &ValidatedCluster,
+        name: &str,
+        read: Option<&Secret>,
+        data: &Data,
+    ) -> Result<(), ReconcileError> {
+        let mut metadata = build::data_metadata(cluster, name);
+        metadata.resource_version = read.and_then(ResourceExt::resource_version);
+        let bytes = data
+            .iter()
+            .map(|(key, text)| (key.clone(), ByteString(text.clone().into_bytes())));
+        let secret = Secret {
+            metadata,
+            data: Some(bytes.collect()),
+            type_: Some("kubernetes.io/tls".into()),
+            ..Secret::default()
+        };
+        let failed = ReconcileError::writing(format!("write Secret {name}"));
+        match read {
+            None => {
+                secrets
+                    .create(&as_operator(), &Readable(secret))
+                    .map_err(failed)
+                    .await?;
+            }
+            Some(_) => {
+                let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
+                secrets
+                    .patch(name, &parameters, &Patch::Apply(&secret))
+                    .map_err(failed)
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn as_operator() -> PostParams {
+    PostParams {
+        field_manager: Some(OPERATOR_MANAGER.into()),
+        ..PostParams::default()
+    }
+}
+
+/// A Secret's data; what is no text is nothing.
+pub(super) fn data(secret: &Secret) -> Data {
+    let texts = secret.data.iter().flatten();
+    let texts = texts.filter_map(|(key, bytes)| Some((key.clone(), String::from_utf8(bytes.0.clone()).ok()?)));
+    texts.collect::<BTreeMap<_, _>>()
+}

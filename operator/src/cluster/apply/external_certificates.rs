@@ -1,0 +1,95 @@
+//! The certificates that others make for a cluster: asked for, and read.
+
+use std::collections::BTreeMap;
+
+use futures::future::{join_all, try_join_all};
+use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::{Api, ResourceExt};
+use muster_api::names::{Certificate, OPERATOR_MANAGER};
+use muster_api::tls::IssuerRef;
+
+use super::Target;
+use super::certificates::data;
+use crate::cluster::build::certificate;
+use crate::cluster::spec::{CertificateMaker, ValidatedCluster};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership;
+use crate::pki::{Issuance, Request, Source};
+
+impl Target<'_> {
+    /// The Secrets of others for this cluster; none if the operator makes the certificates itself.
+    ///
+    /// # Errors
+    /// A Secret could not be read.
+    pub(super) async fn sources(
+        &self,
+        cluster: &ValidatedCluster,
+        maker: &CertificateMaker,
+        request: &Request,
+        secrets: &Api<Readable<Secret>>,
+    ) -> Result<Option<BTreeMap<Certificate, Source>>, ReconcileError> {
+        let named: Vec<(Certificate, String, Issuance)> = match maker {
+            CertificateMaker::Operator => return Ok(None),
+            CertificateMaker::Person(secrets) => [
+                (Certificate::Server, &secrets.server),
+                (Certificate::Peer, &secrets.peer),
+                (Certificate::Agent, &secrets.agent),
+            ]
+            .map(|(certificate, name)| (certificate, name.clone(), Issuance::Done))
+            .into(),
+            CertificateMaker::CertManager(issuer) => {
+                let asked = Certificate::ALL.map(|certificate| self.ask(cluster, request, issuer, certificate));
+                let issuance = join_all(asked).await;
+                let names = Certificate::ALL.map(|certificate| (certificate, cluster.names.issued(certificate)));
+                let all = names.into_iter().zip(issuance);
+                all.map(|((certificate, name), issuance)| (certificate, name, issuance))
+                    .collect()
+            }
+        };
+        let read = named.into_iter().map(async |(certificate, name, issuance)| {
+            let found = secrets
+                .get_opt(&name)
+                .await
+                .map_err(ReconcileError::reading("certificates"))?;
+            let data = found.map(|secret| data(&secret.into_inner()));
+            Ok::<_, ReconcileError>((certificate, Source { name, data, issuance }))
+        });
+        Ok(Some(try_join_all(read).await?.into_iter().collect()))
+    }
+
+    /// Asks cert-manager for a certificate; returns how far it is. A cluster that has its certificates does not depend on
+    /// cert-manager's answer.
+    async fn ask(
+        &self,
+        cluster: &ValidatedCluster,
+        request: &Request,
+        issuer: &IssuerRef,
+        certificate: Certificate,
+    ) -> Issuance {
+        let wanted = certificate::build(cluster, request, issuer, certificate);
+        match self.apply_certificate(&wanted).await {
+            Ok(written) => Issuance::of(&written, Timestamp::now()),
+            Err(error) => Issuance::Waits(error.to_string()),
+        }
+    }
+
+    async fn apply_certificate(&self, wanted: &DynamicObject) -> Result<DynamicObject, ReconcileError> {
+        let name = wanted.name_any();
+        let api: Api<DynamicObject> = Api::namespaced_with(self.client.clone(), self.namespace, &certificate::kind());
+        let existing = api.get_opt(&name).await;
+        if let Some(existing) = existing.map_err(ReconcileError::reading("Certificates"))? {
+            ownership::check("Certificate", &existing.metadata, self.cluster)?;
+        }
+        let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
+        let written = api.patch(&name, &parameters, &Patch::Apply(wanted)).await;
+        written.map_err(|error| match &error {
+            kube::Error::Api(status) if status.is_not_found() => ReconcileError::Uncertified(
+                "this Kubernetes knows no Certificate of cert-manager.io/v1: install cert-manager".into(),
+            ),
+            _ => ReconcileError::writing(format!("apply Certificate {name}"))(error),
+        })
+    }
+}

@@ -1,0 +1,344 @@
+//! Writes what was built. Client required.
+//!
+//! [`Prepared`] becomes [`Applied`] only by being applied, and a status of a
+//! healthy reconciliation can only be rendered from what was applied.
+
+use std::fmt::Debug;
+
+use futures::TryFutureExt;
+use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{DeleteParams, DynamicObject, PartialObjectMeta, Patch, PatchParams, PostParams, Preconditions};
+use kube::{Api, Client, Resource, ResourceExt};
+use muster_api::birth::key;
+use muster_api::names::OPERATOR_MANAGER;
+use muster_api::workload::{DEPENDENTS, POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use crate::cluster::build::Dependents;
+use crate::cluster::build::fingerprint::{Dependent, Versions};
+use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::{decode, template_digest};
+
+mod adopt;
+mod certificates;
+mod cleanup;
+pub(crate) mod evict;
+mod external_certificates;
+mod network_policy;
+mod pvcs;
+pub(crate) mod restore;
+mod secret_owners;
+#[cfg(test)]
+mod tests;
+pub(crate) mod upgrade_backup;
+
+/// The objects as they are now.
+#[derive(Debug)]
+pub(crate) struct Applied {
+    set: StatefulSet,
+    written: bool,
+}
+
+impl Applied {
+    /// The objects of a preparation that needs no write; none if it needs one.
+    pub(crate) fn unchanged(prepared: Prepared) -> Option<Self> {
+        match prepared {
+            Prepared {
+                dependents: None,
+                record: RecordWrite::None,
+                set: SetWrite::Keep(set),
+                ..
+            } => Some(Self {
+                set: *set,
+                written: false,
+            }),
+            _ => None,
+        }
+    }
+
+    /// The StatefulSet as the API server has it.
+    pub(crate) fn set(&self) -> &StatefulSet {
+        &self.set
+    }
+
+    /// True if the StatefulSet was written.
+    pub(crate) fn written(&self) -> bool {
+        self.written
+    }
+}
+
+/// The place where objects are written, and the EtcdCluster on whose behalf.
+#[derive(Clone)]
+pub(crate) struct Target<'a> {
+    pub(crate) client: &'a Client,
+    pub(crate) namespace: &'a str,
+    pub(crate) cluster: Claimant<'a>,
+}
+
+/// The StatefulSet with the fingerprint of the dependents that were just written, if they were.
+fn marked(mut set: Box<StatefulSet>, fingerprint: Option<String>) -> Box<StatefulSet> {
+    if let Some(new) = fingerprint {
+        set.annotations_mut().insert(DEPENDENTS.to_owned(), new);
+    }
+    set
+}
+
+impl Target<'_> {
+    /// Writes everything, in the order in which pods will need it.
+    ///
+    /// # Errors
+    /// An object of one of the names belongs to somebody else, or a request failed.
+    pub(crate) async fn apply(&self, prepared: Prepared) -> Result<Applied, ReconcileError> {
+        let fingerprint = match &prepared.dependents {
+            Some(objects) => self.apply_dependents(objects).await?,
+            None => None,
+        };
+        self.write_record(prepared.record).await?;
+        self.create_claims(prepared.claims).await?;
+        match prepared.set {
+            SetWrite::Keep(set) => Ok(Applied {
+                set: match fingerprint.filter(|new| set.annotations().get(DEPENDENTS) != Some(new)) {
+                    Some(new) => {
+                        let annotations = json!({ DEPENDENTS: new });
+                        let version = set.resource_version();
+                        let patch = json!({ "metadata": { "resourceVersion": version, "annotations": annotations } });
+                        self.annotate_set(&set, patch).await?
+                    }
+                    None => *set,
+                },
+                written: false,
+            }),
+            SetWrite::Apply(wanted) => {
+                let read = wanted.resource_version();
+                let set = self.apply_set(&marked(wanted, fingerprint)).await?;
+                let written = set.resource_version() != read;
+                Ok(Applied { set, written })
+            }
+            SetWrite::PutBack { owners, mut wanted } => {
+                wanted.metadata.resource_version = self.take_over(&wanted, owners).await?;
+                Ok(Applied {
+                    set: self.apply_set(&marked(wanted, fingerprint)).await?,
+                    written: true,
+                })
+            }
+        }
+    }
+
+    /// Makes the operator the owner of what others wrote into the StatefulSet's spec, so that applying it removes that.
+    /// Returns the resource version that it has then.
+    async fn take_over(
+        &self,
+        read: &StatefulSet,
+        owners: Vec<ManagedFieldsEntry>,
+    ) -> Result<Option<String>, ReconcileError> {
+        let name = read.name_any();
+        let patch = json!({
+            "metadata": { "resourceVersion": read.resource_version(), "managedFields": owners },
+        });
+        let sets: Api<Readable<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
+        let what = format!("take over the fields of StatefulSet {name}");
+        let written = sets.patch(&name, &merging(), &Patch::Merge(patch)).await;
+        Ok(written.map_err(ReconcileError::writing(what))?.resource_version())
+    }
+
+    /// Applies the StatefulSet, notes the digest of the template that it has then, and withdraws a shrink that is not
+    /// wanted. Applying removes only what the operator itself has applied, and seats leave whoever announced it.
+    async fn apply_set(&self, wanted: &StatefulSet) -> Result<StatefulSet, ReconcileError> {
+        let set = self.server_side_apply(wanted).await?;
+        let mut patch = json!({});
+        if let Some(note) = template_digest::to_note(&set) {
+            // Whatever has happened since: it is about what was written.
+            patch["metadata"]["annotations"][POD_TEMPLATE] = note.into();
+        }
+        if !wanted.annotations().contains_key(SHRINK) && set.annotations().contains_key(SHRINK) {
+            patch["metadata"]["resourceVersion"] = set.resource_version().into();
+            patch["metadata"]["annotations"][SHRINK] = Value::Null;
+            patch["metadata"]["annotations"][SHRINK_GENERATION] = Value::Null;
+        }
+        if patch == json!({}) {
+            return Ok(set);
+        }
+        self.annotate_set(&set, patch).await
+    }
+
+    /// Has Kubernetes look again for pods to make.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn miss_pods(&self, set: &StatefulSet) -> Result<(), ReconcileError> {
+        let annotations = json!({ PODS_MISSED: Timestamp::now().to_string() });
+        let patch = json!({ "metadata": { "annotations": annotations } });
+        self.annotate_set(set, patch).await.map(drop)
+    }
+
+    async fn annotate_set(&self, set: &StatefulSet, patch: Value) -> Result<StatefulSet, ReconcileError> {
+        let sets: Api<Readable<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
+        let what = format!("annotate StatefulSet {}", set.name_any());
+        sets.patch(&set.name_any(), &merging(), &Patch::Merge(patch))
+            .map_ok(Readable::into_inner)
+            .map_err(ReconcileError::writing(what))
+            .await
+    }
+
+    async fn write_record(&self, write: RecordWrite) -> Result<(), ReconcileError> {
+        let records: Api<Readable<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
+        match write {
+            RecordWrite::None => Ok(()),
+            RecordWrite::Create(record) => {
+                let parameters = PostParams {
+                    field_manager: Some(OPERATOR_MANAGER.into()),
+                    ..PostParams::default()
+                };
+                let what = format!("create ConfigMap {}", record.name_any());
+                records
+                    .create(&parameters, &Readable(record))
+                    .map_err(ReconcileError::writing(what))
+                    .await?;
+                Ok(())
+            }
+            RecordWrite::Claim { read, wanted, notes } => {
+                let owners = wanted.owner_references();
+                let mut patch = json!({
+                    "metadata": { "resourceVersion": read, "ownerReferences": owners, "labels": wanted.labels() },
+                    "data": { key::OWNER: self.cluster.uid },
+                });
+                for (key, value) in notes {
+                    patch["data"][key] = value.into();
+                }
+                let what = format!("take over ConfigMap {}", wanted.name_any());
+                self.patch_record(&wanted.name_any(), patch, what).await
+            }
+            RecordWrite::Note { read, name, notes } => {
+                let patch = json!({
+                    "metadata": { "resourceVersion": read },
+                    "data": notes,
+                });
+                let what = format!("note what the data needs in ConfigMap {name}");
+                self.patch_record(&name, patch, what).await
+            }
+        }
+    }
+
+    async fn patch_record(&self, name: &str, patch: Value, what: String) -> Result<(), ReconcileError> {
+        let records: Api<Readable<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
+        records
+            .patch(name, &merging(), &Patch::Merge(patch))
+            .map_err(ReconcileError::writing(what))
+            .await?;
+        Ok(())
+    }
+
+    /// Applies the dependents, or nothing if anything of those names belongs to
+    /// somebody else. Returns their fingerprint.
+    async fn apply_dependents(&self, objects: &Dependents) -> Result<Option<String>, ReconcileError> {
+        futures::try_join!(
+            self.check(&objects.account),
+            self.check(&objects.role),
+            self.check(&objects.binding),
+            self.check(&objects.peers),
+            self.check(&objects.clients),
+            self.check(&objects.budget),
+            self.check_policy(objects.policy.as_ref()),
+        )?;
+        let (account, role, peers, clients, budget, policy) = futures::try_join!(
+            self.server_side_apply(&objects.account),
+            self.server_side_apply(&objects.role),
+            self.server_side_apply(&objects.peers),
+            self.server_side_apply(&objects.clients),
+            self.server_side_apply(&objects.budget),
+            self.apply_policy(objects.policy.as_ref()),
+        )?;
+        // Kubernetes looks the role up before it binds it.
+        let binding = self.server_side_apply(&objects.binding).await?;
+        let mut versions = Versions::default();
+        for (which, metadata) in [
+            (Dependent::Account, Some(&account.metadata)),
+            (Dependent::Role, Some(&role.metadata)),
+            (Dependent::Binding, Some(&binding.metadata)),
+            (Dependent::Peers, Some(&peers.metadata)),
+            (Dependent::Clients, Some(&clients.metadata)),
+            (Dependent::Budget, Some(&budget.metadata)),
+            (Dependent::Policy, policy.as_ref()),
+        ] {
+            versions.note(which, metadata);
+        }
+        Ok(versions.fingerprint(objects))
+    }
+
+    /// Refuses a name that an object of somebody else has.
+    async fn check<K>(&self, object: &K) -> Result<(), ReconcileError>
+    where
+        K: k8s_openapi::Resource
+            + Resource<DynamicType = (), Scope = NamespaceResourceScope>
+            + Clone
+            + Debug
+            + DeserializeOwned,
+    {
+        let api: Api<Readable<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
+        let existing = api.get_opt(&object.name_any()).await;
+        match existing.map_err(ReconcileError::reading(K::KIND))? {
+            Some(existing) => Ok(ownership::check(K::KIND, existing.meta(), self.cluster)?),
+            None => Ok(()),
+        }
+    }
+
+    async fn server_side_apply<K>(&self, object: &K) -> Result<K, ReconcileError>
+    where
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned + Serialize,
+    {
+        let api: Api<Readable<K>> = Api::namespaced(self.client.clone(), self.namespace);
+        let name = object.name_any();
+        let what = format!("apply {} {name}", K::kind(&()));
+        api.patch(
+            &name,
+            &PatchParams::apply(OPERATOR_MANAGER).force(),
+            &Patch::Apply(object),
+        )
+        .map_ok(Readable::into_inner)
+        .map_err(ReconcileError::writing(what))
+        .await
+    }
+}
+
+/// Server-side apply of one writer's part of an EtcdCluster's status.
+pub(crate) async fn apply_status(
+    client: &Client,
+    cluster: &impl ResourceExt,
+    manager: &str,
+    patch: &Value,
+) -> kube::Result<DynamicObject> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let api = decode::clusters(client, &namespace);
+    let parameters = PatchParams::apply(manager).force();
+    let (name, patch) = (cluster.name_any(), Patch::Apply(patch));
+    let written = api.patch_status(&name, &parameters, &patch).await;
+    written.map(Readable::into_inner)
+}
+
+/// The parameters of a merge patch in the operator's name.
+pub(crate) fn merging() -> PatchParams {
+    PatchParams {
+        field_manager: Some(OPERATOR_MANAGER.into()),
+        ..PatchParams::default()
+    }
+}
+
+/// The condition that only the object of that UID is deleted, and with a resource version only while it has that.
+pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams {
+    DeleteParams {
+        preconditions: Some(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: resource_version.map(str::to_owned),
+        }),
+        ..DeleteParams::default()
+    }
+}

@@ -1,0 +1,51 @@
+//! The NetworkPolicy, which is the one dependent that a spec may not want. Client required.
+
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::Api;
+use kube::api::{ObjectMeta, PartialObjectMeta};
+use muster_api::Names;
+
+use super::{Target, exactly};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{self, Blocked};
+
+impl Target<'_> {
+    /// Refuses a name that a NetworkPolicy of somebody else has, if there is to be one.
+    pub(super) async fn check_policy(&self, wanted: Option<&NetworkPolicy>) -> Result<(), ReconcileError> {
+        let Some(policy) = wanted else { return Ok(()) };
+        let mut checked = self.check(policy).await;
+        if let Err(ReconcileError::Blocked(Blocked::Foreign { advice, .. })) = &mut checked {
+            *advice = "delete it, or do without one of the cluster's own: spec.network.policy: Disabled";
+        }
+        checked
+    }
+
+    /// Applies the NetworkPolicy, or deletes the cluster's own. Returns the metadata of the one that is there then, as the
+    /// watch shows it: somebody else's has no label of the cluster.
+    pub(super) async fn apply_policy(
+        &self,
+        wanted: Option<&NetworkPolicy>,
+    ) -> Result<Option<ObjectMeta>, ReconcileError> {
+        if let Some(policy) = wanted {
+            return Ok(Some(self.server_side_apply(policy).await?.metadata));
+        }
+        let name = Names::new(self.cluster.name).network_policy();
+        let policies: Api<Readable<PartialObjectMeta<NetworkPolicy>>> =
+            Api::namespaced(self.client.clone(), self.namespace);
+        let found = policies.get_opt(&name).await;
+        let Some(found) = found.map_err(ReconcileError::reading("NetworkPolicy"))? else {
+            return Ok(None);
+        };
+        let metadata = found.into_inner().metadata;
+        if ownership::check("NetworkPolicy", &metadata, self.cluster).is_err() {
+            return Ok(ownership::is_labelled(&metadata, self.cluster.name).then_some(metadata));
+        }
+        let uid = metadata.uid.as_deref().unwrap_or_default();
+        let deleted = policies
+            .delete(&name, &exactly(uid, metadata.resource_version.as_deref()))
+            .await;
+        deleted.map_err(ReconcileError::writing(format!("delete NetworkPolicy {name}")))?;
+        Ok(None)
+    }
+}

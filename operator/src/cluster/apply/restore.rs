@@ -1,0 +1,297 @@
+//! The Job that brings a new cluster its snapshot, until the cluster is formed. Client required.
+//!
+//! The agent of the founding seat waits for it, as the birth record names a snapshot. The Job goes on until it has succeeded:
+//! a Secret that somebody corrects counts for its next attempt. With `latestOf`, a first Job finds the key, which is noted in the
+//! birth record, so that every attempt restores the same snapshot.
+
+use std::time::Duration;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{Patch, PropagationPolicy};
+use kube::{Api, Resource, ResourceExt};
+use muster_api::backup::restore::Restore;
+use muster_api::backup::store::BackupStore;
+use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec};
+use muster_api::backup_result::BackupResult;
+use muster_api::birth::{BirthRecord, Founding, key};
+use muster_api::cluster::EtcdCluster;
+use muster_api::digest;
+use muster_api::names::{BACKUP_OF, Names};
+use muster_api::version::Version;
+use muster_api::workload::POD_PLAN;
+use serde_json::json;
+
+use crate::backup::access::Access;
+use crate::backup::job::{RestoreStep, Setting};
+use crate::backup::observe::{self, JobEnd, JobView};
+use crate::backup::reconcile::{create, objects};
+use crate::backup::revive;
+use crate::cluster::apply::{exactly, merging};
+use crate::cluster::observe::ObservedCluster;
+use crate::k8s::decode::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{belongs_to, controller};
+use crate::runtime::context::Context;
+
+/// Time in which a cluster forms with a snapshot that it has, unless this is very large: then another Job waits in vain.
+const TIME_TO_FORM: Duration = Duration::from_secs(300);
+/// Annotation of the Job: a digest of its spec and of the pods' plan. After a change of either, the next attempt begins at once.
+const ORDER: &str = "etcd.etcd.io/order";
+
+/// Makes the Job of a cluster that is to be formed from a snapshot, or deletes it when the cluster is formed. `version` is the
+/// etcd that it begins with. Returns the sentence about what is in the way, if something is.
+///
+/// # Errors
+/// A request failed.
+pub(crate) async fn advance(
+    context: &Context,
+    observed: &ObservedCluster,
+    set: &StatefulSet,
+    version: Version,
+) -> Result<Option<String>, ReconcileError> {
+    let cluster = &observed.cluster;
+    let bootstrap = cluster.spec.bootstrap.as_ref();
+    let Some(restore) = bootstrap.and_then(|bootstrap| bootstrap.restore.as_ref()) else {
+        return Ok(None);
+    };
+    let (namespace, name) = (
+        cluster.namespace().unwrap_or_default(),
+        Names::new(cluster.name_any()).restore_job(),
+    );
+    let stage = Stage::of(observed.record.as_ref());
+    if stage == Stage::Unknown || cluster.spec.size == 0 {
+        return Ok(None);
+    }
+    let job = observe::job(context, &namespace, &name).await?;
+    let ours = job
+        .as_ref()
+        .is_some_and(|job| belongs_to(&job.metadata, &cluster.metadata, BACKUP_OF));
+    match (stage, job) {
+        (Stage::Formed, Some(job)) if ours => delete(context, &namespace, &job).await.map(|()| None),
+        (Stage::Formed, _) => Ok(None),
+        (_, Some(_)) if !ours => Ok(Some(waits(&format!(
+            "Job {name} exists and does not belong to this EtcdCluster; delete it."
+        )))),
+        (_, job) => {
+            if restore.from_file {
+                return Ok(None);
+            }
+            let resolved = observed
+                .record
+                .as_ref()
+                .and_then(|record| record.data.as_ref()?.get(key::RESOLVED));
+            let wanted = match wanted(context, cluster, set, (restore, resolved), version).await? {
+                Ok(wanted) => wanted,
+                Err(why) => return Ok(Some(waits(&why))),
+            };
+            let Some(job) = job else {
+                return match create(context, &namespace, wanted).await {
+                    Err(error) if error.refused().is_some() => {
+                        Ok(Some(waits(&format!("its Job cannot be made: {error}."))))
+                    }
+                    created => created.map(|()| None),
+                };
+            };
+            follow(context, observed, &job, &wanted).await
+        }
+    }
+}
+
+/// Deletes a Job that is outdated or finished, so that the next one can begin, and notes the key that it has resolved. Returns
+/// the message about what is in its way.
+async fn follow(
+    context: &Context,
+    observed: &ObservedCluster,
+    job: &JobView,
+    wanted: &Job,
+) -> Result<Option<String>, ReconcileError> {
+    let namespace = observed.cluster.namespace().unwrap_or_default();
+    let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(ORDER).cloned();
+    let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
+    if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.words, &observed.record) {
+        let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
+        let records: Api<Readable<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
+        let noted = records
+            .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
+            .await;
+        noted.map_err(ReconcileError::writing("note the snapshot that latestOf stands for"))?;
+        return delete(context, &namespace, job).await.map(|()| None);
+    }
+    let ended = job
+        .end
+        .as_ref()
+        .is_some_and(|end| end.failure.is_some() || is_past(end));
+    if ended || !is_current {
+        delete(context, &namespace, job).await?;
+    }
+    Ok(problem(job).filter(|_| is_current))
+}
+
+/// True if a Job has done its work, and the cluster should have formed since: the seat may have lost its volume, and then needs
+/// the snapshot again.
+fn is_past(end: &JobEnd) -> bool {
+    let since = end.at.as_ref().map(|at| Timestamp::now().duration_since(at.0));
+    since.is_some_and(|since| Duration::try_from(since).is_ok_and(|since| since > TIME_TO_FORM))
+}
+
+fn waits(why: &str) -> String {
+    format!("The cluster waits for its snapshot: {why}")
+}
+
+/// The stage of a founding, as far as the snapshot matters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// The founding seat waits for the snapshot, or will.
+    Awaited,
+    Formed,
+    /// There is no record that asks for a snapshot.
+    Unknown,
+}
+
+impl Stage {
+    fn of(record: Option<&ConfigMap>) -> Self {
+        let data = record.and_then(|record| record.data.as_ref());
+        let record = data.and_then(|data| BirthRecord::from_data(data).ok());
+        match record.map(|record| record.effective()) {
+            Some(record) if matches!(record.phase, Founding::Formed(_)) => Self::Formed,
+            // The snapshot of a recovery is on the founder's volume.
+            Some(record) if record.snapshot.is_some() && record.predecessors.is_empty() => Self::Awaited,
+            _ => Self::Unknown,
+        }
+    }
+}
+
+async fn delete(context: &Context, namespace: &str, job: &JobView) -> Result<(), ReconcileError> {
+    let name = job.metadata.name.as_deref().unwrap_or_default();
+    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let mut parameters = exactly(job.metadata.uid.as_deref().unwrap_or_default(), None);
+    parameters.propagation_policy = Some(PropagationPolicy::Background);
+    match jobs.delete(name, &parameters).await {
+        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
+        deleted => deleted
+            .map(drop)
+            .map_err(ReconcileError::writing(format!("delete Job {name}"))),
+    }
+}
+
+/// The sentence about what keeps the Job from its end, if something does.
+fn problem(job: &JobView) -> Option<String> {
+    let why = match (&job.words, &job.obstacle, &job.end) {
+        (Some(BackupResult::Failed(failure)), ..) => format!("{} ({})", failure.message, failure.reason),
+        (Some(_), ..) => return None,
+        (None, Some(obstacle), _) => format!("the pod of Job {}: {}.", job.metadata.name.as_deref()?, obstacle.clause),
+        (None, None, Some(end)) => format!("{}.", end.failure.as_deref()?.trim_end_matches('.')),
+        (None, None, None) => return None,
+    };
+    Some(waits(&why))
+}
+
+/// The Job of the next step, or the message that says why the snapshot is not known. `resolved` is the key of `latestOf`.
+async fn wanted(
+    context: &Context,
+    cluster: &EtcdCluster,
+    set: &StatefulSet,
+    (restore, resolved): (&Restore, Option<&String>),
+    version: Version,
+) -> Result<Result<Job, String>, ReconcileError> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let (store, key) = match &restore.backup_name {
+        Some(name) => match of_backup(context, &namespace, name).await? {
+            Ok((store, key)) => (store, Some(key)),
+            Err(why) => return Ok(Err(why)),
+        },
+        None => (
+            restore.store.clone().unwrap_or_default(),
+            restore.key.as_ref().or(resolved).cloned(),
+        ),
+    };
+    let step = match key {
+        Some(key) => RestoreStep::Send { key, version },
+        None => RestoreStep::Resolve {
+            latest_of: restore.latest_of.clone().unwrap_or_default(),
+        },
+    };
+    let access = Access::new(cluster, set);
+    let setting = Setting {
+        access: &access,
+        image: &context.backup_image,
+        users: context.users,
+    };
+    let owner = cluster.controller_owner_ref(&()).unwrap_or_default();
+    let mut job = setting.restore(owner, restore, &store, &step);
+    let order = digest(&serde_json::to_vec(&(&job.spec, set.annotations().get(POD_PLAN))).unwrap_or_default());
+    job.metadata.annotations = Some([(ORDER.to_owned(), order)].into());
+    Ok(Ok(job))
+}
+
+/// The store and the key of an EtcdBackup's snapshot, or the sentence that says why there is none.
+async fn of_backup(
+    context: &Context,
+    namespace: &str,
+    name: &str,
+) -> Result<Result<(BackupStore, String), String>, ReconcileError> {
+    let found = objects::<EtcdBackup>(&context.client, namespace).get_opt(name).await;
+    let Some(found) = found.map_err(ReconcileError::reading("EtcdBackup"))? else {
+        return Ok(Err(format!("there is no EtcdBackup {name} in this namespace.")));
+    };
+    let spec = decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]);
+    let status = revive::status(&found.0);
+    Ok(match (spec, status.snapshot, status.phase) {
+        (Err((_, problem)), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
+        (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),
+        (Ok(_), None, Some(BackupPhase::Completed)) => Err(format!(
+            "EtcdBackup {name} was restored without its status and does not name its snapshot. Create this EtcdCluster again with restore.store and restore.key; `muster-backup list` shows the keys."
+        )),
+        (Ok(_), None, Some(BackupPhase::Failed)) => Err(format!(
+            "EtcdBackup {name} has failed and has none. Create this EtcdCluster again, with another backup."
+        )),
+        (Ok(_), None, _) => Err(format!("EtcdBackup {name} is not complete yet.")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::HexId;
+    use muster_api::backup_result::BackupFailure;
+
+    use super::*;
+
+    #[test]
+    fn a_snapshot_is_brought_only_where_the_record_asks_for_one() {
+        let stage = |record: BirthRecord| {
+            Stage::of(Some(&ConfigMap {
+                data: Some(record.to_data()),
+                ..ConfigMap::default()
+            }))
+        };
+        let asks = BirthRecord {
+            snapshot: Some("EtcdBackup b".into()),
+            ..BirthRecord::unclaimed("1", true)
+        };
+        assert_eq!(stage(asks), Stage::Awaited);
+        assert_eq!(stage(BirthRecord::unclaimed("1", true)), Stage::Unknown);
+        assert_eq!(stage(BirthRecord::formed("1", HexId(7))), Stage::Formed);
+        assert_eq!(Stage::of(None), Stage::Unknown);
+    }
+
+    #[test]
+    fn a_restore_that_does_not_go_on_says_why() {
+        assert_eq!(problem(&JobView::default()), None);
+        let failure = BackupFailure {
+            reason: "StoreRefused".into(),
+            message: "The key is wrong.".into(),
+        };
+        let job = JobView {
+            works: true,
+            words: Some(BackupResult::Failed(failure)),
+            ..JobView::default()
+        };
+        let sentence = "The cluster waits for its snapshot: The key is wrong. (StoreRefused)";
+        assert_eq!(problem(&job).as_deref(), Some(sentence));
+    }
+}

@@ -1,0 +1,71 @@
+//! The owner of a cluster's Secrets. The CA and the root password stay exactly as long as the data does: with new ones, a
+//! cluster that resumes from retained volumes would lock out every client. Client required.
+
+use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use kube::api::Patch;
+use kube::{Api, ResourceExt};
+use muster_api::Names;
+use serde_json::json;
+
+use super::{Target, merging};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership;
+
+impl Target<'_> {
+    pub(super) fn secrets(&self) -> Api<Readable<Secret>> {
+        Api::namespaced(self.client.clone(), self.namespace)
+    }
+
+    /// Gives a Secret of the cluster this owner, or none. Other owners stay. Returns the Secret as it is afterwards.
+    ///
+    /// # Errors
+    /// The Secret has changed since it was read, or the request failed.
+    pub(super) async fn set_owner(
+        &self,
+        secret: Secret,
+        owner: Option<&OwnerReference>,
+    ) -> Result<Secret, ReconcileError> {
+        let (own, mut owners): (Vec<_>, Vec<_>) = secret
+            .owner_references()
+            .iter()
+            .partition(|found| found.uid == self.cluster.uid);
+        if own.is_empty() == owner.is_none() {
+            return Ok(secret);
+        }
+        owners.extend(owner);
+        let name = secret.name_any();
+        let patch = json!({ "metadata": { "resourceVersion": secret.resource_version(), "ownerReferences": owners } });
+        let patched = self.secrets().patch(&name, &merging(), &Patch::Merge(patch)).await;
+        let patched = patched.map_err(ReconcileError::writing(format!("set the owner of Secret {name}")))?;
+        Ok(patched.into_inner())
+    }
+
+    /// Does the same for the Secret of this name, if it exists and is the cluster's.
+    ///
+    /// # Errors
+    /// A request failed.
+    pub(super) async fn set_owner_of(&self, name: &str, owner: Option<&OwnerReference>) -> Result<(), ReconcileError> {
+        let found = self.secrets().get_opt(name).await;
+        let found = found
+            .map_err(ReconcileError::reading("Secret"))?
+            .map(Readable::into_inner);
+        match found.filter(|secret| ownership::check("Secret", &secret.metadata, self.cluster).is_ok()) {
+            Some(secret) => self.set_owner(secret, owner).await.map(drop),
+            None => Ok(()),
+        }
+    }
+
+    /// Makes all Secrets of the cluster outlive the EtcdCluster.
+    ///
+    /// # Errors
+    /// A request failed.
+    pub(super) async fn release_secrets(&self) -> Result<(), ReconcileError> {
+        let names = Names::new(self.cluster.name);
+        for name in names.secrets().into_iter().chain([names.root_password()]) {
+            self.set_owner_of(&name, None).await?;
+        }
+        Ok(())
+    }
+}

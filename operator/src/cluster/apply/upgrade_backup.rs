@@ -1,0 +1,325 @@
+//! The backup before a minor upgrade of etcd: once members run the new version, there is no way back but this. Client
+//! required.
+//!
+//! ```text
+//!   the spec wants a new minor version ─▶ the time is noted on the StatefulSet ─▶ a Job of the schedule ─▶ its EtcdBackup
+//!      is complete ─▶ the pod template gets the version, and nothing waits any more
+//! ```
+//!
+//! Whatever good backup was taken after that time counts. The Job is named after it, so that it is made once however often
+//! this is interrupted. The cluster keeps its present version as if the new one could not follow yet.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use kube::{Api, Resource, ResourceExt};
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
+use muster_api::cluster::EtcdCluster;
+use muster_api::names::{BACKUP_ENDED, UPGRADE_WITHOUT_BACKUP};
+use muster_api::status::EtcdClusterStatus;
+use muster_api::version::Version;
+use muster_api::workload::BACKUP_ASKED;
+
+use crate::backup::access::Reach;
+use crate::backup::job::Setting;
+use crate::backup::reconcile::{create, objects};
+use crate::backup::report::is_doubtful;
+use crate::backup::{active, cron_job};
+use crate::cluster::observe::ObservedCluster;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::runtime::context::Context;
+
+use crate::cluster::desired::version::Written;
+use crate::cluster::spec::{self, ValidatedCluster};
+
+/// The pause between a backup that has failed and the next one.
+const RETRY: SignedDuration = SignedDuration::from_mins(15);
+/// Time after which another backup is asked for: something else may have held the upgrade back for weeks.
+const FRESH: SignedDuration = SignedDuration::from_hours(24);
+
+/// Has a minor upgrade that could begin now wait for a fresh backup, if a schedule makes backups of the cluster. Returns the
+/// cluster as it is to be until then.
+///
+/// # Errors
+/// A request failed.
+pub(crate) async fn save_first(
+    context: &Context,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+    written: &Written,
+    mut valid: ValidatedCluster,
+) -> Result<ValidatedCluster, ReconcileError> {
+    let (cluster, version) = (&observed.cluster, valid.version);
+    let begins = written.is_minor_upgrade(version) && !valid.paused && !is_waived(cluster, version);
+    let Some(set) = observed.set.as_ref().filter(|_| begins) else {
+        return Ok(valid);
+    };
+    let Some(schedule) = schedule_of(context, cluster).await? else {
+        valid.versions.unsaved = Some(unsaved(version, published));
+        return Ok(valid);
+    };
+    let now = Timestamp::now();
+    let asked = asked_at(set).filter(|asked| is_recent(*asked, now));
+    let state = match asked {
+        Some(asked) if is_saved_since(published, asked) => SafetyCopy::Complete,
+        Some(asked) => look(context, cluster, set, &schedule, asked).await?,
+        None => SafetyCopy::Awaited("It is about to begin.".to_owned()),
+    };
+    let (asked, state) = match (state, asked) {
+        (SafetyCopy::Complete, asked) => {
+            // It stays noted until the template changes, which a change of the size may delay.
+            valid.versions.backup_asked = asked.map(seconds);
+            return Ok(valid);
+        }
+        (SafetyCopy::Failed { at, why }, _) if now.duration_since(at) < RETRY => (asked, why),
+        (SafetyCopy::Failed { why, .. }, _) => (None, why),
+        (SafetyCopy::Awaited(why), asked) => (asked, why),
+    };
+    let until = format!(
+        "a backup by EtcdBackupSchedule {} is complete. {state} To begin without one: `kubectl annotate --overwrite etcdcluster {} {UPGRADE_WITHOUT_BACKUP}={version}`",
+        schedule.name_any(),
+        cluster.name_any()
+    );
+    // Without the template of before, nothing could stay as it is.
+    let mut kept = match spec::stored(cluster, &written.clone().without_backup(until)) {
+        Ok(kept) => kept,
+        Err(error) => {
+            valid.versions.unsaved = Some(format!(
+                "The upgrade to etcd {version} begins without a backup, as the pods cannot be kept as they are: {error}"
+            ));
+            return Ok(valid);
+        }
+    };
+    kept.versions.backup_asked = Some(seconds(asked.unwrap_or(now)));
+    Ok(ValidatedCluster {
+        agent_image: valid.agent_image,
+        users: valid.users,
+        ..kept
+    })
+}
+
+/// The backup that an upgrade waits for.
+#[derive(Debug, PartialEq)]
+enum SafetyCopy {
+    Complete,
+    Failed {
+        at: Timestamp,
+        why: String,
+    },
+    /// Not there yet, with a sentence about it.
+    Awaited(String),
+}
+
+impl SafetyCopy {
+    fn of(name: &str, status: EtcdBackupStatus, now: Timestamp) -> Self {
+        let doubtful = is_doubtful(&status);
+        let message = status.message.map(|message| format!(" {message}")).unwrap_or_default();
+        match status.phase {
+            Some(BackupPhase::Completed) if !doubtful => Self::Complete,
+            Some(BackupPhase::Completed | BackupPhase::Failed) => Self::Failed {
+                at: status.completed_at.map_or(now, |at| at.0),
+                why: format!(
+                    "EtcdBackup {name} has failed, and another one follows after a quarter of an hour.{message}"
+                ),
+            },
+            _ => Self::Awaited(format!("EtcdBackup {name} is on its way.{message}")),
+        }
+    }
+}
+
+/// Looks at the backup that was asked for at that time, and makes its Job if there is none.
+async fn look(
+    context: &Context,
+    cluster: &EtcdCluster,
+    set: &StatefulSet,
+    schedule: &EtcdBackupSchedule,
+    asked: Timestamp,
+) -> Result<SafetyCopy, ReconcileError> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let name = format!("{}-{}", schedule.name_any(), asked.as_second());
+    let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
+    if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
+        let status = crate::backup::revive::status(&backup.0);
+        return Ok(SafetyCopy::of(&name, status, Timestamp::now()));
+    }
+    if has_ended(context, &namespace, &name).await? {
+        // As after a mistake that was corrected: nobody has to wait for what is over.
+        return Ok(SafetyCopy::Failed {
+            at: Timestamp::UNIX_EPOCH,
+            why: format!("Somebody has deleted EtcdBackup {name}; another one follows."),
+        });
+    }
+    let access = match Reach::new(&cluster.name_any(), Some(cluster), Some(set)) {
+        Reach::Open(access) => access,
+        Reach::Closed(cause) => return Ok(SafetyCopy::Awaited(cause.message)),
+    };
+    let setting = Setting {
+        access: &access,
+        image: &context.backup_image,
+        users: context.users,
+    };
+    // The schedule makes the EtcdBackup when it sees the Job.
+    match create(context, &namespace, job(schedule, &setting, name.clone())).await {
+        Err(error) if error.refused().is_some() => Ok(SafetyCopy::Awaited(format!("Its Job cannot be made: {error}."))),
+        created => created.map(|()| SafetyCopy::Awaited(format!("EtcdBackup {name} is about to begin."))),
+    }
+}
+
+/// True if there is a Job of this name that has ended, and that the schedule makes no EtcdBackup for any more.
+async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<bool, ReconcileError> {
+    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let job = jobs
+        .get_metadata_opt(name)
+        .await
+        .map_err(ReconcileError::reading("Job"))?;
+    Ok(job.is_some_and(|job| job.labels().contains_key(BACKUP_ENDED)))
+}
+
+/// The Job that the schedule's CronJob would make now.
+fn job(schedule: &EtcdBackupSchedule, setting: &Setting<'_>, name: String) -> Job {
+    let template = cron_job::build(schedule, setting).spec.unwrap_or_default().job_template;
+    let mut metadata = template.metadata.unwrap_or_default();
+    metadata.name = Some(name);
+    metadata.namespace = schedule.namespace();
+    metadata.owner_references = schedule.controller_owner_ref(&()).map(|owner| vec![owner]);
+    Job {
+        metadata,
+        spec: template.spec,
+        status: None,
+    }
+}
+
+/// The schedule that backs the cluster up: one that works, if there are several.
+async fn schedule_of(context: &Context, cluster: &EtcdCluster) -> Result<Option<EtcdBackupSchedule>, ReconcileError> {
+    let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
+    let found = active::schedules(context, &namespace, &name).await?;
+    let fails = |schedule: &EtcdBackupSchedule| {
+        let status = schedule.status.as_ref();
+        status.is_some_and(|status| status.last_failure.is_some())
+    };
+    Ok(found.into_iter().min_by_key(fails))
+}
+
+/// True if a person wants the upgrade to that version without a backup.
+fn is_waived(cluster: &EtcdCluster, version: Version) -> bool {
+    let waived = cluster.annotations().get(UPGRADE_WITHOUT_BACKUP);
+    waived.is_some_and(|waived| waived.parse() == Ok(version))
+}
+
+fn asked_at(set: &StatefulSet) -> Option<Timestamp> {
+    set.annotations().get(BACKUP_ASKED)?.parse().ok()
+}
+
+/// True if a backup that was asked for at that time is fresh.
+fn is_recent(asked: Timestamp, now: Timestamp) -> bool {
+    asked <= now && now.duration_since(asked) < FRESH
+}
+
+/// A time without parts of a second.
+fn seconds(at: Timestamp) -> String {
+    format!("{at:.0}")
+}
+
+fn is_saved_since(published: &EtcdClusterStatus, asked: Timestamp) -> bool {
+    let taken = published
+        .last_backup
+        .as_ref()
+        .and_then(|last| last.taken_at.parse().ok());
+    taken.is_some_and(|taken: Timestamp| taken >= asked)
+}
+
+/// The warning about an upgrade that nobody backs up.
+fn unsaved(version: Version, published: &EtcdClusterStatus) -> String {
+    let last = match &published.last_backup {
+        Some(last) => format!("the last backup is of {}", last.taken_at),
+        None => "there is no backup to go back to".to_owned(),
+    };
+    format!("The upgrade to etcd {version} begins, and {last}: no EtcdBackupSchedule makes backups of this cluster.")
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::names::{BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
+    use muster_api::status::LastBackup;
+    use serde_json::json;
+
+    use super::*;
+    use crate::backup::tests::{access, schedule};
+    use crate::k8s::platform::Users;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(second).unwrap()
+    }
+
+    #[test]
+    fn the_job_is_one_of_the_schedule_and_goes_with_it() {
+        let setting = Setting {
+            access: &access(2, true),
+            image: "backup:1",
+            users: Users::OfPod,
+        };
+        let job = job(&schedule(), &setting, "nightly-100".into());
+        let (labels, annotations) = (job.labels(), job.annotations());
+        assert_eq!(
+            (labels[BACKUP_SCHEDULE].as_str(), labels[CLUSTER_LABEL].as_str()),
+            ("nightly", "db")
+        );
+        assert_eq!(annotations[BACKUP_SPEC], json!(schedule().spec.template).to_string());
+        assert_eq!(job.owner_references()[0].name, "nightly");
+        assert_eq!(job.metadata.name.as_deref(), Some("nightly-100"));
+    }
+
+    #[test]
+    fn only_a_backup_that_was_taken_later_counts() {
+        let last = |taken: &str| EtcdClusterStatus {
+            last_backup: Some(LastBackup {
+                name: "nightly-1".into(),
+                taken_at: taken.into(),
+                cluster_id: None,
+                revision: None,
+            }),
+            ..EtcdClusterStatus::default()
+        };
+        let asked = "2027-01-02T03:00:00Z".parse().unwrap();
+        assert!(is_saved_since(&last("2027-01-02T03:00:05Z"), asked));
+        assert!(!is_saved_since(&last("2027-01-02T02:59:59Z"), asked));
+        assert!(!is_saved_since(&EtcdClusterStatus::default(), asked));
+    }
+
+    #[test]
+    fn a_backup_of_weeks_ago_is_made_anew() {
+        assert!(is_recent(at(100), at(100)) && is_recent(at(100), at(86_499)));
+        assert!(!is_recent(at(100), at(86_500)) && !is_recent(at(100), at(99)));
+    }
+
+    #[test]
+    fn a_backup_that_failed_says_why_and_when_the_next_one_comes() {
+        let status = |phase, message: Option<&str>| EtcdBackupStatus {
+            phase: Some(phase),
+            message: message.map(str::to_owned),
+            ..EtcdBackupStatus::default()
+        };
+        let of = |status| SafetyCopy::of("nightly-100", status, at(7));
+        assert_eq!(of(status(BackupPhase::Completed, None)), SafetyCopy::Complete);
+        let SafetyCopy::Failed { at: failed, why } = of(status(BackupPhase::Failed, Some("The key is wrong."))) else {
+            panic!("it has failed");
+        };
+        assert!(
+            failed == at(7) && why.contains("quarter of an hour. The key is wrong."),
+            "{why}"
+        );
+        assert!(matches!(of(EtcdBackupStatus::default()), SafetyCopy::Awaited(_)));
+    }
+
+    #[test]
+    fn an_order_to_go_on_without_holds_for_one_version() {
+        let mut cluster = EtcdCluster::new("db", muster_api::cluster::EtcdClusterSpec::of_size(3));
+        cluster
+            .annotations_mut()
+            .insert(UPGRADE_WITHOUT_BACKUP.into(), "v3.7.3".into());
+        assert!(is_waived(&cluster, "3.7.3".parse().unwrap()));
+        assert!(!is_waived(&cluster, "3.7.4".parse().unwrap()));
+    }
+}

@@ -1,0 +1,51 @@
+//! The Certificates by which cert-manager makes a cluster's certificates.
+
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use muster_api::names::Certificate;
+use muster_api::tls::IssuerRef;
+use serde_json::json;
+
+use crate::cluster::spec::ValidatedCluster;
+use crate::pki::Request;
+
+/// The kind, which is cert-manager's.
+pub(crate) fn kind() -> ApiResource {
+    ApiResource::from_gvk(&GroupVersionKind::gvk("cert-manager.io", "v1", "Certificate"))
+}
+
+/// Builds the Certificate with the content that the operator would sign itself.
+pub(crate) fn build(
+    cluster: &ValidatedCluster,
+    request: &Request,
+    issuer: &IssuerRef,
+    certificate: Certificate,
+) -> DynamicObject {
+    let name = cluster.names.issued(certificate);
+    let subject = request.subject(certificate);
+    let mut usages = vec!["digital signature", "client auth"];
+    if subject.is_server() {
+        usages.push("server auth");
+    }
+    let seconds = |duration: std::time::Duration| format!("{}s", duration.as_secs());
+    let mut spec = json!({
+        "secretName": name,
+        "issuerRef": issuer,
+        "duration": seconds(request.life),
+        "renewBefore": seconds(request.life / 3),
+        "usages": usages,
+        "privateKey": { "algorithm": "ECDSA", "size": 256, "rotationPolicy": "Always" },
+        "revisionHistoryLimit": 1,
+    });
+    if let Some(name) = subject.common_name {
+        spec["commonName"] = name.into();
+    }
+    if !subject.hosts.is_empty() {
+        spec["dnsNames"] = subject.hosts.into();
+        let addresses = subject.addresses.iter().map(ToString::to_string);
+        spec["ipAddresses"] = addresses.collect::<Vec<_>>().into();
+    }
+    DynamicObject {
+        metadata: super::metadata(cluster, &name),
+        ..DynamicObject::new(&name, &kind()).data(json!({ "spec": spec }))
+    }
+}

@@ -1,0 +1,88 @@
+//! The Service that etcd's clients use.
+
+use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
+use muster_api::names::CLIENT_PORT;
+use muster_api::template::{ServiceSettings, ServiceTemplate};
+
+use super::metadata_with;
+use crate::cluster::spec::ValidatedCluster;
+
+/// Builds the Service, with what the spec adds to it.
+pub(super) fn build(cluster: &ValidatedCluster) -> Service {
+    let ServiceTemplate { metadata, spec } = &cluster.service;
+    Service {
+        metadata: metadata_with(cluster, cluster.names.client_service(), metadata),
+        spec: Some(ServiceSpec {
+            selector: Some(cluster.selector()),
+            ports: Some(vec![ServicePort {
+                name: Some("client".into()),
+                port: CLIENT_PORT.into(),
+                node_port: spec.node_port,
+                ..ServicePort::default()
+            }]),
+            type_: spec.kind.map(|kind| kind.name().to_owned()),
+            load_balancer_class: spec.load_balancer_class.clone(),
+            load_balancer_source_ranges: (!spec.load_balancer_source_ranges.is_empty())
+                .then(|| spec.load_balancer_source_ranges.clone()),
+            external_traffic_policy: spec.external_traffic_policy.map(|policy| policy.name().to_owned()),
+            internal_traffic_policy: spec.internal_traffic_policy.map(|policy| policy.name().to_owned()),
+            ..families(spec)
+        }),
+        ..Service::default()
+    }
+}
+
+/// The IP families alone, which clients and members share.
+pub(super) fn families(settings: &ServiceSettings) -> ServiceSpec {
+    let families = settings.ip_families.iter().map(|family| family.name().to_owned());
+    ServiceSpec {
+        ip_families: Some(families.collect()).filter(|families: &Vec<String>| !families.is_empty()),
+        ip_family_policy: settings.ip_family_policy.map(|policy| policy.name().to_owned()),
+        ..ServiceSpec::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::cluster::EtcdClusterSpec;
+
+    use crate::cluster::build::dependents;
+
+    #[test]
+    fn settings_in_kubernetes_own_form_are_the_services() {
+        let wanted = serde_json::json!({
+            "internalTrafficPolicy": "Local", "ipFamilyPolicy": "PreferDualStack",
+            "loadBalancerClass": "example.com/internal", "loadBalancerSourceRanges": ["192.0.2.0/24"],
+        });
+        let mut spec = EtcdClusterSpec::of_size(3);
+        spec.service = Some(serde_json::from_value(serde_json::json!({ "spec": wanted })).unwrap());
+        let made = dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let made = serde_json::to_value(made.clients.spec).unwrap();
+        for (field, value) in wanted.as_object().unwrap() {
+            assert_eq!(&made[field], value, "{field}");
+        }
+    }
+
+    #[test]
+    fn the_service_is_what_the_spec_adds_and_selects_the_clusters_pods_all_the_same() {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        let wanted = serde_json::json!({
+            "metadata": { "annotations": { "lb": "internal" }, "labels": { "app.kubernetes.io/managed-by": "me" } },
+            "spec": { "type": "LoadBalancer", "nodePort": 32379, "externalTrafficPolicy": "Local", "ipFamilies": ["IPv6"] },
+        });
+        spec.service = Some(serde_json::from_value(wanted).unwrap());
+        let cluster = crate::cluster::spec::spec("db", &spec);
+        assert!(cluster.is_err(), "a label of Muster: {cluster:?}");
+        spec.service.as_mut().unwrap().metadata.labels.clear();
+        let made = dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let (metadata, clients) = (made.clients.metadata, made.clients.spec.unwrap());
+        assert_eq!(metadata.annotations.unwrap()["lb"], "internal");
+        assert_eq!(metadata.labels.unwrap()["etcd.etcd.io/cluster"], "db");
+        assert_eq!(clients.type_.as_deref(), Some("LoadBalancer"));
+        assert_eq!(clients.ports.unwrap()[0].node_port, Some(32_379));
+        assert_eq!(clients.external_traffic_policy.as_deref(), Some("Local"));
+        assert_eq!(clients.selector.unwrap()["etcd.etcd.io/cluster"], "db");
+        let peers = made.peers.spec.unwrap();
+        assert_eq!((peers.type_, peers.ip_families), (None, Some(vec!["IPv6".to_owned()])));
+    }
+}

@@ -1,0 +1,168 @@
+//! The versions of the objects beside a cluster's StatefulSet, and the fingerprint by which the operator knows, also
+//! after a restart, that they are as it wrote them. No client.
+//!
+//! ```text
+//!   the objects as they are to be ─┐
+//!   the versions that are there  ──┴─▶ fingerprint, an annotation of the StatefulSet
+//! ```
+//!
+//! Whoever edits one of the objects makes another version of it, and whoever deletes one leaves none.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde_json::json;
+use sha1::{Digest, Sha1};
+
+use crate::cluster::build::Dependents;
+
+/// An object beside the StatefulSet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Dependent {
+    Account,
+    Role,
+    Binding,
+    Peers,
+    Clients,
+    Budget,
+    /// The NetworkPolicy, which may be unwanted.
+    Policy,
+}
+
+#[cfg(test)]
+impl Dependent {
+    pub(crate) const ALL: [Self; 7] = [
+        Self::Account,
+        Self::Role,
+        Self::Binding,
+        Self::Peers,
+        Self::Clients,
+        Self::Budget,
+        Self::Policy,
+    ];
+}
+
+/// The versions of a cluster's dependents; none of those that are not there.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Versions([Option<u64>; 7]);
+
+impl Versions {
+    /// Notes an object's version, or that it is gone; returns true if that is new.
+    pub(crate) fn note(&mut self, which: Dependent, metadata: Option<&ObjectMeta>) -> bool {
+        let version = metadata.map(version);
+        std::mem::replace(&mut self.0[which as usize], version) != version
+    }
+
+    pub(crate) fn has(&self, which: Dependent) -> bool {
+        self.0[which as usize].is_some()
+    }
+
+    #[cfg(test)]
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The fingerprint of the objects as they are to be and as they are; none if one is missing.
+    pub(crate) fn fingerprint(&self, wanted: &Dependents) -> Option<String> {
+        let Dependents {
+            account,
+            role,
+            binding,
+            peers,
+            clients,
+            budget,
+            policy,
+        } = wanted;
+        let needed = Dependent::Policy as usize + usize::from(policy.is_some());
+        if self.0[..needed].contains(&None) {
+            return None;
+        }
+        let all = json!([account, role, binding, peers, clients, budget, policy, self.0]);
+        Some(format!("{:016x}", hash(&all.to_string())))
+    }
+}
+
+/// The version of an object. The resource version of a disruption budget changes with each pod; its generation, which
+/// most kinds do not have, changes with the spec alone.
+fn version(metadata: &ObjectMeta) -> u64 {
+    let changes = match metadata.generation {
+        Some(generation) => generation.to_string(),
+        None => metadata.resource_version.clone().unwrap_or_default(),
+    };
+    let (owners, labels) = (&metadata.owner_references, &metadata.labels);
+    let deleted = metadata.deletion_timestamp.is_some();
+    hash(&json!([metadata.uid, changes, owners, labels, deleted]).to_string())
+}
+
+fn hash(text: &str) -> u64 {
+    let digest = Sha1::digest(text.as_bytes());
+    digest.iter().take(8).fold(0, |hash, byte| hash << 8 | u64::from(*byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::network::PolicyMode;
+
+    use super::*;
+    use crate::cluster::build;
+
+    fn metadata(uid: &str, resource_version: &str) -> ObjectMeta {
+        ObjectMeta {
+            uid: Some(uid.into()),
+            resource_version: Some(resource_version.into()),
+            ..ObjectMeta::default()
+        }
+    }
+
+    fn there() -> Versions {
+        let mut versions = Versions::default();
+        for which in Dependent::ALL {
+            assert!(versions.note(which, Some(&metadata("a", "1"))));
+        }
+        versions
+    }
+
+    fn wanted(name: &str) -> Dependents {
+        build::dependents(&crate::cluster::spec::spec(name, &EtcdClusterSpec::of_size(3)).unwrap())
+    }
+
+    #[test]
+    fn an_edit_a_deletion_and_another_release_are_seen() {
+        let written = there().fingerprint(&wanted("db"));
+        assert!(written.is_some());
+        assert_eq!(there().fingerprint(&wanted("db")), written);
+        assert_ne!(there().fingerprint(&wanted("another")), written);
+        for which in Dependent::ALL {
+            let mut edited = there();
+            assert!(edited.note(which, Some(&metadata("a", "2"))));
+            assert_ne!(edited.fingerprint(&wanted("db")), written, "{which:?}");
+            let mut made_again = there();
+            made_again.note(which, Some(&metadata("b", "1")));
+            assert_ne!(made_again.fingerprint(&wanted("db")), written, "{which:?}");
+            assert!(edited.note(which, None));
+            assert_eq!(edited.fingerprint(&wanted("db")), None, "{which:?}");
+        }
+    }
+
+    #[test]
+    fn a_policy_that_nobody_wants_is_seen_and_none_is_missed() {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        spec.network.get_or_insert_default().policy = PolicyMode::Disabled;
+        let unwanted = build::dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let mut without = there();
+        without.note(Dependent::Policy, None);
+        assert!(without.fingerprint(&unwanted).is_some());
+        assert_ne!(there().fingerprint(&unwanted), without.fingerprint(&unwanted));
+    }
+
+    #[test]
+    fn a_disruption_budget_that_counts_pods_is_not_another_one() {
+        let budget = |generation, resource_version| ObjectMeta {
+            generation: Some(generation),
+            ..metadata("a", resource_version)
+        };
+        let mut versions = there();
+        versions.note(Dependent::Budget, Some(&budget(1, "1")));
+        assert!(!versions.note(Dependent::Budget, Some(&budget(1, "2"))));
+        assert!(versions.note(Dependent::Budget, Some(&budget(2, "3"))));
+    }
+}

@@ -1,0 +1,108 @@
+//! The objects that make up a cluster: one file each, all of them functions of
+//! a validated cluster; and [`prepared`], the writes that a plan asks for. No client.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{Service, ServiceAccount};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+
+use muster_api::template::AddedMetadata;
+
+use crate::cluster::plan::pod_template::Template;
+use crate::cluster::plan::size::SizePlan;
+use crate::cluster::spec::ValidatedCluster;
+
+mod agent_role;
+pub(crate) mod birth_record;
+pub(crate) mod certificate;
+mod client_service;
+mod disruption_budget;
+pub(crate) mod fingerprint;
+mod network_policy;
+mod peer_service;
+pub(crate) mod pod;
+pub(crate) mod prepared;
+mod pvc;
+pub(crate) mod root_password;
+mod service_account;
+mod stateful_set;
+
+/// The EtcdCluster's objects beside its StatefulSet and its birth record: the pods need them to be there first.
+#[derive(Debug, Clone)]
+pub(crate) struct Dependents {
+    pub(crate) account: ServiceAccount,
+    pub(crate) role: Role,
+    pub(crate) binding: RoleBinding,
+    pub(crate) peers: Service,
+    pub(crate) clients: Service,
+    pub(crate) budget: PodDisruptionBudget,
+    /// None if the spec wants none.
+    pub(crate) policy: Option<NetworkPolicy>,
+}
+
+pub(crate) fn dependents(cluster: &ValidatedCluster) -> Dependents {
+    Dependents {
+        account: service_account::build(cluster),
+        role: agent_role::role(cluster),
+        binding: agent_role::binding(cluster),
+        peers: peer_service::build(cluster),
+        clients: client_service::build(cluster),
+        budget: disruption_budget::build(cluster),
+        policy: network_policy::build(cluster),
+    }
+}
+
+/// Builds the pod template of this release.
+pub(crate) fn template(cluster: &ValidatedCluster, agent_image: &str) -> Template {
+    Template {
+        pod: pod::template(cluster, agent_image),
+        fingerprint: cluster.pods.fingerprint(),
+        version: cluster.version.to_string(),
+        agent: Some(agent_image.to_owned()),
+    }
+}
+
+/// Builds the StatefulSet that a plan asks for.
+pub(crate) fn stateful_set(cluster: &ValidatedCluster, plan: &SizePlan, template: Template) -> StatefulSet {
+    stateful_set::build(cluster, plan, template)
+}
+
+/// The metadata of an object of the cluster.
+pub(crate) fn metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
+    ObjectMeta {
+        name: Some(name.to_owned()),
+        namespace: cluster.namespace.clone(),
+        labels: Some(cluster.names.labels()),
+        owner_references: cluster.owner.clone().map(|owner| vec![owner]),
+        ..ObjectMeta::default()
+    }
+}
+
+/// The metadata of an object that stays as long as the cluster's data does.
+pub(crate) fn data_metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
+    ObjectMeta {
+        owner_references: cluster.data_owner().map(|owner| vec![owner.clone()]),
+        ..metadata(cluster, name)
+    }
+}
+
+/// The metadata of an object to which the spec adds something.
+fn metadata_with(cluster: &ValidatedCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
+    let own = metadata(cluster, name);
+    let mut labels = additions.labels.clone();
+    labels.extend(own.labels.unwrap_or_default());
+    ObjectMeta {
+        labels: Some(labels),
+        annotations: (!additions.annotations.is_empty()).then(|| additions.annotations.clone()),
+        ..own
+    }
+}
+
+fn selector(cluster: &ValidatedCluster) -> LabelSelector {
+    LabelSelector {
+        match_labels: Some(cluster.selector()),
+        ..LabelSelector::default()
+    }
+}

@@ -1,0 +1,172 @@
+//! Lets nobody but members and agents reach what is theirs.
+
+use k8s_openapi::api::core::v1::ContainerPort;
+use k8s_openapi::api::networking::v1::{
+    NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use muster_api::names::{
+    AGENT_PORT, BACKUP_OF, CLIENT_PORT, METRICS_PORT, PEER_PORT, READINESS_PORT, REPORT_PORT, SNAPSHOT_PORT,
+    TRANSIT_PORT,
+};
+use muster_api::network::PolicyMode;
+
+use super::{metadata, selector};
+use crate::cluster::spec::ValidatedCluster;
+
+/// The ports of etcd and the agent: a container that declares them opens them to nobody.
+const OWN: [u16; 8] = [
+    CLIENT_PORT,
+    PEER_PORT,
+    METRICS_PORT,
+    AGENT_PORT,
+    READINESS_PORT,
+    REPORT_PORT,
+    TRANSIT_PORT,
+    SNAPSHOT_PORT,
+];
+
+/// Builds the NetworkPolicy, if there is to be one. The kubelet reaches the pods of its node whatever it says.
+pub(super) fn build(cluster: &ValidatedCluster) -> Option<NetworkPolicy> {
+    let network = &cluster.network;
+    if network.policy == PolicyMode::Disabled {
+        return None;
+    }
+    let members = NetworkPolicyPeer {
+        pod_selector: Some(selector(cluster)),
+        ..NetworkPolicyPeer::default()
+    };
+    let mut ingress = vec![
+        // On all ports: a service mesh carries their traffic on one of its own.
+        NetworkPolicyIngressRule {
+            from: Some(vec![members]),
+            ports: None,
+        },
+        rule(&network.clients_from, ports(&[CLIENT_PORT])),
+        rule(&network.metrics_from, ports(&[METRICS_PORT, AGENT_PORT])),
+        rule(&[backups(cluster)], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
+    ];
+    if cluster.moving {
+        // Nothing says where its members run.
+        ingress.push(rule(&[], ports(&[PEER_PORT])));
+    }
+    let containers = cluster.pods.settings.containers.iter();
+    let own = ports(&OWN);
+    let added: Vec<_> = containers
+        .flat_map(|container| container.ports.iter().flatten())
+        .map(added)
+        .filter(|port| !own.contains(port))
+        .collect();
+    if !added.is_empty() {
+        ingress.push(rule(&[], added));
+    }
+    Some(NetworkPolicy {
+        metadata: metadata(cluster, &cluster.names.network_policy()),
+        spec: Some(NetworkPolicySpec {
+            ingress: Some(ingress),
+            pod_selector: Some(selector(cluster)),
+            policy_types: Some(vec!["Ingress".into()]),
+            ..NetworkPolicySpec::default()
+        }),
+    })
+}
+
+/// The pods of the Jobs that back the cluster up and restore it.
+fn backups(cluster: &ValidatedCluster) -> NetworkPolicyPeer {
+    let label = (BACKUP_OF.to_owned(), cluster.names.cluster().to_owned());
+    NetworkPolicyPeer {
+        pod_selector: Some(LabelSelector {
+            match_labels: Some([label].into()),
+            ..LabelSelector::default()
+        }),
+        ..NetworkPolicyPeer::default()
+    }
+}
+
+/// The rule for these sources, or for everybody if there are none.
+fn rule(from: &[NetworkPolicyPeer], ports: Vec<NetworkPolicyPort>) -> NetworkPolicyIngressRule {
+    NetworkPolicyIngressRule {
+        from: (!from.is_empty()).then(|| from.to_vec()),
+        ports: Some(ports),
+    }
+}
+
+fn ports(ports: &[u16]) -> Vec<NetworkPolicyPort> {
+    let tcp = |port: &u16| port_of(i32::from(*port), "TCP");
+    ports.iter().map(tcp).collect()
+}
+
+/// The port of a container that the spec adds.
+fn added(port: &ContainerPort) -> NetworkPolicyPort {
+    port_of(port.container_port, port.protocol.as_deref().unwrap_or("TCP"))
+}
+
+fn port_of(port: i32, protocol: &str) -> NetworkPolicyPort {
+    NetworkPolicyPort {
+        port: Some(IntOrString::Int(port)),
+        protocol: Some(protocol.to_owned()),
+        ..NetworkPolicyPort::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::cluster::EtcdClusterSpec;
+    use serde_json::{Value, json};
+
+    use crate::cluster::build::dependents;
+
+    /// The ports that each source may reach, as `[from, [port, …]]`.
+    fn allowed(change: &Value) -> Vec<Value> {
+        let mut spec = serde_json::to_value(EtcdClusterSpec::of_size(3)).unwrap();
+        for (field, value) in change.as_object().unwrap() {
+            spec[field] = value.clone();
+        }
+        let spec: EtcdClusterSpec = serde_json::from_value(spec).unwrap();
+        let policy = dependents(&crate::cluster::spec::spec("db", &spec).unwrap()).policy;
+        let policy = serde_json::to_value(policy).unwrap();
+        let rules = policy["spec"]["ingress"].as_array().cloned().unwrap_or_default();
+        let said = |rule: Value| {
+            let numbers = |ports: &Vec<Value>| ports.iter().map(|port| port["port"].clone()).collect();
+            let ports: Option<Vec<_>> = rule["ports"].as_array().map(numbers);
+            json!([rule["from"], ports])
+        };
+        rules.into_iter().map(said).collect()
+    }
+
+    #[test]
+    fn strangers_reach_clients_ports_and_metrics_and_nothing_that_is_the_members() {
+        let members = json!([{ "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "db" } } }]);
+        let own = json!([members, null]);
+        let jobs = json!([{ "podSelector": { "matchLabels": { "etcd.etcd.io/backup-of": "db" } } }]);
+        let jobs = json!([jobs, [2379, 2386]]);
+        assert_eq!(
+            allowed(&json!({})),
+            [
+                own.clone(),
+                json!([null, [2379]]),
+                json!([null, [2381, 2382]]),
+                jobs.clone()
+            ]
+        );
+        let from = |name: &str| json!([{ "namespaceSelector": { "matchLabels": { "name": name } } }]);
+        let chosen = json!({ "network": { "clientsFrom": from("apps"), "metricsFrom": from("monitoring") } });
+        let expected = [
+            own.clone(),
+            json!([from("apps"), [2379]]),
+            json!([from("monitoring"), [2381, 2382]]),
+            jobs,
+        ];
+        assert_eq!(allowed(&chosen), expected);
+        let ports =
+            json!([{ "containerPort": 9000 }, { "containerPort": 2379 }, { "containerPort": 2380, "protocol": "TCP" }]);
+        let container = json!({ "name": "backup", "image": "backup", "ports": ports });
+        let added = json!({ "podTemplate": { "spec": { "containers": [container] } } });
+        assert_eq!(allowed(&added).last(), Some(&json!([null, [9000]])));
+        assert_eq!(
+            allowed(&json!({ "network": { "policy": "Disabled" } })),
+            [Value::Null; 0]
+        );
+    }
+}

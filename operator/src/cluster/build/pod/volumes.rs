@@ -1,0 +1,122 @@
+//! The pod's volumes, beside that of a claim.
+
+use k8s_openapi::api::core::v1::{
+    ConfigMapProjection, DownwardAPIProjection, DownwardAPIVolumeFile, EmptyDirVolumeSource, KeyToPath,
+    ProjectedVolumeSource, SecretProjection, ServiceAccountTokenProjection, Volume, VolumeProjection,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use muster_api::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
+
+use super::field_selector;
+use crate::cluster::build::root_password;
+use crate::cluster::spec::ValidatedCluster;
+use crate::pki::key;
+
+pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {
+    let mut volumes = vec![
+        Volume {
+            name: "run".into(),
+            empty_dir: Some(EmptyDirVolumeSource::default()),
+            ..Volume::default()
+        },
+        Volume {
+            name: "token".into(),
+            projected: Some(credentials()),
+            ..Volume::default()
+        },
+    ];
+    if let Some(ephemeral) = &cluster.pods.ephemeral {
+        let source = EmptyDirVolumeSource {
+            size_limit: ephemeral.size_limit.clone().map(Quantity),
+            ..Default::default()
+        };
+        volumes.push(Volume {
+            name: CLAIM_TEMPLATE.into(),
+            empty_dir: Some(source),
+            ..Volume::default()
+        });
+    }
+    if cluster.pods.trust.is_some() {
+        volumes.push(Volume {
+            name: TLS_VOLUME.into(),
+            projected: Some(certificates(cluster)),
+            ..Volume::default()
+        });
+    }
+    volumes
+}
+
+/// The certificates of the pod. The kubelet changes all files of the volume at once.
+fn certificates(cluster: &ValidatedCluster) -> ProjectedVolumeSource {
+    let secret = |certificate: Certificate| {
+        let file = |name: &str| KeyToPath {
+            key: name.into(),
+            path: format!("{}/{name}", certificate.folder()),
+            mode: None,
+        };
+        VolumeProjection {
+            secret: Some(SecretProjection {
+                name: cluster.names.certificate(certificate),
+                items: Some([key::CERTIFICATE, key::KEY, key::TRUSTED].map(file).into()),
+                optional: None,
+            }),
+            ..VolumeProjection::default()
+        }
+    };
+    let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
+    // It may come while the pod runs. Without an operator nobody makes it.
+    sources.extend(cluster.owner.is_some().then(|| VolumeProjection {
+        secret: Some(SecretProjection {
+            name: cluster.names.root_password(),
+            items: Some(vec![KeyToPath {
+                key: root_password::KEY.into(),
+                path: ROOT_PASSWORD.into(),
+                mode: None,
+            }]),
+            optional: Some(true),
+        }),
+        ..VolumeProjection::default()
+    }));
+    ProjectedVolumeSource {
+        sources: Some(sources),
+        default_mode: None,
+    }
+}
+
+/// The credentials that Kubernetes would mount by itself into every container.
+fn credentials() -> ProjectedVolumeSource {
+    let token = VolumeProjection {
+        service_account_token: Some(ServiceAccountTokenProjection {
+            path: "token".into(),
+            expiration_seconds: Some(3607),
+            audience: None,
+        }),
+        ..VolumeProjection::default()
+    };
+    let authority = VolumeProjection {
+        config_map: Some(ConfigMapProjection {
+            name: "kube-root-ca.crt".into(),
+            items: Some(vec![KeyToPath {
+                key: "ca.crt".into(),
+                path: "ca.crt".into(),
+                mode: None,
+            }]),
+            optional: None,
+        }),
+        ..VolumeProjection::default()
+    };
+    let namespace = VolumeProjection {
+        downward_api: Some(DownwardAPIProjection {
+            items: Some(vec![DownwardAPIVolumeFile {
+                path: "namespace".into(),
+                field_ref: Some(field_selector("metadata.namespace")),
+                ..DownwardAPIVolumeFile::default()
+            }]),
+        }),
+        ..VolumeProjection::default()
+    };
+    ProjectedVolumeSource {
+        sources: Some(vec![token, authority, namespace]),
+        default_mode: None,
+    }
+}

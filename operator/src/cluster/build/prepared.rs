@@ -1,0 +1,330 @@
+//! The objects that a plan asks for, and what to do about each of them. No client.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
+use kube::ResourceExt;
+use muster_api::birth::{BirthRecord, key, transport_text};
+use muster_api::workload::DIFFERING;
+use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
+
+use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
+use crate::cluster::build::fingerprint::Versions;
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::plan::Plan;
+use crate::cluster::plan::birth_record::RecordStep;
+use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::{managed_fields, template_digest};
+
+/// The objects of a cluster as they are to be. Applying them is the only way to an `Applied`.
+#[derive(Debug)]
+pub(crate) struct Prepared {
+    /// The objects that the StatefulSet's pods need; none if they are known to be there.
+    pub(crate) dependents: Option<Dependents>,
+    pub(crate) record: RecordWrite,
+    /// The volume claims to make before the StatefulSet gets its replicas.
+    pub(crate) claims: Vec<PersistentVolumeClaim>,
+    pub(crate) set: SetWrite,
+}
+
+/// The keys of the birth record that get another value; none to remove one.
+pub(crate) type Notes = BTreeMap<&'static str, Option<String>>;
+
+/// The write of the birth record.
+#[derive(Debug)]
+pub(crate) enum RecordWrite {
+    None,
+    /// Create it, unless somebody else just did.
+    Create(ConfigMap),
+    /// Make it this EtcdCluster's, if it has not changed since.
+    Claim {
+        /// The resource version that was read.
+        read: Option<String>,
+        /// The record with its new owner.
+        wanted: ConfigMap,
+        notes: Notes,
+    },
+    /// Note what is new about the data, if the record has not changed since.
+    Note {
+        /// The resource version that was read.
+        read: Option<String>,
+        name: String,
+        notes: Notes,
+    },
+}
+
+/// The write of the StatefulSet.
+#[derive(Debug)]
+pub(crate) enum SetWrite {
+    /// The StatefulSet is as it should be.
+    Keep(Box<StatefulSet>),
+    /// Apply it, if it has not changed since it was read.
+    Apply(Box<StatefulSet>),
+    /// Apply it, and remove what others have added to its spec.
+    PutBack {
+        /// The owners of its fields, with the operator in the place of the others.
+        owners: Vec<ManagedFieldsEntry>,
+        wanted: Box<StatefulSet>,
+    },
+}
+
+/// Builds what a plan asks for. `versions` are those of the dependents, if the watches have brought them.
+pub(crate) fn prepare(
+    cluster: &ValidatedCluster,
+    observed: &ObservedCluster,
+    plan: &Plan,
+    versions: Option<Versions>,
+) -> Prepared {
+    let mut dependents = super::dependents(cluster);
+    if plan.rollout.evict.as_ref().is_some_and(|pod| !pod.ready) {
+        disruption_budget::allow_unready(&mut dependents.budget);
+    }
+    let written = observed.set.as_ref().and_then(|set| set.annotations().get(DEPENDENTS));
+    let unchanged = |versions: Versions| versions.fingerprint(&dependents).as_ref() == written;
+    let known = written.is_some() && versions.is_none_or(unchanged);
+    Prepared {
+        dependents: (!known).then_some(dependents),
+        record: record_write(cluster, observed, plan),
+        claims: pvc::of_new_seats(cluster, observed, &plan.size),
+        set: set_write(cluster, observed, plan),
+    }
+}
+
+fn record_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &Plan) -> RecordWrite {
+    let read = observed.record.as_ref().and_then(ResourceExt::resource_version);
+    let version = plan.written.map(|version| (key::VERSION, Some(version.to_string())));
+    let transport = cluster.switch.to_note.map(|transport| {
+        let text = transport_text(transport);
+        (key::TLS, text.map(str::to_owned))
+    });
+    let origin = plan.origin.iter().cloned();
+    let notes: Notes = version.into_iter().chain(transport).chain(origin).collect();
+    match &plan.record {
+        RecordStep::Missing => RecordWrite::None,
+        RecordStep::Keep if notes.is_empty() => RecordWrite::None,
+        RecordStep::Create(record) => {
+            let record = BirthRecord {
+                version: plan.written.map(|version| version.to_string()),
+                ..(**record).clone()
+            };
+            RecordWrite::Create(birth_record::build(cluster, &record))
+        }
+        RecordStep::Claim => RecordWrite::Claim {
+            read,
+            wanted: birth_record::empty(cluster),
+            notes,
+        },
+        RecordStep::Keep => RecordWrite::Note {
+            read,
+            name: cluster.names.birth_record(),
+            notes,
+        },
+    }
+}
+
+fn set_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &Plan) -> SetWrite {
+    let template = plan.template.clone();
+    let template = template.unwrap_or_else(|| super::template(cluster, &cluster.agent_image));
+    let mut wanted = super::stateful_set(cluster, &plan.size, template);
+    let Some(live) = &observed.set else {
+        return SetWrite::Apply(Box::new(wanted));
+    };
+    annotate(&mut wanted, live, plan);
+    let differing = observed.published().differing_seats().join(",");
+    if !differing.is_empty() {
+        wanted.annotations_mut().insert(DIFFERING.to_owned(), differing);
+    }
+    if plan.template.is_none() {
+        // Until its digest is noted, nobody else has changed the new template.
+        wanted.annotations_mut().insert(POD_TEMPLATE.to_owned(), String::new());
+    }
+    if let (Some(wanted), Some(live)) = (&mut wanted.spec, &live.spec) {
+        template_digest::keep_restart(&mut wanted.template, &live.template);
+        // Kubernetes does not change them, and would refuse the whole write. `takeover` has compared what matters.
+        wanted.volume_claim_templates.clone_from(&live.volume_claim_templates);
+        wanted.pod_management_policy.clone_from(&live.pod_management_policy);
+    }
+    let noted = template_digest::to_note(live).is_none();
+    if plan.template.is_some() && noted && stateful_set::same(live, &wanted) {
+        return SetWrite::Keep(Box::new(live.clone()));
+    }
+    // Somebody who scales it meanwhile is not overwritten unseen.
+    wanted.metadata.resource_version = live.resource_version();
+    let touched = plan.put_back.is_some() || !stateful_set::same_strategy(live, &wanted);
+    let owners = managed_fields::taken_over(live.metadata.managed_fields.as_deref().unwrap_or_default());
+    let wanted = Box::new(wanted);
+    match owners.filter(|_| touched) {
+        Some(owners) => SetWrite::PutBack { owners, wanted },
+        None => SetWrite::Apply(wanted),
+    }
+}
+
+/// Adds the annotations that depend on the StatefulSet as it is: the generation that a shrink counts for, the question
+/// for a newer member list, and the fingerprint of the dependents.
+fn annotate(wanted: &mut StatefulSet, live: &StatefulSet, plan: &Plan) {
+    let annotations = wanted.annotations_mut();
+    if let Some(fingerprint) = live.annotations().get(DEPENDENTS) {
+        annotations.insert(DEPENDENTS.to_owned(), fingerprint.clone());
+    }
+    let generation = live.metadata.generation.map(|generation| generation.to_string());
+    if let Some(generation) = generation.filter(|_| annotations.contains_key(SHRINK)) {
+        annotations.insert(SHRINK_GENERATION.to_owned(), generation);
+    }
+    if let Some(question) = &plan.cleanup.question {
+        annotations.insert(CONFIRM_MEMBERS.to_owned(), question.clone());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::workload::{self, RESTARTED_AT, Shrink};
+    use serde_json::json;
+
+    use super::*;
+    use crate::cluster::observe::PodView;
+    use crate::cluster::plan::cleanup::CleanupPlan;
+    use crate::cluster::plan::pod_template;
+    use crate::cluster::plan::pvc_expansion::GrowthPlan;
+    use crate::cluster::plan::rollout::RolloutPlan;
+    use crate::cluster::plan::size::{SizePlan, SizeStep};
+
+    fn plan() -> Plan {
+        Plan {
+            size: SizePlan {
+                step: SizeStep::AnnounceShrink,
+                adopt: None,
+                size: 3,
+                replicas: 5,
+                shrink: Shrink::new(5, 3),
+                why: String::new(),
+            },
+            record: RecordStep::Keep,
+            origin: vec![],
+            written: None,
+            template: None,
+            put_back: None,
+            rollout: RolloutPlan::default(),
+            claims: Vec::new(),
+            growth: GrowthPlan::default(),
+            cleanup: CleanupPlan::default(),
+        }
+    }
+
+    /// The write for a StatefulSet that is as it was built, but for a change.
+    fn write_after(change: impl FnOnce(&mut StatefulSet)) -> SetWrite {
+        let valid = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
+        let cluster = ValidatedCluster {
+            owner: Some(OwnerReference::default()),
+            ..valid
+        };
+        let mut plan = plan();
+        plan.size = SizePlan {
+            step: SizeStep::Keep,
+            size: 3,
+            replicas: 3,
+            shrink: None,
+            ..plan.size
+        };
+        let mut live = crate::cluster::build::stateful_set(
+            &cluster,
+            &plan.size,
+            crate::cluster::build::template(&cluster, "agent:1"),
+        );
+        let note = template_digest::to_note(&live).unwrap();
+        live.annotations_mut().insert(POD_TEMPLATE.into(), note);
+        let owner = |manager: &str, operation: &str| json!({ "manager": manager, "operation": operation, "fieldsV1": { "f:spec": { "f:a": {} } } });
+        let owners = json!([owner("muster-operator", "Apply"), owner("kubectl-edit", "Update")]);
+        live.metadata.managed_fields = serde_json::from_value(owners).unwrap();
+        change(&mut live);
+        let observed = ObservedCluster {
+            cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(3)),
+            set: Some(live),
+            record: None,
+            pods: Vec::new(),
+            claims: Vec::new(),
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        };
+        plan.template = pod_template::kept(&observed, &cluster, &plan.size);
+        plan.put_back = pod_template::put_back(&observed);
+        set_write(&cluster, &observed, &plan)
+    }
+
+    #[test]
+    fn a_stateful_set_is_put_back_without_what_others_added_and_a_restart_is_kept() {
+        assert!(matches!(write_after(|_| ()), SetWrite::Keep(_)));
+        let restart = |set: &mut StatefulSet| {
+            let metadata = set.spec.as_mut().unwrap().template.metadata.get_or_insert_default();
+            let annotations = metadata.annotations.get_or_insert_default();
+            annotations.insert(RESTARTED_AT.into(), "today".into());
+        };
+        assert!(matches!(write_after(restart), SetWrite::Keep(_)));
+        let edited = write_after(|set| {
+            restart(set);
+            set.spec.as_mut().unwrap().template.spec.as_mut().unwrap().containers[0].image = Some("other".into());
+        });
+        let SetWrite::PutBack { owners, wanted } = edited else {
+            panic!("{edited:?}");
+        };
+        assert_eq!(owners.len(), 1);
+        let template = wanted.spec.unwrap().template;
+        assert_eq!(template.metadata.unwrap().annotations.unwrap()[RESTARTED_AT], "today");
+        assert_ne!(template.spec.unwrap().containers[0].image.as_deref(), Some("other"));
+        let rolling = write_after(|set| {
+            let strategy = set.spec.as_mut().unwrap().update_strategy.as_mut().unwrap();
+            strategy.type_ = Some("RollingUpdate".into());
+        });
+        assert!(matches!(rolling, SetWrite::PutBack { .. }), "{rolling:?}");
+    }
+
+    #[test]
+    fn the_budget_lets_a_broken_pod_without_data_go_and_is_strict_again_afterwards() {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        spec.storage.ephemeral = Some(Default::default());
+        let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+        let observed = ObservedCluster {
+            cluster: EtcdCluster::new("db", spec),
+            set: None,
+            record: None,
+            pods: Vec::new(),
+            claims: Vec::new(),
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        };
+        let policy = |evict: Option<PodView>| {
+            let mut plan = plan();
+            plan.rollout.evict = evict;
+            let budget = prepare(&cluster, &observed, &plan, None).dependents.unwrap().budget;
+            budget.spec.unwrap().unhealthy_pod_eviction_policy.unwrap()
+        };
+        let pod = |ready| PodView {
+            ready,
+            ..PodView::default()
+        };
+        assert_eq!(policy(Some(pod(false))), "AlwaysAllow");
+        assert_eq!(policy(Some(pod(true))), "IfHealthyBudget");
+        assert_eq!(policy(None), "IfHealthyBudget");
+    }
+
+    #[test]
+    fn a_shrink_is_announced_for_the_generation_that_was_read() {
+        let plan = plan();
+        let mut live = StatefulSet::default();
+        live.metadata.generation = Some(8);
+        let mut wanted = StatefulSet::default();
+        wanted.spec.get_or_insert_default().replicas = Some(5);
+        wanted.annotations_mut().insert(SHRINK.into(), "5->3".into());
+        annotate(&mut wanted, &live, &plan);
+        wanted.metadata.generation = Some(8);
+        assert_eq!(workload::wanted_seats(&wanted), 3);
+        // Somebody scales it to 7 and back.
+        wanted.metadata.generation = Some(10);
+        assert_eq!(workload::wanted_seats(&wanted), 5);
+    }
+}

@@ -1,0 +1,140 @@
+//! The volume claims of seats to come, if the StatefulSet would make them with an earlier size. Apart from the size they are
+//! what its controller makes, which uses a claim that it finds.
+
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::quantity;
+use muster_api::workload::replicas;
+
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::plan::pvc_expansion::template_size;
+use crate::cluster::plan::size::SizePlan;
+use crate::cluster::spec::ValidatedCluster;
+
+/// The claims to make before the StatefulSet gets its replicas.
+pub(super) fn of_new_seats(
+    cluster: &ValidatedCluster,
+    observed: &ObservedCluster,
+    plan: &SizePlan,
+) -> Vec<PersistentVolumeClaim> {
+    let (Some(set), Some(claim)) = (&observed.set, &cluster.claim) else {
+        return Vec::new();
+    };
+    let smaller = template_size(set)
+        .zip(quantity(&claim.size))
+        .is_some_and(|(there, wanted)| there < wanted);
+    let templates = set
+        .spec
+        .iter()
+        .flat_map(|spec| spec.volume_claim_templates.iter().flatten());
+    let mut templates = templates.filter(|template| template.metadata.name.as_deref() == Some(CLAIM_TEMPLATE));
+    let Some(template) = templates.next().filter(|_| smaller) else {
+        return Vec::new();
+    };
+    let is_missing = |seat: &u32| observed.claims.iter().all(|claim| claim.seat != *seat);
+    let seats = (replicas(set)..plan.replicas).filter(is_missing);
+    seats
+        .map(|seat| of_seat(cluster, template, seat, &claim.size))
+        .collect()
+}
+
+fn of_seat(
+    cluster: &ValidatedCluster,
+    template: &PersistentVolumeClaim,
+    seat: u32,
+    size: &str,
+) -> PersistentVolumeClaim {
+    let mut labels = template.metadata.labels.clone().unwrap_or_default();
+    labels.extend(cluster.names.selector());
+    let mut spec = template.spec.clone().unwrap_or_default();
+    let requests = spec.resources.get_or_insert_default().requests.get_or_insert_default();
+    requests.insert("storage".to_owned(), Quantity(size.to_owned()));
+    PersistentVolumeClaim {
+        metadata: ObjectMeta {
+            name: Some(cluster.names.claim(seat)),
+            labels: Some(labels),
+            annotations: template.metadata.annotations.clone(),
+            ..ObjectMeta::default()
+        },
+        spec: Some(spec),
+        status: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+
+    use super::*;
+    use crate::cluster::build;
+    use crate::cluster::observe::ClaimView;
+    use crate::cluster::plan::size::SizeStep;
+    use crate::cluster::spec;
+
+    fn cluster(size: &str) -> ValidatedCluster {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        let labels = serde_json::json!({ "labels": { "team": "shop" }, "annotations": { "a": "b" } });
+        spec.storage.size = Some(size.into());
+        spec.storage.metadata = Some(serde_json::from_value(labels).unwrap());
+        spec::spec("db", &spec).unwrap()
+    }
+
+    fn plan(replicas: u32) -> SizePlan {
+        SizePlan {
+            step: SizeStep::Grow,
+            adopt: None,
+            size: replicas,
+            replicas,
+            shrink: None,
+            why: String::new(),
+        }
+    }
+
+    /// The claims that are made when three seats with volumes of 1 GiB become five.
+    fn made(size: &str, claims: Vec<ClaimView>) -> Vec<PersistentVolumeClaim> {
+        let before = cluster("1Gi");
+        let observed = ObservedCluster {
+            cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(5)),
+            set: Some(build::stateful_set(
+                &before,
+                &plan(3),
+                build::template(&before, "agent:1"),
+            )),
+            record: None,
+            pods: Vec::new(),
+            claims,
+            revision: None,
+            obstacles: BTreeMap::new(),
+            legacy_selector: false,
+        };
+        of_new_seats(&cluster(size), &observed, &plan(5))
+    }
+
+    #[test]
+    fn seats_to_come_have_the_new_size_and_are_else_what_the_stateful_set_makes() {
+        let claims = made("2Gi", Vec::new());
+        let names = claims.iter().map(|claim| claim.metadata.name.clone().unwrap());
+        assert_eq!(names.collect::<Vec<_>>(), ["data-db-3", "data-db-4"]);
+        let claim = serde_json::to_value(&claims[0]).unwrap();
+        let labels = serde_json::json!({ "team": "shop", "etcd.etcd.io/cluster": "db" });
+        assert_eq!(claim["metadata"]["labels"], labels);
+        assert_eq!(claim["metadata"]["annotations"], serde_json::json!({ "a": "b" }));
+        assert_eq!(claim["metadata"]["ownerReferences"], serde_json::Value::Null);
+        assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "2Gi");
+        assert_eq!(claim["spec"]["accessModes"], serde_json::json!(["ReadWriteOnce"]));
+    }
+
+    #[test]
+    fn the_stateful_set_makes_claims_of_its_own_size_itself() {
+        assert_eq!(made("1024Mi", Vec::new()), []);
+        let there = ClaimView {
+            seat: 4,
+            ..ClaimView::default()
+        };
+        assert_eq!(made("2Gi", vec![there]).len(), 1);
+    }
+}

@@ -1,0 +1,37 @@
+//! The Secret with the password of etcd's user root.
+
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use rand::distr::{Alphanumeric, SampleString};
+
+use super::data_metadata;
+use crate::cluster::spec::ValidatedCluster;
+
+/// The keys of a Secret of the type `kubernetes.io/basic-auth`.
+pub(super) const KEY: &str = "password";
+const USER: &str = "username";
+
+/// Letters and digits of a password, of 62 kinds: 190 bits.
+const LENGTH: usize = 32;
+
+/// True if a Secret has a password that agents can read.
+pub(crate) fn is_in(secret: &Secret) -> bool {
+    let password = secret.data.as_ref().and_then(|data| data.get(KEY));
+    let text = password.and_then(|bytes| std::str::from_utf8(&bytes.0).ok());
+    text.is_some_and(|text| !text.trim_end_matches(['\r', '\n']).is_empty())
+}
+
+/// Builds it with a password that nobody has had. People may write another one into it.
+pub(crate) fn build(cluster: &ValidatedCluster) -> Secret {
+    let password = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
+    let data = [(USER, "root".to_owned()), (KEY, password)];
+    Secret {
+        metadata: data_metadata(cluster, &cluster.names.root_password()),
+        data: Some(
+            data.map(|(key, text)| (key.to_owned(), ByteString(text.into_bytes())))
+                .into(),
+        ),
+        type_: Some("kubernetes.io/basic-auth".into()),
+        ..Secret::default()
+    }
+}

@@ -1,0 +1,15 @@
+//! The identity of a cluster's agents.
+
+use k8s_openapi::api::core::v1::ServiceAccount;
+
+use super::metadata_with;
+use crate::cluster::spec::ValidatedCluster;
+
+/// Builds the ServiceAccount. Its token is mounted into the agent alone.
+pub(super) fn build(cluster: &ValidatedCluster) -> ServiceAccount {
+    ServiceAccount {
+        metadata: metadata_with(cluster, &cluster.names.agent_account(), &cluster.account_metadata),
+        automount_service_account_token: Some(false),
+        ..ServiceAccount::default()
+    }
+}

@@ -1,0 +1,286 @@
+//! The StatefulSet: its annotations, its claim templates, and the comparison with the one that runs.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::apps::v1::{
+    StatefulSet, StatefulSetPersistentVolumeClaimRetentionPolicy, StatefulSetSpec, StatefulSetUpdateStrategy,
+};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use kube::ResourceExt;
+use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::template::AddedMetadata;
+use muster_api::workload::{
+    AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
+    DOWNGRADE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, VERSION,
+};
+
+use super::{metadata, selector};
+use crate::cluster::plan::pod_template::Template;
+use crate::cluster::plan::size::SizePlan;
+use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
+
+/// True if a StatefulSet already says what another one would, its owner included. Its template is compared by what it
+/// was built from, and with [`crate::k8s::template_digest`]; the fields that are not compared cannot change, or change no pod.
+pub(crate) fn same(live: &StatefulSet, wanted: &StatefulSet) -> bool {
+    let spec = |set: &StatefulSet| {
+        let spec = set.spec.clone()?;
+        let strategy = spec.update_strategy.and_then(|strategy| strategy.type_);
+        Some((spec.replicas, spec.persistent_volume_claim_retention_policy, strategy))
+    };
+    let annotation = |key: &&str| live.annotations().get(*key) == wanted.annotations().get(*key);
+    let label = |(key, value): (&String, &String)| live.labels().get(key) == Some(value);
+    let owned = |owner: &OwnerReference| live.owner_references().iter().any(|found| found.uid == owner.uid);
+    spec(live) == spec(wanted)
+        && same_strategy(live, wanted)
+        && ANNOTATIONS.iter().all(annotation)
+        && wanted.labels().iter().all(label)
+        && wanted.owner_references().iter().all(owned)
+}
+
+/// True if pods are replaced and numbered in the same way: Kubernetes must not replace them by itself, and seats begin
+/// with 0.
+pub(super) fn same_strategy(live: &StatefulSet, wanted: &StatefulSet) -> bool {
+    let strategy = |set: &StatefulSet| {
+        let spec = set.spec.as_ref()?;
+        let first = spec.ordinals.as_ref().and_then(|ordinals| ordinals.start);
+        let strategy = spec.update_strategy.as_ref()?.type_.clone();
+        Some((strategy, first.unwrap_or(0), spec.min_ready_seconds.unwrap_or(0)))
+    };
+    strategy(live) == strategy(wanted)
+}
+
+pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Template) -> StatefulSet {
+    let mut metadata = metadata(cluster, cluster.names.stateful_set());
+    if cluster.owner.is_some() {
+        let mut annotations = annotations(plan, &template);
+        let noted = cluster.certificates.as_ref().map(ToString::to_string);
+        annotations.extend(noted.map(|noted| (CERTIFICATES.to_owned(), noted)));
+        let listener = cluster.switch.listener.clone();
+        annotations.extend(listener.map(|listener| (PEER_LISTENER.to_owned(), listener)));
+        let wish = cluster.auth_wish.text();
+        annotations.extend(wish.map(|wish| (AUTH.to_owned(), wish.to_owned())));
+        let back = cluster.versions.asked.map(|version| version.to_string());
+        annotations.extend(back.map(|version| (DOWNGRADE.to_owned(), version)));
+        let backup = cluster.versions.backup_asked.clone();
+        annotations.extend(backup.map(|asked| (BACKUP_ASKED.to_owned(), asked)));
+        let retires = cluster.moving && cluster.joins.as_ref().is_some_and(|join| join.retire);
+        annotations.extend(retires.then(|| (RETIRE.to_owned(), true.to_string())));
+        let before: Vec<_> = cluster.predecessors.iter().map(ToString::to_string).collect();
+        annotations.extend((!before.is_empty()).then(|| (PREDECESSORS.to_owned(), before.join(","))));
+        let settings = cluster.defragmentation.text();
+        annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
+        metadata.annotations = Some(annotations);
+    }
+    StatefulSet {
+        metadata,
+        spec: Some(StatefulSetSpec {
+            replicas: Some(plan.replicas as i32),
+            selector: selector(cluster),
+            service_name: Some(cluster.names.peer_service()),
+            // Members join in an order of their own.
+            pod_management_policy: Some("Parallel".into()),
+            // The built-in rolling update replaces a pod even while another is down.
+            update_strategy: Some(StatefulSetUpdateStrategy {
+                type_: Some("OnDelete".into()),
+                ..Default::default()
+            }),
+            persistent_volume_claim_retention_policy: Some(retention()),
+            volume_claim_templates: cluster
+                .claim
+                .as_ref()
+                .map(|claim| vec![claim_template(claim, &cluster.claim_metadata)]),
+            template: template.pod,
+            ..StatefulSetSpec::default()
+        }),
+        ..StatefulSet::default()
+    }
+}
+
+fn annotations(plan: &SizePlan, template: &Template) -> BTreeMap<String, String> {
+    let mut annotations = BTreeMap::from([
+        (APPLIED_REPLICAS.to_owned(), plan.replicas.to_string()),
+        (APPLIED_SIZE.to_owned(), plan.size.to_string()),
+        (POD_PLAN.to_owned(), template.fingerprint.clone()),
+        (VERSION.to_owned(), template.version.clone()),
+    ]);
+    if let Some(image) = &template.agent {
+        annotations.insert(AGENT_IMAGE.to_owned(), image.clone());
+    }
+    if let Some(shrink) = plan.shrink {
+        annotations.insert(SHRINK.to_owned(), shrink.to_string());
+    }
+    annotations
+}
+
+/// The StatefulSet never deletes volumes. Its scaling must not: at size 0 that would be the end of a hibernating
+/// cluster. Its deletion must not: the operator makes it again. [`crate::cluster::plan::pvcs`] has the owner that may.
+fn retention() -> StatefulSetPersistentVolumeClaimRetentionPolicy {
+    StatefulSetPersistentVolumeClaimRetentionPolicy {
+        when_deleted: Some("Retain".into()),
+        when_scaled: Some("Retain".into()),
+    }
+}
+
+fn claim_template(claim: &ClaimPlan, additions: &AddedMetadata) -> PersistentVolumeClaim {
+    let some = |map: &BTreeMap<String, String>| (!map.is_empty()).then(|| map.clone());
+    PersistentVolumeClaim {
+        metadata: ObjectMeta {
+            name: Some(CLAIM_TEMPLATE.into()),
+            labels: some(&additions.labels),
+            annotations: some(&additions.annotations),
+            ..ObjectMeta::default()
+        },
+        spec: Some(PersistentVolumeClaimSpec {
+            access_modes: Some(vec!["ReadWriteOnce".into()]),
+            storage_class_name: claim.class.clone(),
+            resources: Some(VolumeResourceRequirements {
+                requests: Some(BTreeMap::from([("storage".to_owned(), Quantity(claim.size.clone()))])),
+                ..VolumeResourceRequirements::default()
+            }),
+            ..PersistentVolumeClaimSpec::default()
+        }),
+        ..PersistentVolumeClaim::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::api::apps::v1::StatefulSetOrdinals;
+    use muster_api::cluster::{EtcdClusterSpec, Retention};
+    use muster_api::defragmentation::Defragmentation;
+    use muster_api::workload::Shrink;
+
+    use super::*;
+    use crate::cluster::build;
+    use crate::cluster::plan::size::SizeStep;
+
+    fn plan(replicas: u32, shrink: Option<Shrink>) -> SizePlan {
+        SizePlan {
+            step: SizeStep::Keep,
+            adopt: None,
+            size: replicas,
+            replicas,
+            shrink,
+            why: String::new(),
+        }
+    }
+
+    fn set(plan: &SizePlan, change: impl FnOnce(&mut EtcdClusterSpec)) -> StatefulSet {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        change(&mut spec);
+        let valid = crate::cluster::spec::spec("db", &spec).unwrap();
+        let cluster = ValidatedCluster {
+            owner: Some(OwnerReference::default()),
+            ..valid
+        };
+        build::stateful_set(&cluster, plan, build::template(&cluster, "agent:1"))
+    }
+
+    #[test]
+    fn a_stateful_set_says_what_was_applied_and_what_shrinks() {
+        let set = set(&plan(5, Shrink::new(5, 3)), |_| ());
+        assert_eq!(set.annotations()[APPLIED_REPLICAS], "5");
+        assert_eq!(set.annotations()[SHRINK], "5->3");
+        assert_eq!(set.spec.unwrap().replicas, Some(5));
+    }
+
+    #[test]
+    fn differences_that_need_a_write_are_seen() {
+        let live = set(&plan(3, None), |_| ());
+        assert!(same(
+            &live,
+            &set(&plan(3, None), |spec| {
+                spec.storage.when_scaled = Retention::Delete;
+                spec.storage.when_deleted = Some(Retention::Delete);
+            })
+        ));
+        assert!(!same(&live, &set(&plan(5, None), |_| ())));
+        assert!(!same(&live, &set(&plan(3, Shrink::new(3, 1)), |_| ())));
+        let by_hand = set(&plan(3, None), |spec| {
+            spec.defragmentation = Some(Defragmentation::MANUAL)
+        });
+        assert_eq!(by_hand.annotations()[DEFRAGMENTATION], "Manual");
+        assert!(!same(&live, &by_hand));
+        assert!(!same(
+            &live,
+            &set(&plan(3, None), |spec| spec.version = Some("3.5.21".into()))
+        ));
+        let mut orphan = live.clone();
+        orphan.metadata.owner_references = None;
+        assert!(!same(&orphan, &live));
+        let mut older = set(&plan(3, None), |_| ());
+        let policy = older.spec.as_mut().unwrap();
+        policy.persistent_volume_claim_retention_policy = Some(StatefulSetPersistentVolumeClaimRetentionPolicy {
+            when_deleted: Some("Delete".into()),
+            ..retention()
+        });
+        assert!(
+            !same(&older, &live),
+            "an earlier release let the StatefulSet own the claims"
+        );
+    }
+
+    /// Otherwise it would be written in each pass, and no pod replaced in any.
+    #[test]
+    fn data_in_the_pods_leaves_nothing_for_the_api_server_to_fill_in() {
+        let set = set(&plan(3, None), |spec| spec.storage.ephemeral = Some(Default::default()));
+        let policy = set.spec.unwrap().persistent_volume_claim_retention_policy;
+        assert_eq!(policy, Some(retention()));
+    }
+
+    #[test]
+    fn an_edit_of_the_strategy_or_of_a_label_is_written_over() {
+        let wanted = set(&plan(3, None), |_| ());
+        let mut live = wanted.clone();
+        live.labels_mut().insert("team".into(), "shop".into());
+        assert!(same(&live, &wanted), "a label of somebody else");
+        live.labels_mut()
+            .insert("app.kubernetes.io/managed-by".into(), "shop".into());
+        assert!(!same(&live, &wanted));
+        let mut live = wanted.clone();
+        let strategy = live.spec.as_mut().and_then(|spec| spec.update_strategy.as_mut());
+        strategy.unwrap().type_ = Some("RollingUpdate".into());
+        assert!(!same(&live, &wanted));
+        let mut live = wanted.clone();
+        live.spec.as_mut().unwrap().ordinals = Some(StatefulSetOrdinals { start: Some(3) });
+        assert!(!same(&live, &wanted), "Kubernetes deletes the pods below");
+    }
+
+    #[test]
+    fn an_annotation_of_a_later_release_is_not_written_over() {
+        let wanted = set(&plan(3, None), |_| ());
+        let mut live = wanted.clone();
+        let annotations = live.metadata.annotations.as_mut().unwrap();
+        annotations.insert("etcd.etcd.io/pause".into(), "until noon".into());
+        assert!(same(&live, &wanted));
+    }
+
+    #[test]
+    fn the_stateful_set_never_deletes_volumes() {
+        for retention in [Retention::Retain, Retention::Delete] {
+            let set = set(&plan(3, None), |spec| {
+                spec.storage.when_deleted = Some(retention);
+                spec.storage.when_scaled = Retention::Delete;
+            });
+            let policy = set.spec.unwrap().persistent_volume_claim_retention_policy.unwrap();
+            assert_eq!(policy.when_scaled.as_deref(), Some("Retain"));
+            assert_eq!(policy.when_deleted.as_deref(), Some("Retain"));
+        }
+    }
+
+    #[test]
+    fn ephemeral_storage_needs_no_claims() {
+        let spec = set(&plan(3, None), |spec| spec.storage.ephemeral = Some(Default::default()))
+            .spec
+            .unwrap();
+        assert!(spec.volume_claim_templates.is_none());
+        let volumes = spec.template.spec.unwrap().volumes.unwrap();
+        assert!(
+            volumes
+                .iter()
+                .any(|volume| volume.name == CLAIM_TEMPLATE && volume.empty_dir.is_some())
+        );
+    }
+}

@@ -1,0 +1,216 @@
+//! The place of each kind of object in a cluster's entry, and what is kept of it. No client.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
+use kube::api::{DynamicObject, PartialObjectMeta};
+use muster_api::names::{CLUSTER_LABEL, Names};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::ClusterEntry;
+use super::packed::{Packed, trim};
+use crate::cluster::build::fingerprint::Dependent;
+use crate::cluster::observe::{ClaimView, PodView};
+use crate::k8s::conditions::told;
+use crate::k8s::managed_fields;
+use crate::pki::Noted;
+
+/// A kind of object that is watched.
+pub(crate) trait Part: ResourceExt + Sized {
+    /// Puts the object of that name into its place, or takes it out; returns true if that says something new.
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool;
+
+    /// The names of the objects of this kind that are there.
+    fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String>;
+
+    /// The cluster that the object belongs to.
+    fn cluster(&self) -> Option<&str> {
+        self.labels().get(CLUSTER_LABEL).map(String::as_str)
+    }
+}
+
+fn replace<T: PartialEq>(place: &mut T, value: T) -> bool {
+    let new = *place != value;
+    *place = value;
+    new
+}
+
+/// Packs an object without the parts of its metadata that nothing here reads.
+fn pack<K: ResourceExt + Serialize + DeserializeOwned>(mut object: K) -> Option<Packed<K>> {
+    trim(object.meta_mut());
+    Packed::new(&object)
+}
+
+/// Puts a view into a list that is sorted by `key`, in the place of the one with the same key.
+fn insert<T: PartialEq, Key: Ord>(list: &mut Vec<T>, view: T, key: impl Fn(&T) -> Key) -> bool {
+    match list.binary_search_by_key(&key(&view), key) {
+        Ok(index) => replace(&mut list[index], view),
+        Err(index) => {
+            list.insert(index, view);
+            list.shrink_to_fit();
+            true
+        }
+    }
+}
+
+/// True if an EtcdCluster's spec has changed since the operator acted on it last.
+pub(crate) fn has_new_spec(cluster: &DynamicObject) -> bool {
+    cluster.metadata.generation != cluster.data["status"]["observedGeneration"].as_i64()
+}
+
+impl Part for DynamicObject {
+    fn put(entry: &mut ClusterEntry, _: &Names, _: &str, object: Option<Self>) -> bool {
+        let object = object.map(|mut object| {
+            // Kept only while the operator has something to give up.
+            let owners = object.metadata.managed_fields.take();
+            trim(&mut object.metadata);
+            object.metadata.managed_fields = owners.filter(|owners| managed_fields::given_up(owners).is_some());
+            object
+        });
+        let status = object.as_ref().map(|object| &object.data["status"]);
+        entry.changed = object.as_ref().is_some_and(has_new_spec);
+        entry.conditions = status.map(told).unwrap_or_default();
+        let taken = status.and_then(|status| status["lastBackup"]["takenAt"].as_str());
+        let taken = taken.and_then(|time| time.parse::<Timestamp>().ok());
+        entry.backed_up = taken.map(Timestamp::as_second);
+        replace(&mut entry.cluster, object.as_ref().and_then(Packed::new))
+    }
+
+    fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String> {
+        entry.cluster.iter().map(|_| names.cluster().to_owned()).collect()
+    }
+
+    fn cluster(&self) -> Option<&str> {
+        self.metadata.name.as_deref()
+    }
+}
+
+impl Part for StatefulSet {
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
+        if name != names.stateful_set() {
+            return false;
+        }
+        let noted = object.as_ref().and_then(Noted::on);
+        let noted = noted.filter(|noted| !noted.awaits_certificates());
+        entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
+        entry.certificates_end = noted.map(|noted| noted.end.at.as_second());
+        replace(&mut entry.set, object.and_then(pack))
+    }
+
+    fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String> {
+        entry.set.iter().map(|_| names.stateful_set().to_owned()).collect()
+    }
+}
+
+impl Part for ConfigMap {
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
+        let packed = object.and_then(pack);
+        name == names.birth_record() && replace(&mut entry.record, packed)
+    }
+
+    fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String> {
+        entry.record.iter().map(|_| names.birth_record()).collect()
+    }
+}
+
+impl Part for Pod {
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
+        let Some(view) = object.and_then(|pod| PodView::of(names, &pod)) else {
+            let before = entry.pods.len();
+            entry.pods.retain(|pod| pod.name != name);
+            return entry.pods.len() != before;
+        };
+        // What keeps a pod from running is in its status, of which nothing is kept.
+        let waits = !view.ready;
+        insert(&mut entry.pods, view, |pod| pod.seat) || waits
+    }
+
+    fn listed(entry: &ClusterEntry, _: &Names) -> Vec<String> {
+        entry.pods.iter().map(|pod| pod.name.clone()).collect()
+    }
+}
+
+impl Part for PartialObjectMeta<PersistentVolumeClaim> {
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
+        let view = object.and_then(|mut object| {
+            trim(&mut object.metadata);
+            ClaimView::of(names, &object.metadata)
+        });
+        let Some(view) = view else {
+            let before = entry.claims.len();
+            entry.claims.retain(|claim| claim.name != name);
+            return entry.claims.len() != before;
+        };
+        insert(&mut entry.claims, view, |claim| claim.seat)
+    }
+
+    fn listed(entry: &ClusterEntry, _: &Names) -> Vec<String> {
+        entry.claims.iter().map(|claim| claim.name.clone()).collect()
+    }
+}
+
+/// A kind of object beside the StatefulSet, of which only the version is kept.
+trait DependentKind {
+    /// The objects of this kind, by name.
+    fn places(names: &Names) -> Vec<(Dependent, String)>;
+}
+
+impl DependentKind for ServiceAccount {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        vec![(Dependent::Account, names.agent_account())]
+    }
+}
+
+impl DependentKind for Role {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        vec![(Dependent::Role, names.agent_account())]
+    }
+}
+
+impl DependentKind for RoleBinding {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        vec![(Dependent::Binding, names.agent_account())]
+    }
+}
+
+impl DependentKind for Service {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        let clients = names.client_service().to_owned();
+        vec![(Dependent::Peers, names.peer_service()), (Dependent::Clients, clients)]
+    }
+}
+
+impl DependentKind for PodDisruptionBudget {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        vec![(Dependent::Budget, names.disruption_budget().to_owned())]
+    }
+}
+
+impl DependentKind for NetworkPolicy {
+    fn places(names: &Names) -> Vec<(Dependent, String)> {
+        vec![(Dependent::Policy, names.network_policy())]
+    }
+}
+
+impl<K: DependentKind> Part for PartialObjectMeta<K>
+where
+    Self: ResourceExt,
+{
+    fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
+        let place = K::places(names).into_iter().find(|(_, expected)| expected == name);
+        let metadata = object.as_ref().map(|object| &object.metadata);
+        place.is_some_and(|(which, _)| entry.dependents.note(which, metadata))
+    }
+
+    fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String> {
+        let there = K::places(names)
+            .into_iter()
+            .filter(|(which, _)| entry.dependents.has(*which));
+        there.map(|(_, name)| name).collect()
+    }
+}

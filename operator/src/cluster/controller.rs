@@ -1,0 +1,96 @@
+//! The queue: changes that lead to a reconciliation.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures::{Future, StreamExt, stream};
+use kube::Client;
+use kube::api::PartialObjectMeta;
+use kube::runtime::controller::{Action, Error as ControllerError};
+use kube::runtime::{Controller, reflector};
+use muster_api::cluster::EtcdCluster;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::cluster::reconcile::reconcile;
+use crate::cluster::watch::Sources;
+use crate::k8s::error::{ReconcileError, named};
+use crate::runtime::concurrency::gather_news;
+use crate::runtime::context::Context;
+
+/// An EtcdCluster in the queue: its name. [`Watched`](crate::cluster::cache::Watched) has the rest.
+pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;
+
+/// Longest wait for the first lists. Somebody may have filled a namespace with large objects, which take their time.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Reconciles until `stop`, and then finishes what has begun. `watching` is the client for watches, whose requests last.
+pub(crate) async fn run(
+    context: Arc<Context>,
+    watching: Client,
+    namespace: Option<&str>,
+    stop: impl Future<Output = ()> + Send + Sync + 'static,
+) {
+    let sources = Sources::new(watching, namespace, context.clone());
+    let (reader, writer) = reflector::store();
+    let clusters = sources.clusters(writer).map(Ok);
+    let mut watches = JoinSet::new();
+    let changes = sources.objects(&mut watches);
+    // The lists of one kind come after those of another: a cluster is looked at once, when all of it is known.
+    let known = context.watched.clone();
+    let known = stream::once(async move {
+        if timeout(PATIENCE, known.beginning()).await.is_err() {
+            known.begin();
+        }
+    });
+    // Reconciliations take turns themselves, see `Turns`.
+    let for_end = context.clone();
+    Controller::for_stream(clusters, reader)
+        .reconcile_on(changes)
+        .reconcile_all_on(known)
+        .graceful_shutdown_on(stop)
+        .run(timed, retry, context)
+        .for_each(|result| async {
+            match result {
+                Ok(_) => {}
+                // Deleted, or pods of a cluster that works without an EtcdCluster.
+                Err(ControllerError::ObjectNotFound(gone)) => for_end.forget(&gone),
+                // Reported by `timed`, with its cluster.
+                Err(ControllerError::ReconcilerFailed(..)) => {}
+                // Watches that fail are reported by `Sources`, and begin again by themselves.
+                Err(error) => tracing::warn!(%error, "the queue of reconciliations failed"),
+            }
+        })
+        .await;
+}
+
+async fn timed(cluster: Arc<ClusterKey>, context: Arc<Context>) -> Result<Action, ReconcileError> {
+    let started = Instant::now();
+    let place = context.vitals.metrics.queued();
+    let result = reconcile(&cluster, &context).await;
+    let name = named(&*cluster);
+    let label = match &result {
+        Ok(_) => {
+            context.failures.succeeded(&name);
+            "ok"
+        }
+        Err(error) if error.is_conflict() => {
+            tracing::debug!(cluster = name, %error, "somebody else was quicker");
+            error.category()
+        }
+        Err(error) => {
+            tracing::warn!(cluster = name, %error, "reconciliation failed");
+            error.category()
+        }
+    };
+    context.vitals.metrics.reconciled(label, started.elapsed());
+    drop(place);
+    if result.is_ok() {
+        gather_news(|| context.watched.has_changed(&name)).await;
+    }
+    result
+}
+
+fn retry(cluster: Arc<ClusterKey>, error: &ReconcileError, context: Arc<Context>) -> Action {
+    Action::requeue(context.failures.failed(&named(&*cluster), error, rand::random()))
+}

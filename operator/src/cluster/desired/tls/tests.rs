@@ -1,0 +1,392 @@
+//! Clusters that are switched while pods are replaced, end together, and lose their StatefulSet.
+
+use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSetStatus};
+use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
+use kube::ResourceExt;
+use muster_api::auth::AuthStatus;
+use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::id::HexId;
+use muster_api::names::Names;
+use muster_api::status::Role;
+use muster_api::tls::{PlaintextClients, Tls};
+use muster_api::workload::{CONFIRM_MEMBERS, PEER_LISTENER, POD_TEMPLATE};
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::*;
+use crate::cluster::build::{self, birth_record};
+use crate::cluster::observe::PodView;
+use crate::cluster::plan::pod_template::Template;
+use crate::cluster::plan::size::{SizePlan, SizeStep};
+use crate::k8s::template_digest;
+
+const ID: HexId = HexId(7);
+const KINDS: [Transport; 3] = [Transport::Plain, Transport::Both, Transport::Tls];
+
+fn spec(wanted: Transport) -> EtcdClusterSpec {
+    let tls = |plaintext_clients| Tls {
+        plaintext_clients,
+        ..Tls::default()
+    };
+    EtcdClusterSpec {
+        tls: match wanted {
+            Transport::Plain => None,
+            Transport::Both => Some(tls(PlaintextClients::Accepted)),
+            Transport::Tls => Some(tls(PlaintextClients::Refused)),
+        },
+        ..EtcdClusterSpec::of_size(3)
+    }
+}
+
+fn cluster(wanted: Transport) -> ValidatedCluster {
+    let mut valid = crate::cluster::spec::spec("db", &spec(wanted)).unwrap();
+    valid.owner = Some(Default::default());
+    valid
+}
+
+fn noted() -> Noted {
+    let text = "request authorities 2026-01-01T00:00:00Z 2026-01-01T00:00:00Z 2026-01-01T00:00:00Z";
+    text.parse().unwrap()
+}
+
+/// The pods of a kind, as the operator makes them.
+fn template(kind: Transport) -> Template {
+    let mut valid = cluster(kind);
+    valid.pods.trust = kind.has_tls().then(|| "authorities".into());
+    build::template(&valid, "agent")
+}
+
+fn reached(observed: &ObservedCluster) -> Reached {
+    let ObservedCluster {
+        set, revision, record, ..
+    } = observed;
+    Reached::of(set.as_ref(), revision.as_ref(), record.as_ref(), &[], true, true)
+}
+
+/// A cluster of three members.
+#[derive(Debug, Clone)]
+struct World {
+    wanted: Transport,
+    template: Transport,
+    set_exists: bool,
+    /// Counts templates: pods of an earlier one are outdated.
+    revision: u32,
+    pods: [(Transport, u32); 3],
+    urls: [PeerListener; 3],
+    published: [PeerListener; 3],
+    listener: Option<String>,
+    recorded: Transport,
+    /// The UID of the StatefulSet.
+    uid: u32,
+    question: Option<String>,
+    confirmed: Option<String>,
+}
+
+impl World {
+    fn at_rest(kind: Transport) -> Self {
+        Self {
+            wanted: kind,
+            template: kind,
+            set_exists: true,
+            revision: 1,
+            pods: [(kind, 1); 3],
+            urls: [kind.at_rest(); 3],
+            published: [kind.at_rest(); 3],
+            listener: (kind == Transport::Both).then(|| PeerListener::Transit.to_string()),
+            recorded: kind,
+            uid: 0,
+            question: None,
+            confirmed: None,
+        }
+    }
+
+    fn observed(&self) -> (ObservedCluster, EtcdClusterStatus) {
+        let valid = cluster(self.template);
+        let size = SizePlan {
+            step: SizeStep::Keep,
+            adopt: None,
+            size: 3,
+            replicas: 3,
+            shrink: None,
+            why: String::new(),
+        };
+        let mut set = build::stateful_set(&valid, &size, template(self.template));
+        set.status = Some(StatefulSetStatus {
+            update_revision: Some(self.revision.to_string()),
+            observed_generation: Some(self.revision.into()),
+            ..StatefulSetStatus::default()
+        });
+        set.metadata.uid = Some(self.uid.to_string());
+        set.metadata.generation = Some(self.revision.into());
+        if let Some(question) = &self.question {
+            set.annotations_mut().insert(CONFIRM_MEMBERS.into(), question.clone());
+        }
+        if let Some(listener) = &self.listener {
+            set.annotations_mut().insert(PEER_LISTENER.into(), listener.clone());
+        }
+        let record = BirthRecord {
+            transport: self.recorded,
+            ..BirthRecord::formed("", ID)
+        };
+        let pods = (0..3).zip(self.pods).map(|(seat, (_, revision))| PodView {
+            seat,
+            ready: true,
+            revision: Some(revision.to_string()),
+            ..PodView::default()
+        });
+        let observed = ObservedCluster {
+            cluster: EtcdCluster::new("db", spec(self.wanted)),
+            set: self.set_exists.then_some(set),
+            record: Some(birth_record::build(&valid, &record)),
+            pods: pods.collect(),
+            claims: Vec::new(),
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        };
+        let members = (0..3).zip(self.published).map(|(seat, listener)| MemberStatus {
+            id: HexId(seat.into()),
+            name: format!("db-{seat}"),
+            peer_url: Names::new("db").peer_url(listener, seat, "ns", "cluster.local"),
+            role: Role::Voter,
+            started: true,
+        });
+        let published = EtcdClusterStatus {
+            cluster_id: Some(ID),
+            members: members.collect(),
+            members_confirmed: self.confirmed.clone(),
+            auth: Some(AuthStatus {
+                enabled: false,
+                message: String::new(),
+            }),
+            ..EtcdClusterStatus::default()
+        };
+        (observed, published)
+    }
+
+    /// One reconciliation, which may be interrupted after the birth record.
+    fn reconcile(&mut self, interrupted: bool) {
+        let (observed, published) = self.observed();
+        let reached = reached(&observed);
+        let wanted = match reached.comes_before(self.wanted) {
+            true => Transport::Both,
+            false => self.wanted,
+        };
+        if reached.check(wanted).is_err() {
+            return;
+        }
+        let valid = ValidatedCluster {
+            reached,
+            ..cluster(wanted)
+        };
+        let noted = valid.tls.as_ref().map(|_| noted());
+        let next = valid.with_certificates(noted, &observed, &published).switch;
+        self.recorded = next.to_note.unwrap_or(self.recorded);
+        if interrupted {
+            return;
+        }
+        self.uid += u32::from(!self.set_exists);
+        self.set_exists = true;
+        (self.listener, self.question) = (next.listener, next.question);
+        if self.template != next.pods {
+            self.template = next.pods;
+            self.revision += 1;
+        }
+    }
+
+    fn replace(&mut self, seat: usize) {
+        if self.set_exists {
+            self.pods[seat] = (self.template, self.revision);
+        }
+    }
+
+    /// The agent's part, as `note_own_url` in its crate has it.
+    fn change_url(&mut self, seat: usize) {
+        let (kind, _) = self.pods[seat];
+        let named = self.listener.as_ref().and_then(|text| text.parse().ok());
+        let named = named.filter(|listener| kind.listeners().contains(listener));
+        self.urls[seat] = named.unwrap_or(self.urls[seat]);
+    }
+
+    /// A list that was read after the question.
+    fn publish(&mut self) {
+        self.published = self.urls;
+        self.confirmed = self.question.clone().or(self.confirmed.take());
+    }
+
+    fn step(&mut self, step: u8) {
+        let seat = usize::from(step / 16 % 3);
+        match step % 16 {
+            0..=3 => self.reconcile(false),
+            4 => self.reconcile(true),
+            5..=7 => self.replace(seat),
+            8 => (0..3).for_each(|seat| self.replace(seat)),
+            9..=11 => self.change_url(seat),
+            12 => self.publish(),
+            13 => self.published = self.urls,
+            14 => self.wanted = KINDS[seat],
+            _ => self.set_exists = false,
+        }
+    }
+
+    /// Everybody does their part until nothing changes.
+    fn go_on(&mut self) {
+        for _ in 0..8 {
+            self.reconcile(false);
+            (0..3).for_each(|seat| self.replace(seat));
+            (0..3).for_each(|seat| self.change_url(seat));
+            self.publish();
+        }
+    }
+
+    /// True if each member reaches each other.
+    fn is_whole(&self) -> bool {
+        let listens = |(pod, url): (&(Transport, u32), &PeerListener)| pod.0.listeners().contains(url);
+        let all_have_certificates = self.pods.iter().all(|(kind, _)| kind.has_tls());
+        let is_plain = |url: &PeerListener| *url == PeerListener::Plain;
+        self.pods.iter().zip(&self.urls).all(listens) && (all_have_certificates || self.urls.iter().all(is_plain))
+    }
+}
+
+#[test]
+fn a_template_that_somebody_changed_says_nothing_about_the_members() {
+    let (mut observed, _) = World::at_rest(Transport::Tls).observed();
+    let set = observed.set.as_mut().unwrap();
+    let note = template_digest::to_note(set).unwrap();
+    set.annotations_mut().insert(POD_TEMPLATE.into(), note);
+    let before = set.spec.as_ref().unwrap().template.clone();
+    set.spec.as_mut().unwrap().template = template(Transport::Plain).pod;
+    assert_eq!(reached(&observed), Reached::ByRecord(Transport::Tls));
+    observed.revision = Some(ControllerRevision {
+        data: Some(RawExtension(json!({ "spec": { "template": before } }))),
+        ..ControllerRevision::default()
+    });
+    assert_eq!(reached(&observed), Reached::ByPods(Transport::Tls));
+}
+
+#[test]
+fn pods_go_on_in_plain_text_until_there_are_certificates() {
+    let (observed, published) = World::at_rest(Transport::Plain).observed();
+    let switch = |trust: &str| {
+        let noted = Noted {
+            trust: trust.into(),
+            ..noted()
+        };
+        let valid = ValidatedCluster {
+            reached: reached(&observed),
+            ..cluster(Transport::Both)
+        };
+        let valid = valid.with_certificates(Some(noted), &observed, &published);
+        (valid.switch.pods, valid.switch.waits.is_some(), valid.pods.trust)
+    };
+    assert_eq!(switch(Noted::AWAITED), (Transport::Plain, true, None));
+    assert_eq!(switch("digest"), (Transport::Both, false, Some("digest".into())));
+}
+
+#[test]
+fn without_a_template_the_record_says_how_members_are_reached_and_then_their_urls() {
+    let (observed, published) = World::at_rest(Transport::Plain).observed();
+    let by =
+        |record: Option<&ConfigMap>, members: &[MemberStatus]| Reached::of(None, None, record, members, true, true);
+    let plain = Reached::ByRecord(Transport::Plain);
+    assert_eq!(by(observed.record.as_ref(), &[]), plain);
+    assert_eq!(by(None, &published.members), plain);
+    for kind in KINDS {
+        let (_, published) = World::at_rest(kind).observed();
+        assert_eq!(by(None, &published.members), Reached::ByRecord(kind));
+    }
+    assert_eq!(by(None, &[]), Reached::Unknown);
+    assert_eq!(Reached::Unknown.unnamed(), Err(Unsaid));
+    assert_eq!(
+        Reached::of(None, None, None, &[], true, false),
+        Reached::default(),
+        "a new cluster"
+    );
+}
+
+#[test]
+fn a_cluster_that_is_about_to_be_founded_keeps_the_kind_of_its_pods() {
+    let (observed, _) = World::at_rest(Transport::Plain).observed();
+    let reached = |set| Reached::of(set, None, None, &[], false, true).unnamed();
+    assert_eq!(reached(observed.set.as_ref()), Ok(None));
+    assert_eq!(reached(None), Ok(Some(Tls::default())));
+}
+
+/// Somebody has written it into the annotation.
+#[test]
+fn a_listener_that_no_pod_has_is_no_move_to_wait_for() {
+    for (kind, listener) in [
+        (Transport::Plain, PeerListener::Transit),
+        (Transport::Plain, PeerListener::Tls),
+        (Transport::Tls, PeerListener::Plain),
+    ] {
+        let mut world = World::at_rest(kind);
+        world.listener = Some(listener.to_string());
+        for wanted in [kind, Transport::Both, Transport::Tls, Transport::Both, Transport::Plain] {
+            world.wanted = wanted;
+            world.go_on();
+            assert_eq!(world.urls, [wanted.at_rest(); 3], "{kind:?} to {wanted:?}, {listener}");
+        }
+    }
+}
+
+/// Agents without a certificate would be nobody to etcd.
+#[test]
+fn tls_stays_until_authentication_is_known_to_be_off() {
+    let (observed, published) = World::at_rest(Transport::Both).observed();
+    let wanted = |auth: Option<AuthStatus>| {
+        let published = EtcdClusterStatus {
+            auth,
+            ..published.clone()
+        };
+        let valid = ValidatedCluster {
+            reached: reached(&observed),
+            ..cluster(Transport::Plain)
+        };
+        let valid = valid.with_certificates(None, &observed, &published);
+        (valid.auth_wish, valid.switch.waits.unwrap_or_default())
+    };
+    let on = AuthStatus {
+        enabled: true,
+        message: String::new(),
+    };
+    for (known, next) in [(None, "an agent is to say"), (Some(on), "set spec.auth")] {
+        let (wish, waits) = wanted(known);
+        // Whoever has turned it on has reasons.
+        assert!(wish == AuthWish::Tell && waits.contains(next), "{waits}");
+    }
+    assert!(!wanted(published.auth.clone()).1.contains("authentication"));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 1_000, ..ProptestConfig::default() })]
+
+    #[test]
+    fn members_reach_each_other_at_every_moment_of_a_switch(
+        kind in 0..3_usize,
+        steps in proptest::collection::vec(any::<u8>(), 0..60),
+    ) {
+        let mut world = World::at_rest(KINDS[kind]);
+        for step in steps {
+            world.step(step);
+            prop_assert!(world.is_whole(), "{world:?}");
+        }
+    }
+
+    #[test]
+    fn a_switch_comes_to_its_end_whatever_has_happened(
+        kind in 0..3_usize,
+        steps in proptest::collection::vec(any::<u8>(), 0..60),
+    ) {
+        let mut world = World::at_rest(KINDS[kind]);
+        steps.into_iter().for_each(|step| world.step(step));
+        // The way that leads on from everywhere. Without a StatefulSet it begins with what the members are.
+        let first = if world.set_exists { world.wanted } else { world.recorded };
+        for wanted in [first, Transport::Both, KINDS[kind]] {
+            world.wanted = wanted;
+            world.go_on();
+        }
+        prop_assert_eq!(world.urls, [KINDS[kind].at_rest(); 3]);
+        prop_assert_eq!((world.template, world.recorded), (KINDS[kind], KINDS[kind]));
+    }
+}

@@ -1,0 +1,105 @@
+//! Clusters of format version 1, whose objects have other labels. No client.
+//!
+//! Kubernetes cannot change the selector of a StatefulSet, and replacing the StatefulSet or its pods would interrupt a
+//! cluster of one. So such a cluster keeps its selector, and its pods run until the spec replaces them. The birth record
+//! and the PVCs get the cluster's label at once, the pods with their next template.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use muster_api::Names;
+use muster_api::names::CLUSTER_LABEL;
+
+use crate::cluster::spec::PodPlan;
+
+/// True if an object has the labels that format version 1 gave to the objects of the cluster.
+pub(crate) fn is_labelled(metadata: &ObjectMeta, names: &Names) -> bool {
+    let has =
+        |(key, value): (&String, &String)| metadata.labels.as_ref().and_then(|labels| labels.get(key)) == Some(value);
+    names.legacy_labels().iter().all(has)
+}
+
+/// True if a StatefulSet of format version 1 made this PVC: it has the labels of the selector, and no others.
+pub(crate) fn is_claim(metadata: &ObjectMeta, names: &Names) -> bool {
+    metadata.labels.as_ref() == Some(&names.legacy_selector())
+}
+
+/// True if the StatefulSet has the selector of format version 1.
+pub(crate) fn has_selector(set: &StatefulSet, names: &Names) -> bool {
+    let selector = set.spec.as_ref().and_then(|spec| spec.selector.match_labels.as_ref());
+    selector == Some(&names.legacy_selector())
+}
+
+/// True if the pods of the StatefulSet lack the cluster's label, so that no watch shows them.
+pub(crate) fn hides_pods(set: &StatefulSet) -> bool {
+    let template = set.spec.as_ref().and_then(|spec| spec.template.metadata.as_ref());
+    let labels = template.and_then(|metadata| metadata.labels.as_ref());
+    labels.is_some_and(|labels| !labels.contains_key(CLUSTER_LABEL))
+}
+
+/// The labels that select the pods of a cluster.
+pub(crate) fn selector(names: &Names, is_legacy: bool) -> BTreeMap<String, String> {
+    if is_legacy {
+        names.legacy_selector()
+    } else {
+        names.selector()
+    }
+}
+
+/// The fingerprint that format version 1 noted for the same plan. Its fields are the same, but for the name of one.
+pub(crate) fn fingerprint(plan: &PodPlan) -> String {
+    let json = serde_json::to_string(plan).unwrap_or_default();
+    muster_api::digest(json.replacen(r#","settings":{"#, r#","scheduling":{"#, 1).as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use muster_test_compatibility::{paths, read};
+    use serde::de::DeserializeOwned;
+
+    use super::*;
+    use crate::cluster::desired::version::Written;
+    use crate::cluster::observe::ObservedCluster;
+    use crate::cluster::plan::size::{SizePlan, SizeStep};
+    use crate::cluster::plan::{pod_template, takeover};
+    use crate::cluster::spec;
+
+    fn stored<T: DeserializeOwned>(directory: &Path, kind: &str) -> T {
+        serde_json::from_str(&read(&directory.join(format!("{kind}.json")))).unwrap()
+    }
+
+    #[test]
+    fn a_released_stateful_set_is_taken_over_and_keeps_its_pods() {
+        for directory in paths("stored") {
+            let set = stored(&directory, "statefulset");
+            let observed = ObservedCluster {
+                cluster: stored(&directory, "etcdcluster"),
+                legacy_selector: has_selector(&set, &Names::new("db")),
+                set: Some(set),
+                record: Some(stored(&directory, "configmap")),
+                pods: Vec::new(),
+                claims: Vec::new(),
+                revision: None,
+                obstacles: Default::default(),
+            };
+            let published = observed.published();
+            let valid = spec::stored(&observed.cluster, &Written::of(&observed, &published)).unwrap();
+            let valid = valid.with_certificates(None, &observed, &published);
+            let size = SizePlan {
+                step: SizeStep::Keep,
+                adopt: None,
+                size: valid.size,
+                replicas: valid.size,
+                shrink: None,
+                why: String::new(),
+            };
+            assert!(takeover::check(&observed, &valid).is_ok(), "{}", directory.display());
+            let kept = pod_template::kept(&observed, &valid, &size).map(|template| template.pod);
+            let running = observed.set.and_then(|set| set.spec).map(|spec| spec.template);
+            assert!(kept == running, "the pods of {} would be replaced", directory.display());
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! Reads what a reconciliation depends on, from the API server alone. Client required.
+
+use std::collections::BTreeMap;
+
+use futures::TryFutureExt;
+use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
+use k8s_openapi::jiff::Timestamp;
+use kube::api::ListParams;
+use kube::{Api, Client, Resource, ResourceExt};
+use muster_api::cluster::EtcdCluster;
+use muster_api::names::{Names, selector_text};
+use muster_api::status::EtcdClusterStatus;
+
+pub(crate) use self::obstacles::of_job;
+pub(crate) use self::pvcs::ClaimView;
+pub(crate) use self::volumes::VolumeView;
+use crate::k8s::decode;
+use crate::k8s::diagnose::silence::{Silence, silence};
+use crate::k8s::diagnose::{self, Obstacle};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership;
+use crate::k8s::response_limits;
+
+pub(crate) mod format_v1;
+mod obstacles;
+mod pvcs;
+mod revision;
+mod volumes;
+
+/// The objects of a cluster as they were read.
+#[derive(Debug, Clone)]
+pub(crate) struct ObservedCluster {
+    pub(crate) cluster: EtcdCluster,
+    /// The StatefulSet of its name, whoever it belongs to.
+    pub(crate) set: Option<StatefulSet>,
+    /// The birth record of its name, whoever it belongs to.
+    pub(crate) record: Option<ConfigMap>,
+    /// Its pods, by seat.
+    pub(crate) pods: Vec<PodView>,
+    /// Its volume claims: those of its label, and by name those that its ready pods use; while it has no StatefulSet or
+    /// no birth record, those of every seat.
+    pub(crate) claims: Vec<ClaimView>,
+    /// The revision that its pods were made from, if they have outlived their StatefulSet; or that of its pod template
+    /// before somebody changed it.
+    pub(crate) revision: Option<ControllerRevision>,
+    /// The obstacles that keep wanted pods from running, by seat.
+    pub(crate) obstacles: BTreeMap<u32, Obstacle>,
+    /// True if its pods are selected by the labels of format version 1; see [`format_v1`].
+    pub(crate) legacy_selector: bool,
+}
+
+/// A pod of the cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct PodView {
+    pub(crate) name: String,
+    pub(crate) seat: u32,
+    pub(crate) uid: String,
+    /// True if Kubernetes counts it as ready.
+    pub(crate) ready: bool,
+    /// The time since which it is not.
+    pub(crate) unready_since: Option<Timestamp>,
+    /// The time since which its agent cannot report, and the cause.
+    pub(crate) silence: Option<Silence>,
+    /// True if it is being deleted.
+    pub(crate) terminating: bool,
+    /// True if no StatefulSet controls it.
+    pub(crate) orphaned: bool,
+    /// The revision of the template that it was made from.
+    pub(crate) revision: Option<String>,
+    /// The node that it runs on.
+    pub(crate) node: Option<String>,
+}
+
+impl ObservedCluster {
+    /// The status as it is stored, with the agents' fields; empty if there is none yet.
+    pub(crate) fn published(&self) -> EtcdClusterStatus {
+        self.cluster.status.clone().unwrap_or_default()
+    }
+}
+
+/// Reads the cluster; nothing if it is gone or going.
+///
+/// # Errors
+/// A request failed, or this release cannot read the EtcdCluster.
+pub(crate) async fn dereference(
+    client: &Client,
+    namespace: &str,
+    name: &str,
+) -> Result<Option<ObservedCluster>, ReconcileError> {
+    let names = Names::new(name);
+    let clusters = decode::clusters(client, namespace);
+    let sets: Api<Readable<StatefulSet>> = Api::namespaced(client.clone(), namespace);
+    let records: Api<Readable<ConfigMap>> = Api::namespaced(client.clone(), namespace);
+    let pods: Api<Readable<Pod>> = Api::namespaced(client.clone(), namespace);
+
+    let selected = ListParams::default().labels(&names.selector_text());
+    let record = names.birth_record();
+    let (cluster, set, record, found) = futures::try_join!(
+        clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
+        sets.get_opt(names.stateful_set())
+            .map_err(ReconcileError::reading("StatefulSet")),
+        records
+            .get_opt(&record)
+            .map_err(ReconcileError::reading("birth record")),
+        response_limits::list(&pods, &selected, |pod| seen(&names, pod.0)).map_err(ReconcileError::reading("pods")),
+    )?;
+    let (set, record) = (set.map(Readable::into_inner), record.map(Readable::into_inner));
+    let Some(cluster) = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none()) else {
+        return Ok(None);
+    };
+    let cluster = decode::read(cluster.0)?;
+    let has_selector = set.as_ref().is_some_and(|set| format_v1::has_selector(set, &names));
+    let is_legacy = |record: &ConfigMap| format_v1::is_labelled(&record.metadata, &names);
+    let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
+    // Without a StatefulSet, pods of the old one may still run.
+    let (found, legacy_selector) = match has_selector || was_legacy && set.is_none() {
+        true => with_legacy_pods(&pods, &names, found, has_selector).await?,
+        false => (found, false),
+    };
+    let (mut pods, found): (Vec<PodView>, Vec<Pod>) = found.into_iter().unzip();
+    pods.sort_by_key(|pod| pod.seat);
+    let all = set.is_none() || record.is_none();
+    let mut claims = if all || cluster.spec.storage.ephemeral.is_none() {
+        pvcs::read(client, namespace, &names, &pods, all || has_selector, was_legacy).await?
+    } else {
+        Vec::new()
+    };
+    volumes::read(client, &cluster, set.as_ref(), &mut claims).await?;
+    let revision = revision::read(client, namespace, set.as_ref(), &pods).await?;
+    let obstacles = match &set {
+        Some(set) => {
+            let sight = obstacles::Sight {
+                cluster: &cluster,
+                names: &names,
+                set,
+                pods: &found,
+                claims: &claims,
+                now: Timestamp::now(),
+            };
+            obstacles::read(client, namespace, &sight).await
+        }
+        None => BTreeMap::new(),
+    };
+    Ok(Some(ObservedCluster {
+        cluster,
+        set,
+        record,
+        pods,
+        claims,
+        revision,
+        obstacles,
+        legacy_selector,
+    }))
+}
+
+/// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need its selector.
+async fn with_legacy_pods(
+    api: &Api<Readable<Pod>>,
+    names: &Names,
+    mut pods: Vec<(PodView, Pod)>,
+    has_selector: bool,
+) -> Result<(Vec<(PodView, Pod)>, bool), ReconcileError> {
+    let selected = ListParams::default().labels(&selector_text(&names.legacy_labels()));
+    let listed = response_limits::list(api, &selected, |pod| seen(names, pod.0)).await;
+    let mut listed = listed.map_err(ReconcileError::reading("pods"))?;
+    listed.retain(|(view, _)| pods.iter().all(|(known, _)| known.seat != view.seat));
+    let needs_selector = has_selector || listed.iter().any(|(view, _)| !view.terminating);
+    pods.extend(listed);
+    Ok((pods, needs_selector))
+}
+
+/// A view of a seat's pod, and the pod without what may be large and says nothing of an obstacle.
+fn seen(names: &Names, mut pod: Pod) -> Option<(PodView, Pod)> {
+    let view = PodView::of(names, &pod)?;
+    pod.spec = None;
+    pod.metadata.annotations = None;
+    pod.metadata.managed_fields = None;
+    Some((view, pod))
+}
+
+/// True of a pod that a StatefulSet of the cluster's name has made, the present one or an earlier one, or that none
+/// controls at the moment: labels alone make no pod a seat.
+fn is_of_set(names: &Names, pod: &Pod) -> bool {
+    let controller = ownership::controller(&pod.metadata);
+    controller.is_none_or(|owner| ownership::is_stateful_set(owner, names.stateful_set()))
+}
+
+impl PodView {
+    /// A view of a pod; none if it is not a seat's pod.
+    pub(crate) fn of(names: &Names, pod: &Pod) -> Option<Self> {
+        let name = pod.name_any();
+        Some(Self {
+            seat: names.seat_of_pod(&name).filter(|_| is_of_set(names, pod))?,
+            uid: pod.uid()?,
+            ready: diagnose::pod::is_ready(pod),
+            unready_since: diagnose::pod::unready_since(pod),
+            silence: silence(pod),
+            terminating: pod.meta().deletion_timestamp.is_some(),
+            orphaned: ownership::controller(&pod.metadata).is_none(),
+            revision: pod.labels().get("controller-revision-hash").cloned(),
+            node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
+            name,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_pod_of_another_controller_is_no_seat_whatever_its_labels_say() {
+        let of = |kind: &str, name: &str| {
+            let (group, kind) = kind.split_once('/').unwrap_or(("apps", kind));
+            let owner = json!({
+                "apiVersion": format!("{group}/v1"), "kind": kind, "name": name, "uid": "1", "controller": true,
+            });
+            let labels = Names::new("db").pod_labels();
+            let pod = json!({ "metadata": { "name": "db-0", "labels": labels, "ownerReferences": [owner] } });
+            is_of_set(&Names::new("db"), &serde_json::from_value(pod).unwrap())
+        };
+        assert!(of("StatefulSet", "db"));
+        assert!(!of("StatefulSet", "other"));
+        assert!(!of("apps.example.com/StatefulSet", "db"));
+        assert!(!of("ReplicaSet", "db"));
+        assert!(is_of_set(&Names::new("db"), &Pod::default()), "an orphan is taken over");
+    }
+}

@@ -1,0 +1,199 @@
+//! The volume claims of a cluster, by their metadata. Client required for [`read`].
+
+use futures::future::try_join_all;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
+use kube::api::{ListParams, PartialObjectMeta};
+use kube::{Api, Client, Resource};
+use muster_api::bounds::MAX_SIZE;
+use muster_api::id::HexId;
+use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, Names};
+use muster_api::quantity;
+
+use super::PodView;
+use super::volumes::VolumeView;
+use crate::cluster::observe::format_v1;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::response_limits;
+
+/// The annotation that the volume controller writes once a claim is bound to a volume.
+const BOUND: &str = "pv.kubernetes.io/bind-completed";
+
+/// A volume claim of the cluster's name.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct ClaimView {
+    pub(crate) name: String,
+    pub(crate) seat: u32,
+    pub(crate) uid: String,
+    pub(crate) resource_version: Option<String>,
+    pub(crate) created: Option<Time>,
+    pub(crate) owners: Vec<OwnerReference>,
+    /// True if it has the label that the StatefulSet gives to the claims that it makes.
+    pub(crate) labelled: bool,
+    /// True if it is `labelled` only by the labels of format version 1, and is still to get the cluster's own.
+    pub(crate) legacy: bool,
+    /// True if it is bound to a volume: the scheduler does not write to it any more.
+    pub(crate) bound: bool,
+    /// True if it is being deleted.
+    pub(crate) deleted: bool,
+    /// The etcd cluster that used it last, as the operator noted it.
+    pub(crate) used_by: Option<HexId>,
+    /// Bytes that its volume is known to have, as the operator noted them.
+    pub(crate) noted_size: Option<f64>,
+    /// Its volume, if it was read: only of claims whose volume may be too small.
+    pub(crate) volume: Option<Box<VolumeView>>,
+}
+
+impl ClaimView {
+    /// A view of a claim; none if its name is not that of a seat's claim.
+    pub(crate) fn of(names: &Names, metadata: &ObjectMeta) -> Option<Self> {
+        let name = metadata.name.clone()?;
+        let annotation = |key: &str| metadata.annotations.as_ref()?.get(key);
+        Some(Self {
+            seat: names.seat_of_claim(&name)?,
+            uid: metadata.uid.clone()?,
+            resource_version: metadata.resource_version.clone(),
+            created: metadata.creation_timestamp.clone(),
+            owners: metadata.owner_references.clone().unwrap_or_default(),
+            labelled: ownership::is_labelled(metadata, names.cluster()),
+            legacy: false,
+            bound: annotation(BOUND).is_some(),
+            deleted: metadata.deletion_timestamp.is_some(),
+            used_by: annotation(CLAIM_CLUSTER).and_then(|text| text.parse().ok()),
+            noted_size: annotation(CLAIM_SIZE).and_then(|text| quantity(text)),
+            volume: None,
+            name,
+        })
+    }
+
+    /// True if it is being deleted, or is about to be with an owner that is gone: an earlier EtcdCluster of the name, or
+    /// its StatefulSet, while there is none. Another owner may live for ever, and the claim with it.
+    pub(crate) fn is_going(&self, cluster: Claimant<'_>) -> bool {
+        let set = |owner: &OwnerReference| ownership::is_stateful_set(owner, cluster.name);
+        let gone = |owner: &OwnerReference| cluster.succeeds(owner) || set(owner);
+        self.deleted || self.owners.iter().any(gone)
+    }
+
+    /// True if somebody else than the EtcdCluster of that UID owns it.
+    pub(crate) fn is_owned_by_others(&self, owner_uid: &str) -> bool {
+        self.owners.iter().any(|owner| owner.uid != owner_uid)
+    }
+}
+
+/// Reads the claims: those with the cluster's label, and by name those that its ready pods use or, with `all`, those of
+/// every seat: claims of an older cluster may lack the label.
+///
+/// # Errors
+/// A request failed.
+pub(super) async fn read(
+    client: &Client,
+    namespace: &str,
+    names: &Names,
+    pods: &[PodView],
+    all: bool,
+    was_legacy: bool,
+) -> Result<Vec<ClaimView>, ReconcileError> {
+    let api: Api<Readable<PartialObjectMeta<PersistentVolumeClaim>>> = Api::namespaced(client.clone(), namespace);
+    let labelled = ListParams::default().labels(&names.selector_text());
+    let view = |metadata: &ObjectMeta| {
+        let mut view = ClaimView::of(names, metadata)?;
+        view.legacy = was_legacy && format_v1::is_claim(metadata, names);
+        view.labelled |= view.legacy;
+        Some(view)
+    };
+    let listed = response_limits::list(&api, &labelled, |claim| view(claim.meta())).await;
+    let mut claims = listed.map_err(ReconcileError::reading("volume claims"))?;
+    let unseen = unseen(&claims, pods, all);
+    let wanted: Vec<String> = unseen.map(|seat| names.claim(seat)).collect();
+    let found = try_join_all(wanted.iter().map(|name| api.get_opt(name))).await;
+    let found = found.map_err(ReconcileError::reading("volume claims"))?;
+    claims.extend(found.iter().flatten().filter_map(|claim| view(claim.meta())));
+    Ok(claims)
+}
+
+/// The seats whose claims are to be read by name.
+fn unseen(claims: &[ClaimView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
+    let ready = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.ready);
+    let seen = |seat: &u32| claims.iter().any(|claim| claim.seat == *seat);
+    (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || ready(seat)))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn view(metadata: serde_json::Value) -> Option<ClaimView> {
+        ClaimView::of(&Names::new("db"), &serde_json::from_value(metadata).unwrap())
+    }
+
+    #[test]
+    fn a_claim_tells_its_seat_its_volume_and_the_cluster_that_used_it() {
+        let claim = view(json!({
+            "name": "data-db-2", "uid": "c",
+            "labels": { "etcd.etcd.io/cluster": "db" },
+            "annotations": { BOUND: "yes", CLAIM_CLUSTER: "00000000000000ab" },
+        }));
+        let claim = claim.unwrap();
+        assert_eq!((claim.seat, claim.labelled, claim.bound), (2, true, true));
+        assert_eq!(claim.used_by, Some(HexId(0xab)));
+    }
+
+    #[test]
+    fn a_claim_of_somebody_else_has_no_label_of_ours_and_no_mark() {
+        let labels = json!({ "app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "db" });
+        let claim = view(json!({ "name": "data-db-2", "uid": "c", "labels": labels })).unwrap();
+        assert!(!claim.labelled && !claim.bound && claim.used_by.is_none());
+        assert_eq!(view(json!({ "name": "data-other-2", "uid": "c" })), None);
+    }
+
+    fn owned_by(version: &str, kind: &str, name: &str, uid: &str) -> ClaimView {
+        let owner = json!({ "apiVersion": version, "kind": kind, "name": name, "uid": uid });
+        view(json!({ "name": "data-db-0", "uid": "c", "ownerReferences": [owner] })).unwrap()
+    }
+
+    #[test]
+    fn a_claim_goes_with_an_owner_that_is_gone_and_with_no_other() {
+        let db = Claimant {
+            name: "db",
+            uid: "mine",
+        };
+        for (version, kind, name, uid, goes) in [
+            ("etcd.etcd.io/v1alpha1", "EtcdCluster", "db", "mine", false),
+            ("etcd.etcd.io/v1alpha1", "EtcdCluster", "db", "earlier", true),
+            ("apps/v1", "StatefulSet", "db", "earlier", true),
+            // They may be there for ever.
+            ("etcd.etcd.io/v1alpha1", "EtcdCluster", "other", "1", false),
+            ("operator.example.com/v1", "EtcdCluster", "db", "1", false),
+            ("backup.example.com/v1", "Backup", "db", "1", false),
+        ] {
+            let claim = owned_by(version, kind, name, uid);
+            assert_eq!(claim.is_going(db), goes, "{version} {kind} {name} {uid}");
+        }
+        let deleted = json!({ "name": "data-db-0", "uid": "c", "deletionTimestamp": "2026-01-01T00:00:00Z" });
+        assert!(view(deleted).unwrap().is_going(db));
+    }
+
+    #[test]
+    fn a_claim_that_somebody_else_owns_too_is_not_only_the_clusters() {
+        assert!(!owned_by("etcd.etcd.io/v1alpha1", "EtcdCluster", "db", "mine").is_owned_by_others("mine"));
+        assert!(owned_by("backup.example.com/v1", "Backup", "db", "1").is_owned_by_others("mine"));
+    }
+
+    #[test]
+    fn claims_without_labels_are_read_by_name_and_only_those_that_matter() {
+        let claims = [view(json!({ "name": "data-db-0", "uid": "c" })).unwrap()];
+        let pod = |seat, ready| PodView {
+            seat,
+            ready,
+            ..PodView::default()
+        };
+        let pods = [pod(0, true), pod(1, true), pod(2, false)];
+        let unseen = |all| unseen(&claims, &pods, all).collect::<Vec<_>>();
+        assert_eq!(unseen(false), [1]);
+        assert_eq!(unseen(true), [1, 2, 3, 4, 5, 6, 7, 8]);
+    }
+}

@@ -1,0 +1,124 @@
+//! The volumes that may be smaller than the spec says. Client required for [`read`]: the watch shows nothing of a claim but
+//! its metadata, so that whole claims are read only while volumes grow.
+
+use futures::future::try_join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use kube::{Api, Client, ResourceExt};
+use muster_api::cluster::EtcdCluster;
+use muster_api::quantity;
+
+use super::ClaimView;
+use super::obstacles::Events;
+use crate::cluster::plan::pvc_expansion;
+use crate::k8s::diagnose::event;
+use crate::k8s::error::{ReconcileError, named};
+use crate::k8s::lenient::Readable;
+
+/// A volume and what is asked for, as the claim has them.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct VolumeView {
+    /// Bytes that the claim asks for.
+    pub(crate) asked: f64,
+    /// Bytes that the volume has.
+    pub(crate) has: f64,
+    /// The same, as Kubernetes writes it.
+    pub(crate) size: String,
+    /// True if only the file system is still to grow.
+    pub(crate) file_system_is_small: bool,
+    /// The cause why it does not grow, in the words of who tried.
+    pub(crate) failure: Option<String>,
+}
+
+impl VolumeView {
+    fn of(claim: &PersistentVolumeClaim) -> Option<Self> {
+        let size =
+            |sizes: &std::collections::BTreeMap<String, Quantity>| sizes.get("storage").map(|size| size.0.clone());
+        let resources = claim.spec.as_ref()?.resources.as_ref()?;
+        let (asked, status) = (size(resources.requests.as_ref()?)?, claim.status.as_ref()?);
+        let has = size(status.capacity.as_ref()?)?;
+        let conditions = || {
+            status
+                .conditions
+                .iter()
+                .flatten()
+                .filter(|condition| condition.status == "True")
+        };
+        let failed = conditions().find(|condition| condition.type_.ends_with("ResizeError"));
+        Some(Self {
+            asked: quantity(&asked)?,
+            has: quantity(&has)?,
+            size: has,
+            file_system_is_small: conditions().any(|condition| condition.type_ == "FileSystemResizePending"),
+            failure: failed.and_then(|condition| condition.message.clone()),
+        })
+    }
+
+    /// True if Kubernetes is at work on it.
+    pub(crate) fn grows(&self) -> bool {
+        self.has < self.asked
+    }
+}
+
+/// Reads the volumes of bound claims, as far as they may be smaller than the spec says.
+///
+/// # Errors
+/// A request failed.
+pub(super) async fn read(
+    client: &Client,
+    cluster: &EtcdCluster,
+    set: Option<&StatefulSet>,
+    claims: &mut [ClaimView],
+) -> Result<(), ReconcileError> {
+    let Some(wanted) = pvc_expansion::wanted(&cluster.spec.storage) else {
+        return Ok(());
+    };
+    let namespace = cluster.namespace().unwrap_or_default();
+    let api: Api<Readable<PersistentVolumeClaim>> = Api::namespaced(client.clone(), &namespace);
+    let events = Events::new(client, &namespace, named(cluster));
+    let (api, events) = (&api, &events);
+    let unsure = claims
+        .iter_mut()
+        .filter(|claim| pvc_expansion::may_be_small(claim, set, wanted));
+    let reads = unsure.map(|claim| async move {
+        let whole = api.get_opt(&claim.name).await?;
+        claim.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
+        // Not every release of Kubernetes says it in the claim.
+        if let Some(volume) = claim
+            .volume
+            .as_mut()
+            .filter(|volume| volume.grows() && volume.failure.is_none())
+        {
+            volume.failure = event::not_grown(&events.of(Some(claim.uid.clone())).await);
+        }
+        Ok(())
+    });
+    let done: Result<Vec<()>, kube::Error> = try_join_all(reads).await;
+    done.map(drop).map_err(ReconcileError::reading("volume claims"))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn volume(conditions: Value) -> VolumeView {
+        let claim = json!({
+            "spec": { "resources": { "requests": { "storage": "2Gi" } } },
+            "status": { "capacity": { "storage": "1Gi" }, "conditions": conditions },
+        });
+        VolumeView::of(&serde_json::from_value(claim).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn a_claim_tells_how_far_its_volume_is() {
+        let condition = |kind: &str, message: &str| json!([{ "type": kind, "status": "True", "message": message }]);
+        let growing = volume(json!([]));
+        assert!(growing.grows() && growing.size == "1Gi");
+        assert!(volume(condition("FileSystemResizePending", "")).file_system_is_small);
+        let failed = volume(condition("ControllerResizeError", "no space in the pool"));
+        assert_eq!(failed.failure.as_deref(), Some("no space in the pool"));
+    }
+}

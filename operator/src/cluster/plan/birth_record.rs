@@ -1,0 +1,351 @@
+//! The operator's part in the birth record: it makes one before there
+//! is a StatefulSet, and never takes back what agents wrote into it. No client.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::ResourceExt;
+use muster_api::birth::{BirthRecord, Founding, key};
+use muster_api::id::HexId;
+use muster_api::names::CLUSTER_LABEL;
+use muster_api::status::EtcdClusterStatus;
+
+use super::origin;
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::ownership::{self, Blocked};
+
+/// The step that the birth record needs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum RecordStep {
+    Keep,
+    Create(Box<BirthRecord>),
+    /// The record outlived an earlier EtcdCluster of this name and is this one's now, or the
+    /// retention has changed, and with it whether the record ends with the EtcdCluster.
+    Claim,
+    /// The record is gone, and nothing says what was in it. Only agents know.
+    Missing,
+}
+
+impl RecordStep {
+    fn create(record: BirthRecord) -> Self {
+        Self::Create(Box::new(record))
+    }
+}
+
+/// The facts that the step of the record depends on.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RecordInput<'a> {
+    /// The record, if there is one.
+    pub(crate) record: Option<&'a ConfigMap>,
+    pub(crate) set_exists: bool,
+    /// The cluster's ID, if agents have published one.
+    pub(crate) cluster_id: Option<HexId>,
+    /// True if published members run elsewhere.
+    pub(crate) elsewhere: bool,
+    /// True if pods or volume claims of the cluster's name exist.
+    pub(crate) older_data: bool,
+}
+
+impl<'a> RecordInput<'a> {
+    pub(crate) fn new(
+        observed: &'a ObservedCluster,
+        published: &EtcdClusterStatus,
+        cluster: &ValidatedCluster,
+    ) -> Self {
+        Self {
+            elsewhere: origin::elsewhere(cluster, published) > 0,
+            record: observed.record.as_ref(),
+            set_exists: observed.set.is_some(),
+            cluster_id: published.cluster_id,
+            older_data: !observed.pods.is_empty() || !observed.claims.is_empty(),
+        }
+    }
+}
+
+/// Plans the step of the birth record.
+///
+/// # Errors
+/// The ConfigMap of its name is not the cluster's, or is being deleted.
+pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result<RecordStep, Blocked> {
+    let owner = cluster.owner_uid();
+    let home = cluster
+        .namespace
+        .clone()
+        .map(|namespace| (key::HOME.to_owned(), namespace));
+    let create = |record: BirthRecord| {
+        RecordStep::create(BirthRecord {
+            restore: cluster.snapshot.clone(),
+            unknown: home.into_iter().collect(),
+            ..record
+        })
+    };
+    let Some(record) = input.record else {
+        return Ok(match input.cluster_id {
+            Some(id) => create(BirthRecord {
+                namespace: cluster.namespace.clone(),
+                transport: cluster.switch.pods,
+                joins: if input.elsewhere {
+                    origin::endpoints(cluster)
+                } else {
+                    vec![]
+                },
+                predecessors: cluster.predecessors.clone(),
+                ..BirthRecord::formed(owner, id)
+            }),
+            // An unclaimed record beside pods that may have claimed one
+            // already could found a second cluster.
+            None if input.set_exists => RecordStep::Missing,
+            None => create(BirthRecord {
+                transport: cluster.switch.pods,
+                snapshot: cluster.snapshot.clone(),
+                adopts: cluster.adopts,
+                joins: origin::endpoints(cluster),
+                ..BirthRecord::unclaimed(owner, !input.older_data)
+            }),
+        });
+    };
+    if !ownership::is_labelled(&record.metadata, cluster.names.cluster()) {
+        let advice = "give the EtcdCluster another name";
+        return Err(Blocked::Foreign {
+            kind: "ConfigMap",
+            name: record.name_any(),
+            advice,
+        });
+    }
+    ownership::check("ConfigMap", &record.metadata, cluster.claimant())?;
+    let recorded = record
+        .data
+        .as_ref()
+        .and_then(|data| data.get(key::OWNER))
+        .map_or("", String::as_str);
+    let ends_with_owner = record.owner_references().iter().any(|found| found.uid == owner);
+    let has_label = record.labels().contains_key(CLUSTER_LABEL);
+    Ok(
+        if has_label && recorded == owner && ends_with_owner == cluster.ends_with_owner() {
+            RecordStep::Keep
+        } else {
+            RecordStep::Claim
+        },
+    )
+}
+
+/// Keys of the birth record to write; one without a value is removed.
+pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
+
+/// The mistake in a record that agents cannot read.
+pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
+    let data = record.data.clone().unwrap_or_default();
+    BirthRecord::from_data(&data).err().map(|error| error.to_string())
+}
+
+/// The seat that has claimed to found, as long as the cluster is not known to have served: nobody has joined then.
+pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> Option<u32> {
+    let data = record?.data.clone().unwrap_or_default();
+    match BirthRecord::from_data(&data).ok()?.effective().phase {
+        Founding::Claimed(claim) if cluster_id.is_none() => Some(claim.seat),
+        _ => None,
+    }
+}
+
+/// The cluster that a person has given up, while no other one has taken its place.
+pub(crate) fn given_up(record: Option<&ConfigMap>) -> Option<HexId> {
+    let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
+    record.abandoned.filter(|_| record.is_given_up())
+}
+
+/// True if the etcd cluster may exist already.
+pub(crate) fn may_be_formed(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> bool {
+    let unclaimed = |record: &ConfigMap| {
+        let data = record.data.clone().unwrap_or_default();
+        BirthRecord::from_data(&data).is_ok_and(|record| record.effective().cluster_id().is_none())
+    };
+    cluster_id.is_some() || !record.is_some_and(unclaimed)
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+    use kube::Resource;
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
+
+    use super::*;
+    use crate::cluster::build::birth_record;
+
+    fn cluster(uid: &str, retention: Retention) -> ValidatedCluster {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        spec.storage.when_deleted = Some(retention);
+        let owner = OwnerReference {
+            api_version: EtcdCluster::api_version(&()).into_owned(),
+            kind: "EtcdCluster".into(),
+            name: "db".into(),
+            uid: uid.into(),
+            controller: Some(true),
+            ..Default::default()
+        };
+        ValidatedCluster {
+            owner: Some(owner),
+            ..crate::cluster::spec::spec("db", &spec).unwrap()
+        }
+    }
+
+    fn retained(uid: &str) -> ValidatedCluster {
+        cluster(uid, Retention::Retain)
+    }
+
+    const FRESH: RecordInput<'_> = RecordInput {
+        record: None,
+        set_exists: false,
+        cluster_id: None,
+        elsewhere: false,
+        older_data: false,
+    };
+
+    #[test]
+    fn a_new_cluster_gets_an_unclaimed_record_that_attests_to_no_leftovers() {
+        let step = plan(&retained("1"), FRESH);
+        assert_eq!(step, Ok(RecordStep::create(BirthRecord::unclaimed("1", true))));
+    }
+
+    #[test]
+    fn leftovers_are_not_attested_away() {
+        let step = plan(
+            &retained("1"),
+            RecordInput {
+                older_data: true,
+                ..FRESH
+            },
+        );
+        assert_eq!(step, Ok(RecordStep::create(BirthRecord::unclaimed("1", false))));
+    }
+
+    #[test]
+    fn the_lost_record_of_a_known_cluster_is_written_again_as_formed() {
+        for set_exists in [true, false] {
+            let step = plan(
+                &retained("1"),
+                RecordInput {
+                    cluster_id: Some(HexId(7)),
+                    set_exists,
+                    ..FRESH
+                },
+            );
+            assert_eq!(step, Ok(RecordStep::create(BirthRecord::formed("1", HexId(7)))));
+        }
+    }
+
+    #[test]
+    fn a_lost_record_beside_a_stateful_set_is_never_written_as_unclaimed() {
+        let step = plan(
+            &retained("1"),
+            RecordInput {
+                set_exists: true,
+                ..FRESH
+            },
+        );
+        assert_eq!(step, Ok(RecordStep::Missing));
+    }
+
+    #[test]
+    fn an_existing_record_is_kept() {
+        for retention in [Retention::Retain, Retention::Delete] {
+            let cluster = cluster("1", retention);
+            let record = birth_record::build(&cluster, &BirthRecord::unclaimed("1", true));
+            let step = plan(
+                &cluster,
+                RecordInput {
+                    record: Some(&record),
+                    ..FRESH
+                },
+            );
+            assert_eq!(step, Ok(RecordStep::Keep));
+        }
+    }
+
+    #[test]
+    fn a_record_that_outlived_its_cluster_is_inherited() {
+        let record = birth_record::build(&retained("0"), &BirthRecord::formed("0", HexId(7)));
+        let step = plan(
+            &retained("1"),
+            RecordInput {
+                record: Some(&record),
+                ..FRESH
+            },
+        );
+        assert_eq!(step, Ok(RecordStep::Claim));
+    }
+
+    #[test]
+    fn a_record_follows_a_change_of_the_retention() {
+        for (before, after) in [
+            (Retention::Retain, Retention::Delete),
+            (Retention::Delete, Retention::Retain),
+        ] {
+            let record = birth_record::build(&cluster("1", before), &BirthRecord::formed("1", HexId(7)));
+            let step = plan(
+                &cluster("1", after),
+                RecordInput {
+                    record: Some(&record),
+                    ..FRESH
+                },
+            );
+            assert_eq!(step, Ok(RecordStep::Claim));
+        }
+    }
+
+    #[test]
+    fn a_record_that_ends_with_its_cluster_is_waited_for() {
+        let record = birth_record::build(&cluster("0", Retention::Delete), &BirthRecord::formed("0", HexId(7)));
+        let step = plan(
+            &cluster("1", Retention::Delete),
+            RecordInput {
+                record: Some(&record),
+                ..FRESH
+            },
+        );
+        assert!(matches!(step, Err(Blocked::Predecessor { .. })));
+    }
+
+    #[test]
+    fn a_config_map_that_is_no_record_is_foreign() {
+        let mut record = birth_record::build(&retained("1"), &BirthRecord::unclaimed("1", true));
+        record.metadata.labels = None;
+        let step = plan(
+            &retained("1"),
+            RecordInput {
+                record: Some(&record),
+                ..FRESH
+            },
+        );
+        assert!(matches!(step, Err(Blocked::Foreign { .. })));
+    }
+
+    #[test]
+    fn a_cluster_counts_as_formed_unless_its_record_says_otherwise() {
+        let unclaimed = birth_record::build(&retained("1"), &BirthRecord::unclaimed("1", true));
+        let formed = birth_record::build(&retained("1"), &BirthRecord::formed("1", HexId(7)));
+        assert!(!may_be_formed(Some(&unclaimed), None));
+        assert!(may_be_formed(Some(&unclaimed), Some(HexId(7))));
+        assert!(may_be_formed(Some(&formed), None));
+        assert!(may_be_formed(None, None));
+    }
+
+    #[test]
+    fn a_mistake_in_the_record_is_named() {
+        let mut record = birth_record::build(&retained("1"), &BirthRecord::formed("1", HexId(7)));
+        assert_eq!(damage(&record), None);
+        let data = record.data.as_mut().unwrap();
+        data.insert(key::ABANDONED.into(), "CLUSTERID".into());
+        let said = damage(&record).unwrap();
+        assert!(said.contains("abandoned") && said.contains("CLUSTERID"), "{said}");
+    }
+
+    #[test]
+    fn an_abandoned_cluster_does_not_count_as_formed() {
+        let record = BirthRecord {
+            abandoned: Some(HexId(7)),
+            ..BirthRecord::formed("1", HexId(7))
+        };
+        let map = birth_record::build(&retained("1"), &record);
+        assert!(matches!(record.phase, Founding::Formed(_)));
+        assert!(!may_be_formed(Some(&map), None));
+    }
+}

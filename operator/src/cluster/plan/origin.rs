@@ -1,0 +1,260 @@
+//! The origin of a cluster's data in its birth record: a snapshot, a cluster that runs elsewhere, or volumes. No client.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
+use muster_api::names::Names;
+use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
+
+use super::birth_record::RecordNotes;
+use crate::cluster::spec::ValidatedCluster;
+
+/// The keys that describe one etcd cluster. A record that is opened for another one loses them.
+const OF_CLUSTER: [&str; 9] = [
+    key::TOKEN,
+    key::SEAT,
+    key::VOLUME,
+    key::CLUSTER_ID,
+    key::NAMESPACE,
+    key::RESTORED_FROM,
+    key::BEGUN,
+    key::RECOVER,
+    key::PREDECESSORS,
+];
+
+/// The keys to write so that the record has the origin that the spec asks for. The record may have outlived an earlier
+/// EtcdCluster of this name. `serves` is true if a cluster ID is published.
+pub(crate) fn to_note(cluster: &ValidatedCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
+    let Some(data) = record.and_then(|record| record.data.as_ref()) else {
+        return RecordNotes::new();
+    };
+    let Ok(parsed) = BirthRecord::from_data(data) else {
+        return RecordNotes::new();
+    };
+    let is_copy = copied_from(cluster, record).is_some() && !serves;
+    let is_new = parsed.owner != cluster.owner_uid();
+    let formed = matches!(parsed.phase, Founding::Formed(_)) && !parsed.is_given_up();
+    let mut wanted: RecordNotes = vec![(key::RESTORE, cluster.snapshot.clone())];
+    let opens = may_open(cluster, &parsed, is_new) || is_copy && cluster.adopts;
+    if opens {
+        wanted.extend(OF_CLUSTER.map(|key| (key, None)));
+        wanted.extend([
+            (key::PHASE, Some(UNCLAIMED.to_owned())),
+            (key::SNAPSHOT, cluster.snapshot.clone()),
+            (
+                key::JOINS,
+                Some(endpoints(cluster).join(",")).filter(|urls| !urls.is_empty()),
+            ),
+            (key::ADOPTS, cluster.adopts.then(|| true.to_string())),
+        ]);
+    } else if awaits_first_start(&parsed) && !needs_unclaimed(cluster) {
+        // If the founder is quicker, it notes what it really started from.
+        wanted.push((key::SNAPSHOT, cluster.snapshot.clone()));
+    }
+    if opens || !is_copy {
+        wanted.push((key::HOME, cluster.namespace.clone()));
+    }
+    if is_new || formed || parsed.restore != cluster.snapshot {
+        wanted.push((key::RESOLVED, None));
+    }
+    // A record without an owner is one that an agent has written again.
+    if is_new && formed && !opens && !parsed.owner.is_empty() {
+        wanted.push((key::INHERITED, parsed.cluster_id().map(|id| id.to_string())));
+    }
+    wanted.retain(|(key, value)| data.get(*key) != value.as_ref());
+    wanted
+}
+
+/// True if no volume can bootstrap by the record as it is, so that it may become an unclaimed one with another origin.
+fn may_open(cluster: &ValidatedCluster, record: &BirthRecord, is_new: bool) -> bool {
+    match &record.phase {
+        Founding::Unclaimed => true,
+        // A recovery that was abandoned may continue from another seat, which needs the record as it is.
+        Founding::Claimed(_) if !record.predecessors.is_empty() => false,
+        _ if record.is_given_up() => is_new,
+        Founding::Claimed(claim) => claim.volume.is_none() && needs_unclaimed(cluster),
+        Founding::Formed(_) => false,
+    }
+}
+
+/// True if a volume has claimed to bootstrap a cluster that takes no other's place.
+fn awaits_first_start(record: &BirthRecord) -> bool {
+    matches!(record.phase, Founding::Claimed(_)) && record.predecessors.is_empty()
+}
+
+/// True if the origin in the spec is one that a claim rules out.
+fn needs_unclaimed(cluster: &ValidatedCluster) -> bool {
+    cluster.adopts || cluster.joins.is_some()
+}
+
+/// The namespace from which the record was copied, as a restore by Velero under another name does.
+pub(crate) fn copied_from<'a>(cluster: &ValidatedCluster, record: Option<&'a ConfigMap>) -> Option<&'a str> {
+    let home = record?.data.as_ref()?.get(key::HOME)?;
+    (Some(home) != cluster.namespace.as_ref()).then_some(home.as_str())
+}
+
+/// The client URLs of the cluster that the seats join.
+pub(crate) fn endpoints(cluster: &ValidatedCluster) -> Vec<String> {
+    cluster.joins.iter().flat_map(|join| join.endpoints.clone()).collect()
+}
+
+/// The notes that the cluster has what it was to have from elsewhere, once all seats vote. A member that a person adds by hand from
+/// then on is nobody's business, and a volume that belongs to another cluster is refused again.
+pub(crate) fn settled(
+    cluster: &ValidatedCluster,
+    record: Option<&ConfigMap>,
+    published: &EtcdClusterStatus,
+) -> RecordNotes {
+    let members = &published.members;
+    let is_seat = |member: &MemberStatus| {
+        cluster.names.seat_of_peer_url(&member.peer_url).is_some() && member.role == Role::Voter
+    };
+    if cluster.size == 0 || members.len() < cluster.size as usize || !members.iter().all(is_seat) {
+        return RecordNotes::new();
+    }
+    let noted = |key: &&str| record.is_some_and(|record| record.data.iter().flatten().any(|(known, _)| known == key));
+    let done = [key::JOINS, key::ADOPTS].into_iter().filter(noted);
+    done.map(|key| (key, None)).collect()
+}
+
+/// The number of published members that belong to no seat, while the cluster moves in.
+pub(crate) fn elsewhere(cluster: &ValidatedCluster, published: &EtcdClusterStatus) -> usize {
+    if cluster.moving {
+        strangers(&cluster.names, published)
+    } else {
+        0
+    }
+}
+
+/// The number of published members that belong to no seat.
+pub(crate) fn strangers(names: &Names, published: &EtcdClusterStatus) -> usize {
+    let members = published.members.iter();
+    members
+        .filter(|member| names.seat_of_peer_url(&member.peer_url).is_none())
+        .count()
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::id::HexId;
+    use muster_api::migration::Migration;
+
+    use super::*;
+    use crate::cluster::build::birth_record;
+
+    #[test]
+    fn what_came_from_elsewhere_is_forgotten_when_only_seats_vote() {
+        let mut cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(2)).unwrap();
+        cluster.joins = Some(Migration {
+            endpoints: vec!["https://old-0:2379".into()],
+            retire: false,
+        });
+        let record = BirthRecord {
+            joins: endpoints(&cluster),
+            adopts: true,
+            ..BirthRecord::formed("1", HexId(7))
+        };
+        let record = birth_record::build(&cluster, &record);
+        let member = |peer_url: String, role| MemberStatus {
+            id: HexId(1),
+            name: String::new(),
+            peer_url,
+            role,
+            started: true,
+        };
+        let seat = |seat| member(format!("http://db-{seat}.db-peer:2380"), Role::Voter);
+        let learner = MemberStatus {
+            role: Role::Learner,
+            ..seat(1)
+        };
+        let old = member("https://old-0:2380".into(), Role::Voter);
+        let done = |cluster: &ValidatedCluster, members: &[&MemberStatus]| {
+            let published = EtcdClusterStatus {
+                members: members.iter().copied().cloned().collect(),
+                ..EtcdClusterStatus::default()
+            };
+            let notes = settled(cluster, Some(&record), &published);
+            notes.into_iter().map(|(key, _)| key).collect::<Vec<_>>()
+        };
+        let none: [&str; 0] = [];
+        assert_eq!(done(&cluster, &[&seat(0), &seat(1), &old]), none);
+        assert_eq!(done(&cluster, &[&seat(0), &learner]), none);
+        assert_eq!(done(&cluster, &[&seat(0)]), none);
+        assert_eq!(done(&cluster, &[&seat(0), &seat(1)]), [key::JOINS, key::ADOPTS]);
+    }
+
+    /// The notes for an EtcdCluster `new` in namespace `ns` with this `bootstrap`, beside a record of `key=value` pairs.
+    fn notes(bootstrap: &str, pairs: &str, serves: bool) -> String {
+        let mut cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(1)).unwrap();
+        cluster.namespace = Some("ns".into());
+        cluster.owner = Some(OwnerReference {
+            uid: "new".into(),
+            ..OwnerReference::default()
+        });
+        cluster.snapshot = bootstrap.strip_prefix("restore ").map(str::to_owned);
+        cluster.adopts = bootstrap == "volumes";
+        let pairs = "owner=old home=ns".split(' ').chain(pairs.split(' '));
+        let pairs = pairs.map(|pair| pair.split_once('=').unwrap());
+        let record = ConfigMap {
+            data: Some(pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()),
+            ..ConfigMap::default()
+        };
+        let notes = to_note(&cluster, Some(&record), serves).into_iter();
+        let notes = notes.map(|(key, value)| value.map_or_else(|| format!("-{key}"), |value| format!("{key}={value}")));
+        notes.collect::<Vec<_>>().join(" ")
+    }
+
+    const FORMED: &str = "phase=formed clusterID=7";
+    const CLAIMED: &str = "phase=claimed clusterID=7 token=t seat=0 volume=v";
+
+    #[test]
+    fn a_record_that_waits_for_a_snapshot_follows_the_spec() {
+        let waits = format!("{CLAIMED} snapshot=a restore=a resolved=key");
+        assert_eq!(notes("restore b", &waits, false), "restore=b snapshot=b -resolved");
+        assert_eq!(notes("", &waits, false), "-restore -snapshot -resolved");
+        assert_eq!(notes("restore a", &format!("{waits} owner=new"), false), "");
+        assert_eq!(notes("restore b", "phase=unclaimed", false), "restore=b snapshot=b");
+    }
+
+    #[test]
+    fn a_formed_record_keeps_its_cluster_and_notes_what_follows_if_that_is_abandoned() {
+        assert_eq!(
+            notes("restore b", FORMED, false),
+            "restore=b inherited=0000000000000007"
+        );
+        assert_eq!(notes("volumes", FORMED, false), "inherited=0000000000000007");
+        let abandoned = format!("{FORMED} abandoned=7 predecessors=6 snapshot=db-1");
+        let opened = "restore=b -clusterID -predecessors phase=unclaimed snapshot=b";
+        assert_eq!(notes("restore b", &abandoned, false), opened);
+    }
+
+    #[test]
+    fn a_recovery_under_way_keeps_its_snapshot() {
+        let recovers = format!("{CLAIMED} predecessors=6 snapshot=db-1");
+        assert_eq!(notes("", &recovers, false), "");
+        assert_eq!(notes("restore b", &recovers, false), "restore=b");
+    }
+
+    #[test]
+    fn only_a_claim_that_was_given_back_makes_way_for_volumes() {
+        let waits = format!("{CLAIMED} snapshot=a");
+        assert_eq!(notes("volumes", &waits, false), "");
+        let returned = notes("volumes", &format!("{waits} volume=none"), false);
+        assert!(
+            returned.ends_with("phase=unclaimed -snapshot adopts=true"),
+            "{returned}"
+        );
+    }
+
+    #[test]
+    fn a_copy_from_another_namespace_is_opened_only_on_request_and_only_if_nothing_serves() {
+        let copy = format!("{FORMED} owner=new home=prod");
+        assert_eq!(notes("", &copy, false), "");
+        assert_eq!(
+            notes("volumes", &copy, false),
+            "-clusterID phase=unclaimed adopts=true home=ns"
+        );
+        assert_eq!(notes("volumes", &copy, true), "home=ns");
+    }
+}

@@ -1,0 +1,353 @@
+//! The marks of the cluster's volume claims: the etcd cluster that uses a claim, and the EtcdCluster as its owner while
+//! `storage.whenDeleted` is `Delete`. No client.
+//!
+//! A claim is the cluster's by use, not by name. It counts as used when its seat has a pod, and either the pod is ready
+//! or the cluster's own StatefulSet made the claim. What somebody else left under the name stays unmarked until a
+//! member serves from it, and nothing deletes it. A claim with neither the cluster's label nor the cluster as an owner was made by
+//! hand, and is never written: with a label that it could give, the operator's token would reach every claim.
+//!
+//! The StatefulSet never owns a claim: its deletion would delete the data, and its controller's write of the owner
+//! collides with the scheduler's choice of a node for the volume. The operator writes to bound claims only, after that
+//! choice.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use muster_api::cluster::Retention;
+use muster_api::id::HexId;
+use muster_api::quantity;
+use muster_api::status::EtcdClusterStatus;
+
+use crate::cluster::observe::{ClaimView, ObservedCluster};
+use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::ownership;
+
+/// A change of a claim's metadata.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct ClaimUpdate {
+    pub(crate) name: String,
+    /// The resource version that the change was decided on.
+    pub(crate) resource_version: Option<String>,
+    /// All owners that the claim is to have.
+    pub(crate) owners: Vec<OwnerReference>,
+    /// The etcd cluster that uses it, if that is to be noted.
+    pub(crate) used_by: Option<HexId>,
+    /// The size that its volume has at least, if that is to be noted.
+    pub(crate) size: Option<String>,
+    /// The cluster whose label it is to get.
+    pub(crate) label: Option<String>,
+}
+
+/// Plans the changes of the claims' metadata.
+pub(crate) fn plan(
+    cluster: &ValidatedCluster,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+) -> Vec<ClaimUpdate> {
+    // Claims of that name are of an earlier cluster then.
+    if cluster.claim.is_none() {
+        return Vec::new();
+    }
+    let marks = Marks {
+        cluster,
+        observed,
+        cluster_id: published.cluster_id,
+        told: published.when_deleted.as_deref() == Some(Retention::Delete.name()),
+    };
+    let ours = |claim: &&ClaimView| is_known(claim, cluster) && claim.bound && !claim.deleted;
+    let claims = observed.claims.iter().filter(ours);
+    claims.filter_map(|claim| marks.update(claim)).collect()
+}
+
+/// True if the claim was not made by hand.
+pub(super) fn is_known(claim: &ClaimView, cluster: &ValidatedCluster) -> bool {
+    let owned = |owner: &OwnerReference| owner.uid == cluster.owner_uid();
+    claim.labelled || claim.owners.iter().any(owned)
+}
+
+struct Marks<'a> {
+    cluster: &'a ValidatedCluster,
+    observed: &'a ObservedCluster,
+    /// The etcd cluster's ID, once agents have published it.
+    cluster_id: Option<HexId>,
+    /// True if the status says that the volumes end with the EtcdCluster. An admission policy goes by that.
+    told: bool,
+}
+
+impl Marks<'_> {
+    /// The change that a bound claim needs, if any.
+    fn update(&self, claim: &ClaimView) -> Option<ClaimUpdate> {
+        let used = self.is_in_use(claim) || claim.owners.iter().any(|owner| self.is_set(owner));
+        let ours = used
+            || claim.owners.iter().any(|owner| self.is_cluster(owner))
+            || (self.cluster_id.is_some() && claim.used_by == self.cluster_id);
+        let owners = self.owners(claim, ours);
+        let mark = self.cluster_id.filter(|id| used && claim.used_by != Some(*id));
+        let size = self.grown(claim).filter(|_| ours);
+        let label = claim.legacy.then(|| self.cluster.names.to_string());
+        let changed = label.is_some() || owners != claim.owners || mark.is_some() || size.is_some();
+        changed.then(|| ClaimUpdate {
+            name: claim.name.clone(),
+            resource_version: claim.resource_version.clone(),
+            owners,
+            used_by: mark,
+            size,
+            label,
+        })
+    }
+
+    /// The wanted size, if the volume has it and only the whole claim says so.
+    fn grown(&self, claim: &ClaimView) -> Option<String> {
+        let size = &self.cluster.claim.as_ref()?.size;
+        let (bytes, volume) = (quantity(size)?, claim.volume.as_ref()?);
+        (volume.has >= bytes).then(|| size.clone())
+    }
+
+    /// True if a pod of the cluster uses the claim, and the name is no accident.
+    fn is_in_use(&self, claim: &ClaimView) -> bool {
+        let set = self.observed.set.as_ref();
+        let pod = self.observed.pods.iter().find(|pod| pod.seat == claim.seat);
+        pod.is_some_and(|pod| pod.ready || set.is_some_and(|set| was_made_by(set, claim)))
+    }
+
+    /// The owners that a claim is to have. Those of others stay.
+    fn owners(&self, claim: &ClaimView, ours: bool) -> Vec<OwnerReference> {
+        let owned = claim.owners.iter().any(|owner| self.is_cluster(owner));
+        let ends_with_cluster = self.cluster.when_deleted == Retention::Delete && ours && (self.told || owned);
+        let kept = |owner: &&OwnerReference| !self.is_set(owner) && (ends_with_cluster || !self.is_cluster(owner));
+        let mut owners: Vec<OwnerReference> = claim.owners.iter().filter(kept).cloned().collect();
+        if ends_with_cluster && !owned {
+            owners.extend(self.cluster.owner.clone().map(|owner| OwnerReference {
+                controller: None,
+                ..owner
+            }));
+        }
+        owners
+    }
+
+    fn is_cluster(&self, owner: &OwnerReference) -> bool {
+        owner.uid == self.cluster.owner_uid()
+    }
+
+    /// True of the StatefulSet, or an earlier one of its name: releases that let it own the claims left its reference.
+    fn is_set(&self, owner: &OwnerReference) -> bool {
+        ownership::is_stateful_set(owner, self.cluster.names.stateful_set())
+    }
+}
+
+/// True if the StatefulSet made the claim. No other StatefulSet of its name can have been there at that time.
+pub(super) fn was_made_by(set: &StatefulSet, claim: &ClaimView) -> bool {
+    let (set, claimed) = (&set.metadata.creation_timestamp, &claim.created);
+    let both = set.as_ref().zip(claimed.as_ref());
+    both.is_some_and(|(set, claim)| set <= claim)
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+    use k8s_openapi::jiff::Timestamp;
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+
+    use super::*;
+    use crate::cluster::observe::PodView;
+
+    const ID: Option<HexId> = Some(HexId(7));
+
+    fn at(second: i64) -> Option<Time> {
+        Some(Time(Timestamp::from_second(second).unwrap()))
+    }
+
+    fn reference(kind: &str, uid: &str) -> OwnerReference {
+        OwnerReference {
+            api_version: "apps/v1".into(),
+            kind: kind.into(),
+            name: "db".into(),
+            uid: uid.into(),
+            controller: Some(true),
+            block_owner_deletion: Some(true),
+        }
+    }
+
+    fn valid(retention: Retention) -> ValidatedCluster {
+        let mut spec = EtcdClusterSpec::of_size(1);
+        spec.storage.when_deleted = Some(retention);
+        ValidatedCluster {
+            owner: Some(reference("EtcdCluster", "cluster")),
+            ..crate::cluster::spec::spec("db", &spec).unwrap()
+        }
+    }
+
+    /// The claim of seat 0, bound, as the StatefulSet made it at second 10.
+    fn claim() -> ClaimView {
+        ClaimView {
+            name: "data-db-0".into(),
+            resource_version: Some("5".into()),
+            created: at(10),
+            labelled: true,
+            bound: true,
+            ..ClaimView::default()
+        }
+    }
+
+    fn pod(ready: bool) -> Vec<PodView> {
+        vec![PodView {
+            name: "db-0".into(),
+            ready,
+            ..PodView::default()
+        }]
+    }
+
+    /// A cluster whose StatefulSet is of second 10.
+    fn observed(claim: ClaimView, pods: Vec<PodView>) -> ObservedCluster {
+        let mut set = StatefulSet::default();
+        set.metadata.creation_timestamp = at(10);
+        ObservedCluster {
+            cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(1)),
+            set: Some(set),
+            record: None,
+            pods,
+            claims: vec![claim],
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        }
+    }
+
+    /// The status of a cluster whose retention policy is in effect.
+    fn published(retention: Retention) -> EtcdClusterStatus {
+        EtcdClusterStatus {
+            cluster_id: ID,
+            when_deleted: Some(retention.name().into()),
+            ..EtcdClusterStatus::default()
+        }
+    }
+
+    fn owners(retention: Retention, observed: &ObservedCluster) -> Option<Vec<String>> {
+        let update = plan(&valid(retention), observed, &published(retention)).pop()?;
+        Some(update.owners.into_iter().map(|owner| owner.uid).collect())
+    }
+
+    #[test]
+    fn a_claim_that_a_pod_uses_is_marked_and_with_delete_owned_by_the_etcd_cluster() {
+        let running = observed(claim(), pod(false));
+        let update = plan(&valid(Retention::Retain), &running, &published(Retention::Retain))
+            .pop()
+            .unwrap();
+        assert_eq!((update.used_by, update.owners), (ID, vec![]));
+        let update = plan(&valid(Retention::Delete), &running, &published(Retention::Delete))
+            .pop()
+            .unwrap();
+        assert_eq!(update.used_by, ID);
+        assert_eq!(update.resource_version.as_deref(), Some("5"));
+        let [owner] = update.owners.as_slice() else {
+            panic!("{:?}", update.owners)
+        };
+        // A controller would be in the way of others that manage the claim.
+        assert_eq!((owner.uid.as_str(), owner.controller), ("cluster", None));
+    }
+
+    #[test]
+    fn no_claim_ends_with_the_etcd_cluster_before_the_status_says_so() {
+        let owned = |claim: ClaimView, told| {
+            let update = plan(
+                &valid(Retention::Delete),
+                &observed(claim.clone(), pod(true)),
+                &published(told),
+            );
+            !update
+                .into_iter()
+                .map(|update| update.owners)
+                .next()
+                .unwrap_or(claim.owners)
+                .is_empty()
+        };
+        assert!(!owned(claim(), Retention::Retain));
+        assert!(owned(claim(), Retention::Delete));
+        // An earlier release said nothing in the status.
+        let before = ClaimView {
+            owners: vec![reference("EtcdCluster", "cluster")],
+            ..claim()
+        };
+        assert!(owned(before, Retention::Retain));
+    }
+
+    #[test]
+    fn a_claim_whose_volume_is_not_there_yet_is_the_schedulers() {
+        let unbound = ClaimView {
+            bound: false,
+            ..claim()
+        };
+        assert_eq!(owners(Retention::Delete, &observed(unbound.clone(), pod(true))), None);
+        let given_away = ClaimView {
+            owners: vec![reference("StatefulSet", "set")],
+            ..unbound
+        };
+        assert_eq!(owners(Retention::Delete, &observed(given_away, vec![])), None);
+        assert_eq!(owners(Retention::Delete, &observed(claim(), vec![])), None);
+    }
+
+    #[test]
+    fn a_claim_of_somebody_else_is_nobodys_until_a_member_serves_from_it() {
+        let earlier = ClaimView {
+            created: at(9),
+            ..claim()
+        };
+        let unlabelled = ClaimView {
+            labelled: false,
+            ..claim()
+        };
+        for (claim, served) in [(earlier, Some(vec!["cluster".into()])), (unlabelled, None)] {
+            assert_eq!(owners(Retention::Delete, &observed(claim.clone(), vec![])), None);
+            assert_eq!(owners(Retention::Delete, &observed(claim.clone(), pod(false))), None);
+            assert_eq!(owners(Retention::Delete, &observed(claim, pod(true))), served);
+        }
+    }
+
+    #[test]
+    fn what_was_written_is_not_written_again() {
+        for retention in [Retention::Retain, Retention::Delete] {
+            let before = observed(claim(), pod(true));
+            let update = plan(&valid(retention), &before, &published(retention)).pop().unwrap();
+            let after = ClaimView {
+                owners: update.owners,
+                used_by: update.used_by,
+                ..claim()
+            };
+            assert_eq!(owners(retention, &observed(after, pod(true))), None);
+        }
+    }
+
+    #[test]
+    fn a_hibernating_cluster_gets_and_gives_back_its_claims_too() {
+        let used = ClaimView { used_by: ID, ..claim() };
+        let asleep = observed(used.clone(), vec![]);
+        assert_eq!(owners(Retention::Delete, &asleep), Some(vec!["cluster".into()]));
+        let owned = ClaimView {
+            owners: vec![reference("EtcdCluster", "cluster")],
+            ..used
+        };
+        assert_eq!(owners(Retention::Retain, &observed(owned, vec![])), Some(vec![]));
+    }
+
+    #[test]
+    fn a_claim_of_an_earlier_etcd_cluster_stays_unowned() {
+        let older = ClaimView {
+            used_by: Some(HexId(6)),
+            ..claim()
+        };
+        assert_eq!(owners(Retention::Delete, &observed(older, vec![])), None);
+    }
+
+    #[test]
+    fn the_stateful_set_of_an_earlier_release_owns_a_claim_no_more() {
+        for set in ["set", "a set that was deleted"] {
+            let claim = ClaimView {
+                owners: vec![reference("StatefulSet", set), reference("Backup", "other")],
+                ..claim()
+            };
+            let asleep = observed(claim, vec![]);
+            assert_eq!(owners(Retention::Retain, &asleep), Some(vec!["other".into()]));
+            let kept = owners(Retention::Delete, &asleep).unwrap();
+            assert_eq!(kept, ["other", "cluster"]);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The objects that would end with the EtcdCluster although its spec keeps the data. No client.
+//!
+//! Where a reconciliation does not get as far as the marks of claims, they are given up all the same: whoever pauses a
+//! cluster, or has made a mistake in it, may decide to keep its volumes, and delete it next.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use muster_api::cluster::Retention;
+
+use super::pvcs::ClaimUpdate;
+use crate::cluster::observe::ObservedCluster;
+
+/// The objects to give up.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Release {
+    pub(crate) claims: Vec<ClaimUpdate>,
+    /// The birth record: its metadata, with the owners that it is to have. The Secrets are given up with it.
+    pub(crate) record: Option<ObjectMeta>,
+}
+
+impl Release {
+    /// Plans the release; it is empty while the spec does not keep the data.
+    pub(crate) fn plan(observed: &ObservedCluster) -> Self {
+        let (spec, metadata) = (&observed.cluster.spec, &observed.cluster.metadata);
+        let Some(uid) = metadata.uid.as_deref() else {
+            return Self::default();
+        };
+        if spec.storage.ephemeral.is_some() || spec.storage.when_deleted() == Retention::Delete {
+            return Self::default();
+        }
+        let claims = observed.claims.iter().filter(|claim| !claim.deleted);
+        let record = observed.record.as_ref().map(|record| &record.metadata);
+        Self {
+            claims: claims
+                .filter_map(|claim| {
+                    Some(ClaimUpdate {
+                        name: claim.name.clone(),
+                        resource_version: claim.resource_version.clone(),
+                        owners: without(&claim.owners, uid)?,
+                        used_by: None,
+                        size: None,
+                        label: None,
+                    })
+                })
+                .collect(),
+            record: record.and_then(|record| {
+                let owners = without(record.owner_references.as_deref()?, uid)?;
+                Some(ObjectMeta {
+                    owner_references: Some(owners),
+                    ..record.clone()
+                })
+            }),
+        }
+    }
+
+    /// True if there is nothing to give up.
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The owners without the one of that UID; none if it is not among them.
+fn without(owners: &[OwnerReference], uid: &str) -> Option<Vec<OwnerReference>> {
+    let others: Vec<OwnerReference> = owners.iter().filter(|owner| owner.uid != uid).cloned().collect();
+    (others.len() < owners.len()).then_some(others)
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::api::core::v1::ConfigMap;
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+
+    use super::*;
+    use crate::cluster::observe::ClaimView;
+
+    fn owned() -> Vec<OwnerReference> {
+        let owner = |uid: &str| OwnerReference {
+            uid: uid.into(),
+            ..OwnerReference::default()
+        };
+        vec![owner("db"), owner("backup")]
+    }
+
+    /// A cluster that owns a claim and its record, as with `Delete`.
+    fn observed(change: impl FnOnce(&mut EtcdClusterSpec)) -> ObservedCluster {
+        let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
+        cluster.metadata.uid = Some("db".into());
+        change(&mut cluster.spec);
+        let mut record = ConfigMap::default();
+        record.metadata.owner_references = Some(owned());
+        ObservedCluster {
+            cluster,
+            set: None,
+            record: Some(record),
+            pods: Vec::new(),
+            claims: vec![ClaimView {
+                labelled: true,
+                owners: owned(),
+                ..ClaimView::default()
+            }],
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        }
+    }
+
+    #[test]
+    fn what_the_spec_keeps_does_not_end_with_the_cluster_even_if_it_is_paused_or_wrong() {
+        let paused = |spec: &mut EtcdClusterSpec| spec.paused = true;
+        let wrong = |spec: &mut EtcdClusterSpec| spec.version = Some("1".into());
+        for change in [paused, wrong] {
+            let release = Release::plan(&observed(change));
+            let uids = |owners: &[OwnerReference]| owners.iter().map(|owner| owner.uid.clone()).collect::<Vec<_>>();
+            assert_eq!(uids(&release.claims[0].owners), ["backup"]);
+            assert_eq!(uids(&release.record.unwrap().owner_references.unwrap()), ["backup"]);
+        }
+        let deletes = |spec: &mut EtcdClusterSpec| spec.storage.when_deleted = Some(Retention::Delete);
+        assert!(Release::plan(&observed(deletes)).is_empty());
+        let mut free = observed(paused);
+        free.claims[0].owners.clear();
+        free.record = None;
+        assert!(Release::plan(&free).is_empty());
+    }
+}

@@ -1,0 +1,414 @@
+//! The choice of the next pod, and its conditions.
+
+use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
+use muster_api::cluster::EtcdClusterSpec;
+use muster_api::id::HexId;
+
+use super::*;
+
+fn pods(revisions: &[&str]) -> Vec<PodView> {
+    let pod = |(seat, revision): (usize, &&str)| PodView {
+        name: format!("db-{seat}"),
+        seat: seat as u32,
+        uid: format!("uid-{seat}"),
+        ready: true,
+        terminating: false,
+        revision: Some(revision.to_string()),
+        ..PodView::default()
+    };
+    revisions.iter().enumerate().map(pod).collect()
+}
+
+/// Has a pod be out of order for long.
+fn down(pod: &mut PodView) {
+    (pod.ready, pod.unready_since) = (false, Some(Timestamp::UNIX_EPOCH));
+}
+
+/// The members of so many seats, all of which vote.
+pub(crate) fn voters(n: u64) -> Vec<MemberStatus> {
+    let voter = |id| MemberStatus {
+        id: HexId(id),
+        name: format!("db-{id}"),
+        peer_url: String::new(),
+        role: Role::Voter,
+        started: true,
+    };
+    (0..n).map(voter).collect()
+}
+
+fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput<'a> {
+    RolloutInput {
+        generation: Some(1),
+        revision: Some("new"),
+        pods,
+        failing: BTreeSet::new(),
+        memberless: BTreeSet::new(),
+        serves: true,
+        now: Timestamp::UNIX_EPOCH + TIME_TO_COME_BACK,
+        wanted: 3,
+        members,
+        leader: Some("db-2"),
+        elsewhere: 0,
+        data: DataInPods::None,
+        without_certificates: false,
+        unreadable: false,
+        elsewhere_live: 0,
+    }
+}
+
+fn next(rollout: &RolloutInput<'_>) -> Option<u32> {
+    rollout.next().map(|pod| pod.seat)
+}
+
+#[test]
+fn pods_of_the_wanted_template_are_left_alone() {
+    assert_eq!(next(&rollout(&pods(&["new", "new", "new"]), &voters(3))), None);
+}
+
+#[test]
+fn the_leader_is_replaced_last() {
+    let members = voters(3);
+    assert_eq!(next(&rollout(&pods(&["old", "old", "old"]), &members)), Some(1));
+    assert_eq!(next(&rollout(&pods(&["old", "new", "old"]), &members)), Some(0));
+    assert_eq!(next(&rollout(&pods(&["new", "new", "old"]), &members)), Some(2));
+}
+
+#[test]
+fn nothing_is_replaced_while_another_pod_is_down() {
+    let members = voters(3);
+    for change in [
+        |pod: &mut PodView| pod.ready = false,
+        |pod: &mut PodView| pod.terminating = true,
+    ] {
+        let mut pods = pods(&["old", "old", "new"]);
+        change(&mut pods[2]);
+        assert_eq!(next(&rollout(&pods, &members)), None);
+    }
+    assert_eq!(next(&rollout(&pods(&["old", "old"]), &members)), None);
+}
+
+#[test]
+fn a_member_that_works_keeps_its_pod_while_a_new_one_could_not_read_its_data() {
+    let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
+    for replaced in [None, Some(0)] {
+        if replaced.is_some() {
+            down(&mut pods[0]);
+        }
+        let unreadable = RolloutInput {
+            unreadable: true,
+            ..rollout(&pods, &members)
+        };
+        assert_eq!(next(&unreadable), replaced);
+    }
+}
+
+#[test]
+fn nothing_is_replaced_while_membership_is_not_what_is_wanted() {
+    let pods = pods(&["old", "old", "old"]);
+    let mut learner = voters(3);
+    learner[2].role = Role::Learner;
+    let mut unstarted = voters(3);
+    unstarted[2].started = false;
+    for members in [voters(2), voters(4), learner, unstarted, Vec::new()] {
+        assert_eq!(next(&rollout(&pods, &members)), None, "{members:?}");
+    }
+}
+
+#[test]
+fn a_pod_that_serves_is_not_given_up_for_one_that_could_not_start() {
+    let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
+    let next_without = |pods: &[PodView]| {
+        next(&RolloutInput {
+            without_certificates: true,
+            ..rollout(pods, &members)
+        })
+    };
+    assert_eq!(next_without(&pods), None);
+    down(&mut pods[0]);
+    assert_eq!(next_without(&pods), None);
+}
+
+#[test]
+fn a_broken_pod_of_the_old_template_is_replaced_first() {
+    let mut pods = pods(&["old", "old", "new"]);
+    down(&mut pods[0]);
+    assert_eq!(next(&rollout(&pods, &voters(3))), Some(0));
+}
+
+#[test]
+fn a_pod_that_was_ready_a_moment_ago_has_its_time_unless_something_keeps_it_from_running() {
+    let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
+    down(&mut pods[0]);
+    let mut soon = rollout(&pods, &members);
+    soon.now -= SignedDuration::from_secs(1);
+    assert_eq!(next(&soon), None);
+    soon.failing = [0].into();
+    assert_eq!(next(&soon), Some(0));
+}
+
+#[test]
+fn no_pod_is_given_up_for_a_template_whose_own_pods_do_not_run() {
+    let (mut pods, members) = (pods(&["old", "old", "new"]), voters(3));
+    down(&mut pods[1]);
+    down(&mut pods[2]);
+    for serves in [true, false] {
+        let bad = RolloutInput {
+            serves,
+            failing: [2].into(),
+            ..rollout(&pods, &members)
+        };
+        assert_eq!(next(&bad), None);
+    }
+    // One that could not be made is no better.
+    let refused = RolloutInput {
+        serves: false,
+        failing: [2].into(),
+        ..rollout(&pods[..2], &members)
+    };
+    assert_eq!(next(&refused), None);
+    // But the new template may be the help for one that fails, too.
+    let both = RolloutInput {
+        failing: [1, 2].into(),
+        ..refused
+    };
+    assert_eq!(next(&both), Some(1));
+}
+
+/// Kubernetes may take several for dead that are not. But without a quorum none of them is ready before the others are replaced, too.
+#[test]
+fn a_seat_without_a_member_gets_the_corrected_template_at_once() {
+    let (mut pods, members) = (pods(&["new", "old", "old"]), voters(1));
+    for pod in &mut pods[1..] {
+        (pod.ready, pod.unready_since) = (false, Some(Timestamp::UNIX_EPOCH));
+    }
+    let soon = RolloutInput {
+        now: Timestamp::UNIX_EPOCH,
+        ..rollout(&pods, &members)
+    };
+    assert_eq!(next(&soon), None);
+    let memberless = RolloutInput {
+        memberless: [1, 2].into(),
+        ..soon
+    };
+    assert_eq!(next(&memberless), Some(2));
+}
+
+#[test]
+fn while_the_cluster_serves_each_pod_has_to_come_back_before_the_next_one_goes() {
+    let members = voters(3);
+    for change in [
+        |pod: &mut PodView| pod.ready = false,
+        |pod: &mut PodView| pod.terminating = true,
+    ] {
+        let mut pods = pods(&["old", "old", "new"]);
+        down(&mut pods[1]);
+        change(&mut pods[2]);
+        let next_if = |pods: &[PodView], serves| {
+            next(&RolloutInput {
+                serves,
+                ..rollout(pods, &members)
+            })
+        };
+        assert_eq!((next_if(&pods, true), next_if(&pods, false)), (None, Some(1)));
+        // Or its pod is about to be made.
+        assert_eq!((next_if(&pods[..2], true), next_if(&pods[..2], false)), (None, Some(1)));
+    }
+}
+
+#[test]
+fn a_pod_that_is_not_wanted_and_does_not_end_holds_nothing_up() {
+    let mut pods = pods(&["old", "new", "new", "new"]);
+    (pods[3].ready, pods[3].terminating) = (false, true);
+    assert_eq!(next(&rollout(&pods, &voters(3))), Some(0));
+}
+
+#[test]
+fn a_broken_pod_with_the_only_copy_of_its_data_is_left_alone() {
+    let mut pods = pods(&["old", "old", "new"]);
+    down(&mut pods[0]);
+    let members = voters(3);
+    let next_with = |pods: &[PodView], data| {
+        next(&RolloutInput {
+            data,
+            ..rollout(pods, &members)
+        })
+    };
+    assert_eq!(next_with(&pods, DataInPods::Any), None);
+    assert_eq!(next_with(&pods, DataInPods::Founder(0)), None);
+    assert_eq!(next_with(&pods, DataInPods::None), Some(0));
+    down(&mut pods[1]);
+    assert_eq!(next_with(&pods, DataInPods::Founder(1)), Some(0));
+}
+
+/// A mistake in the options, with data in the pods: the seat that is replaced first never gets to serve.
+#[test]
+fn a_broken_pod_whose_etcd_never_started_gets_the_corrected_template() {
+    let mut pods = pods(&["new", "new", "old"]);
+    down(&mut pods[2]);
+    let next_with = |members: &[MemberStatus]| {
+        next(&RolloutInput {
+            data: DataInPods::Any,
+            ..rollout(&pods, members)
+        })
+    };
+    let mut joins = voters(3);
+    (joins[2].role, joins[2].started, joins[2].name) = (Role::Learner, false, String::new());
+    assert_eq!(next_with(&joins), Some(2));
+    assert_eq!(next_with(&voters(2)), Some(2));
+    assert_eq!(next_with(&voters(3)), None);
+    joins[2].name = "db-2".into();
+    assert_eq!(next_with(&joins), None, "it may vote by now");
+    assert_eq!(next_with(&[]), None, "nothing is known");
+}
+
+/// The pods that may hold data, by the cluster's storage, the phase of its record, and the founder's reason.
+fn data_in_pods(ephemeral: bool, phase: Founding, reason: &str) -> DataInPods {
+    let mut spec = EtcdClusterSpec::of_size(3);
+    spec.storage.ephemeral = ephemeral.then(Default::default);
+    let record = BirthRecord {
+        phase,
+        ..BirthRecord::unclaimed("", true)
+    };
+    let record = ConfigMap {
+        data: Some(record.to_data()),
+        ..ConfigMap::default()
+    };
+    let seat = serde_json::json!({ "name": "db-0", "phase": "Waiting", "reason": reason });
+    let published = EtcdClusterStatus {
+        seats: vec![serde_json::from_value(seat).unwrap()],
+        ..EtcdClusterStatus::default()
+    };
+    let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+    DataInPods::of(Some(&record), &published, &cluster)
+}
+
+#[test]
+fn a_cluster_that_was_only_claimed_has_data_in_its_founder_at_most() {
+    let claim = Claim {
+        token: "t".into(),
+        seat: 0,
+        volume: Some("v".into()),
+        cluster_id: HexId(7),
+    };
+    let claimed = || Founding::Claimed(claim.clone());
+    let formed = Founding::Formed(Formed {
+        cluster_id: HexId(7),
+        claim: Some(claim.clone()),
+    });
+    let fails = "EtcdDoesNotStart";
+    assert_eq!(data_in_pods(true, Founding::Unclaimed, ""), DataInPods::None);
+    assert_eq!(data_in_pods(true, claimed(), "EtcdStarting"), DataInPods::Founder(0));
+    assert_eq!(data_in_pods(true, claimed(), fails), DataInPods::None);
+    assert_eq!(data_in_pods(true, formed.clone(), fails), DataInPods::Any);
+    assert_eq!(data_in_pods(false, formed, ""), DataInPods::None);
+}
+
+#[test]
+fn nothing_is_replaced_before_the_wanted_revision_is_known() {
+    let pods = pods(&["old", "old", "old"]);
+    let members = voters(3);
+    assert_eq!(
+        next(&RolloutInput {
+            revision: None,
+            ..rollout(&pods, &members)
+        }),
+        None
+    );
+}
+
+#[test]
+fn pods_that_are_not_wanted_are_not_replaced() {
+    let pods = pods(&["new", "new", "new", "old"]);
+    assert_eq!(next(&rollout(&pods, &voters(3))), None);
+}
+
+fn size_plan(step: SizeStep) -> SizePlan {
+    SizePlan {
+        step,
+        adopt: None,
+        size: 3,
+        replicas: 3,
+        shrink: None,
+        why: String::new(),
+    }
+}
+
+#[test]
+fn nothing_is_evicted_while_the_size_changes() {
+    let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
+    let evicted = |pods: &[PodView], step| {
+        let plan = plan(&rollout(pods, &members), &size_plan(step));
+        plan.evict.map(|pod| pod.seat)
+    };
+    assert_eq!(evicted(&pods, SizeStep::Keep), Some(1));
+    assert_eq!(evicted(&pods, SizeStep::Grow), None);
+    assert_eq!(evicted(&pods, SizeStep::AwaitMembers), None);
+    // It waits for this very pod.
+    down(&mut pods[2]);
+    assert_eq!(evicted(&pods, SizeStep::AwaitReady), Some(2));
+}
+
+#[test]
+fn no_pod_is_outdated_before_kubernetes_has_seen_a_change_of_the_spec() {
+    let (pods, members) = (pods(&["old", "old", "new"]), voters(3));
+    let plan = plan(&rollout(&pods, &members), &size_plan(SizeStep::Keep));
+    let mut applied = StatefulSet::default();
+    applied.metadata.generation = Some(1);
+    assert_eq!(plan.outdated(&applied), 2);
+    applied.metadata.generation = Some(2);
+    assert_eq!(plan.outdated(&applied), 0);
+}
+
+#[test]
+fn pods_that_were_read_before_the_template_was_written_say_nothing() {
+    let set = |generation: i64, seen: i64| -> StatefulSet {
+        let set = serde_json::json!({
+            "metadata": { "generation": generation },
+            "status": { "replicas": 3, "observedGeneration": seen },
+        });
+        serde_json::from_value(set).unwrap()
+    };
+    let read = |generation| RolloutPlan {
+        generation,
+        ..RolloutPlan::default()
+    };
+    assert!(!read(Some(2)).is_unseen(&set(2, 2)));
+    assert!(read(Some(2)).is_unseen(&set(3, 2)));
+    assert!(
+        read(Some(2)).is_unseen(&set(3, 3)),
+        "Kubernetes was quicker than the answer"
+    );
+    assert!(!read(None).is_unseen(&set(1, 1)), "a new one");
+}
+
+#[test]
+fn a_pod_with_ephemeral_data_is_evicted_only_if_the_others_are_a_quorum() {
+    for (size, data, evicts) in [
+        (1, DataInPods::Any, false),
+        (2, DataInPods::Any, false),
+        (3, DataInPods::Any, true),
+        (1, DataInPods::None, true),
+    ] {
+        let (pods, members) = (pods(&["old"; 3][..size]), voters(size as u64));
+        let input = RolloutInput {
+            wanted: size as u32,
+            data,
+            ..rollout(&pods, &members)
+        };
+        let hold = (!evicts).then_some(RolloutHold::Ephemeral);
+        assert_eq!((next(&input).is_some(), input.hold()), (evicts, hold), "{size}");
+    }
+}
+
+#[test]
+fn during_a_migration_no_pod_is_evicted_while_an_old_member_is_down() {
+    let (pods, members) = (pods(&["old"; 3]), voters(6));
+    let with_live = |elsewhere_live| {
+        next(&RolloutInput {
+            elsewhere: 3,
+            elsewhere_live,
+            ..rollout(&pods, &members)
+        })
+    };
+    assert_eq!([with_live(3), with_live(2)], [Some(1), None]);
+}

@@ -1,0 +1,246 @@
+//! The StatefulSet and the volume claims that are there before the cluster is: what it goes on with, and what it
+//! refuses or waits for. No client.
+//!
+//! A StatefulSet without owner was left by `kubectl delete etcdcluster --cascade=orphan`, or is of a plain manifest. It
+//! is taken over as it is if its name, its labels and its birth record say that it is the cluster's. What Kubernetes
+//! never changes of a StatefulSet must fit, and is looked at before anything is written.
+
+use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
+use kube::ResourceExt;
+use muster_api::names::CLAIM_TEMPLATE;
+
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
+use crate::k8s::ownership::{self, Blocked};
+
+/// Refuses the StatefulSet of somebody else, and waits for volume claims of an earlier cluster to go.
+///
+/// # Errors
+/// The StatefulSet is not the cluster's or does not fit its spec, or something is still being deleted.
+pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidatedCluster) -> Result<(), Blocked> {
+    if let Some(set) = &observed.set {
+        ownership::check("StatefulSet", &set.metadata, cluster.claimant())?;
+        let problem = problem(set, observed.record.as_ref(), cluster);
+        return problem.map_or(Ok(()), |problem| {
+            let name = set.name_any();
+            Err(Blocked::Unfit { name, problem })
+        });
+    }
+    match observed.claims.iter().find(|claim| claim.is_going(cluster.claimant())) {
+        Some(claim) => Err(Blocked::Predecessor {
+            kind: "PersistentVolumeClaim",
+            name: claim.name.clone(),
+        }),
+        None => Ok(()),
+    }
+}
+
+/// The cause why a StatefulSet cannot be the cluster's, with the way out.
+fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedCluster) -> Option<String> {
+    let (names, spec) = (&cluster.names, set.spec.as_ref()?);
+    let selector = spec.selector.match_labels.clone().unwrap_or_default();
+    let remedy = match claim(spec) {
+        Some(_) => "Delete it, which stops its pods: it is made again, over the same volumes",
+        None => {
+            "Its data is in its pods, so do not delete it: back it up, and restore it into an EtcdCluster with another name"
+        }
+    };
+    if selector != cluster.selector() {
+        return Some(format!(
+            "it selects its pods by other labels than {}, and Kubernetes changes no selector. {remedy}",
+            names.selector_text()
+        ));
+    }
+    if ownership::controller(&set.metadata).is_some() {
+        return None;
+    }
+    if spec.service_name.as_deref() != Some(&names.peer_service()) {
+        return Some(format!(
+            "its pods have their names from another Service than {}, and Kubernetes does not change that. {remedy}",
+            names.peer_service()
+        ));
+    }
+    if !record.is_some_and(|record| ownership::is_labelled(&record.metadata, names.cluster())) {
+        return Some(format!(
+            "it has no owner, and the ConfigMap {} is missing, which would say that it is an etcd cluster of Muster. The cluster's agents write it again while a member leads",
+            names.birth_record()
+        ));
+    }
+    let claim = claim(spec);
+    let same = match (&claim, &cluster.claim) {
+        (Some(there), Some(wanted)) => there.can_become(wanted),
+        (there, wanted) => there == wanted,
+    };
+    (!same).then(|| {
+        format!(
+            "it has other storage than the spec, and Kubernetes does not change that. Delete this EtcdCluster, which owns nothing yet, and create it with {}",
+            storage(claim.as_ref())
+        )
+    })
+}
+
+/// The volume claims that a StatefulSet makes for its seats.
+pub(crate) fn claim(spec: &StatefulSetSpec) -> Option<ClaimPlan> {
+    let templates = spec.volume_claim_templates.iter().flatten();
+    let data = |claim: &&PersistentVolumeClaim| claim.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
+    let template = templates.into_iter().find(data)?;
+    let spec = template.spec.as_ref()?;
+    let requests = spec
+        .resources
+        .as_ref()
+        .and_then(|resources| resources.requests.as_ref());
+    Some(ClaimPlan {
+        size: requests?.get("storage")?.0.clone(),
+        class: spec.storage_class_name.clone(),
+    })
+}
+
+/// The field `spec.storage` that asks for such claims.
+fn storage(claim: Option<&ClaimPlan>) -> String {
+    match claim {
+        None => "spec.storage.ephemeral: {}".to_owned(),
+        Some(ClaimPlan { size, class: None }) => format!("spec.storage.size: {size}"),
+        Some(ClaimPlan {
+            size,
+            class: Some(class),
+        }) => format!("spec.storage.size: {size} and spec.storage.storageClassName: {class}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+    use kube::Resource;
+    use muster_api::birth::BirthRecord;
+    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::id::HexId;
+
+    use super::*;
+    use crate::cluster::build::{self, birth_record};
+    use crate::cluster::observe::ClaimView;
+    use crate::cluster::plan::size;
+    use crate::cluster::plan::size_input::SizeInput;
+    use crate::cluster::spec;
+
+    fn owner(uid: &str) -> OwnerReference {
+        OwnerReference {
+            api_version: EtcdCluster::api_version(&()).into_owned(),
+            kind: "EtcdCluster".into(),
+            name: "db".into(),
+            uid: uid.into(),
+            controller: Some(true),
+            ..OwnerReference::default()
+        }
+    }
+
+    /// The cluster as the EtcdCluster `new` asks for it.
+    fn cluster(change: impl FnOnce(&mut EtcdClusterSpec)) -> ValidatedCluster {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        change(&mut spec);
+        ValidatedCluster {
+            owner: Some(owner("new")),
+            ..spec::spec("db", &spec).unwrap()
+        }
+    }
+
+    /// The objects of a cluster that runs without an EtcdCluster.
+    fn left() -> ObservedCluster {
+        let plain = spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
+        let size = size::plan(&SizeInput::default());
+        ObservedCluster {
+            cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(3)),
+            set: Some(build::stateful_set(&plain, &size, build::template(&plain, "agent:1"))),
+            record: Some(birth_record::build(&plain, &BirthRecord::formed("", HexId(7)))),
+            pods: Vec::new(),
+            claims: Vec::new(),
+            revision: None,
+            obstacles: Default::default(),
+            legacy_selector: false,
+        }
+    }
+
+    fn refusal(observed: &ObservedCluster, cluster: &ValidatedCluster) -> String {
+        check(observed, cluster).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn a_stateful_set_without_owner_is_taken_over_with_its_birth_record() {
+        assert_eq!(check(&left(), &cluster(|_| ())), Ok(()));
+        let unrecorded = ObservedCluster { record: None, ..left() };
+        let said = refusal(&unrecorded, &cluster(|_| ()));
+        assert!(said.contains("db-birth"), "{said}");
+    }
+
+    #[test]
+    fn a_stateful_set_with_the_labels_of_a_chart_is_somebody_elses() {
+        let mut foreign = left();
+        let labels = [("app.kubernetes.io/name", "etcd"), ("app.kubernetes.io/instance", "db")];
+        let labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
+        foreign.set.as_mut().unwrap().metadata.labels = Some(labels.into());
+        let blocked = check(&foreign, &cluster(|_| ()));
+        assert!(matches!(blocked, Err(Blocked::Foreign { .. })), "{blocked:?}");
+    }
+
+    #[test]
+    fn a_selector_that_cannot_change_is_told_whoever_owns_the_stateful_set() {
+        for owners in [None, Some(vec![owner("new")])] {
+            let mut other = left();
+            let set = other.set.as_mut().unwrap();
+            set.metadata.owner_references = owners;
+            let labels = BTreeMap::from([("app.kubernetes.io/instance".to_owned(), "db".to_owned())]);
+            set.spec.as_mut().unwrap().selector.match_labels = Some(labels);
+            let said = refusal(&other, &cluster(|_| ()));
+            assert!(said.contains("etcd.etcd.io/cluster=db"), "{said}");
+        }
+    }
+
+    #[test]
+    fn storage_that_cannot_change_is_named_as_the_spec_would() {
+        let said = refusal(&left(), &cluster(|spec| spec.storage.size = Some("1Gi".into())));
+        assert!(said.contains("spec.storage.size: 8Gi"), "{said}");
+        let said = refusal(
+            &left(),
+            &cluster(|spec| spec.storage.ephemeral = Some(Default::default())),
+        );
+        assert!(said.contains("spec.storage.size: 8Gi"), "{said}");
+        let mut ephemeral = left();
+        ephemeral
+            .set
+            .as_mut()
+            .unwrap()
+            .spec
+            .as_mut()
+            .unwrap()
+            .volume_claim_templates = None;
+        let said = refusal(&ephemeral, &cluster(|_| ()));
+        assert!(said.contains("spec.storage.ephemeral: {}"), "{said}");
+    }
+
+    #[test]
+    fn a_claim_is_waited_for_only_if_it_goes() {
+        let beside = |owner: OwnerReference| {
+            let claim = ClaimView {
+                name: "data-db-0".into(),
+                owners: vec![owner],
+                ..ClaimView::default()
+            };
+            let observed = ObservedCluster {
+                set: None,
+                claims: vec![claim],
+                ..left()
+            };
+            check(&observed, &cluster(|_| ()))
+        };
+        assert!(matches!(beside(owner("old")), Err(Blocked::Predecessor { .. })));
+        assert_eq!(beside(owner("new")), Ok(()));
+        let backup = OwnerReference {
+            api_version: "backup.example.com/v1".into(),
+            kind: "Backup".into(),
+            ..owner("another")
+        };
+        assert_eq!(beside(backup), Ok(()), "it may be there for ever");
+    }
+}

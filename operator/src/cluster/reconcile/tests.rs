@@ -1,0 +1,165 @@
+//! The writes of a whole reconciliation, against an API server that has an EtcdCluster and nothing else.
+
+use hyper::{Method, Request, Response, StatusCode};
+use kube::Client;
+use kube::client::Body;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::k8s::events::EventRecorder;
+
+const CLUSTER: &str = "/apis/etcd.etcd.io/v1alpha1/namespaces/ns/etcdclusters/db";
+
+/// An EtcdCluster as it is stored.
+fn stored(spec: &Value) -> Value {
+    json!({
+        "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster",
+        "metadata": { "name": "db", "namespace": "ns", "uid": "u", "resourceVersion": "1", "generation": 1 },
+        "spec": spec,
+    })
+}
+
+/// The answer to a read.
+fn found(path: &str, spec: &Value, claims: &Value) -> Option<Value> {
+    match path {
+        CLUSTER => Some(stored(spec)),
+        _ if path.ends_with("/pods") => Some(json!({ "metadata": {}, "items": [] })),
+        _ if path.ends_with("/persistentvolumeclaims") => Some(json!({ "metadata": {}, "items": claims })),
+        _ => None,
+    }
+}
+
+/// A write: the method, the path and the body.
+type Write = (Method, String, Value);
+
+/// Reconciles once; returns each write but Events. Writes succeed and change nothing.
+async fn writes(spec: Value) -> Vec<Write> {
+    let (done, written) = reconciled(spec, json!([])).await;
+    done.unwrap();
+    written
+}
+
+/// An operator that has begun.
+pub(crate) fn context(client: Client) -> Context {
+    let context = Context {
+        events: EventRecorder::new(client.clone(), "me"),
+        client,
+        agent_image: "agent:1".into(),
+        backup_image: String::new(),
+        users: Default::default(),
+        domain: None,
+        vitals: Default::default(),
+        failures: Default::default(),
+        backup_failures: Default::default(),
+        missed_pods: Default::default(),
+        waits: Default::default(),
+        refusals: Default::default(),
+        put_backs: Default::default(),
+        watched: Default::default(),
+        turns: Default::default(),
+    };
+    context.watched.begin();
+    context
+}
+
+/// Reconciles a cluster with these volume claims once, which the API server refuses to change.
+async fn reconciled(spec: Value, claims: Value) -> (Result<Action, ReconcileError>, Vec<Write>) {
+    let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+    let context = context(Client::new(service, "ns"));
+    let key: ClusterKey = serde_json::from_value(stored(&spec)).unwrap();
+    let mut written = Vec::new();
+    let answering = async {
+        while let Some((request, send)) = server.next_request().await {
+            let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+            let body = request.into_body().collect_bytes().await.unwrap();
+            let body: Value = serde_json::from_slice(&body).unwrap_or_default();
+            let answer = match method {
+                Method::GET => found(&path, &spec, &claims),
+                _ if path.contains("/persistentvolumeclaims/") => None,
+                _ if path == format!("{CLUSTER}/status") => Some(stored(&spec)),
+                _ => Some(body.clone()),
+            };
+            if method != Method::GET && !path.ends_with("/events") {
+                written.push((method.clone(), path, body));
+            }
+            let (code, reason) = match (&answer, &method) {
+                (Some(_), _) => (StatusCode::OK, ""),
+                (None, &Method::GET) => (StatusCode::NOT_FOUND, "NotFound"),
+                (None, _) => (StatusCode::FORBIDDEN, "Forbidden"),
+            };
+            let failure = json!({
+                "kind": "Status", "status": "Failure", "message": "not here", "reason": reason, "code": code.as_u16(),
+            });
+            let body = Body::from(answer.unwrap_or(failure).to_string().into_bytes());
+            send.send_response(Response::builder().status(code).body(body).unwrap());
+        }
+    };
+    let done = tokio::select! {
+        () = answering => panic!("the client is gone before the end"),
+        done = reconcile(&key, &context) => done,
+    };
+    (done, written)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reconciliation_that_gets_no_answer_comes_to_an_end() {
+    let (service, _server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+    let key: ClusterKey = serde_json::from_value(stored(&json!({ "size": 3 }))).unwrap();
+    let done = reconcile(&key, &context(Client::new(service, "ns"))).await;
+    assert!(matches!(done, Err(ReconcileError::Deadline(DEADLINE))), "{done:?}");
+}
+
+#[tokio::test]
+async fn a_paused_cluster_gets_no_write_but_its_status() {
+    let paused = writes(json!({ "size": 3, "paused": true })).await;
+    let [(_, path, status)] = paused.as_slice() else {
+        panic!("{paused:?}");
+    };
+    assert_eq!(path, &format!("{CLUSTER}/status"));
+    assert_eq!(status["status"]["phase"], "Paused");
+    let made = writes(json!({ "size": 3 })).await;
+    assert!(
+        made.iter().any(|(_, path, _)| path.ends_with("/statefulsets/db")),
+        "{made:?}"
+    );
+}
+
+/// The last status that is written for a cluster whose claim cannot be given up.
+async fn status_of_unreleased(spec: Value) -> Value {
+    let claims = json!([{ "metadata": {
+        "name": "data-db-0", "uid": "c", "resourceVersion": "1", "labels": { "etcd.etcd.io/cluster": "db" },
+        "ownerReferences": [{ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "name": "db", "uid": "u" }],
+    } }]);
+    let (done, mut written) = reconciled(spec, claims).await;
+    let error = done.unwrap_err().to_string();
+    assert!(error.contains("mark volume claim data-db-0"), "{error}");
+    let (_, path, body) = written.pop().unwrap();
+    assert_eq!(path, format!("{CLUSTER}/status"));
+    body["status"].clone()
+}
+
+#[tokio::test]
+async fn a_claim_that_cannot_be_given_up_hides_no_other_cause() {
+    let wrong = status_of_unreleased(json!({ "size": 3, "version": "1" })).await;
+    assert_eq!(wrong["reason"], "InvalidSpec");
+    let stalled = wrong["conditions"].as_array().unwrap().last().unwrap();
+    let message = stalled["message"].as_str().unwrap();
+    assert!(message.contains("mark volume claim data-db-0: not here"), "{message}");
+    let paused = status_of_unreleased(json!({ "size": 3, "paused": true })).await;
+    assert_eq!(paused["reason"], "RefusedByKubernetes");
+    // People wait for this number before they delete the EtcdCluster.
+    for status in [wrong, paused] {
+        assert_eq!(status["observedGeneration"], Value::Null);
+        assert_eq!(status["whenDeleted"], "Delete");
+    }
+}
+
+#[tokio::test]
+async fn a_cluster_that_waits_for_its_turn_takes_little_memory() {
+    let (service, _server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+    let key: ClusterKey = serde_json::from_value(stored(&json!({ "size": 3 }))).unwrap();
+    let context = context(Client::new(service, "ns"));
+    // After a restart all of them wait.
+    let bytes = size_of_val(&reconcile(&key, &context));
+    assert!(bytes < 1024, "{bytes}");
+}

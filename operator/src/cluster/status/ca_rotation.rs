@@ -1,0 +1,49 @@
+//! The condition of a CA rotation: what clients must do, and by when. No client.
+
+use muster_api::Reason;
+use muster_api::names::Certificate;
+
+use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::conditions::{CA_ROTATION, Finding};
+use crate::pki::{Rotation, RotationStep};
+
+/// The condition `CARotation`, while a step is ahead that can cut off clients.
+pub(super) fn finding(cluster: &ValidatedCluster) -> Option<Finding> {
+    let Rotation { next, at, held } = cluster.certificates.as_ref()?.rotation?;
+    let secret = cluster.names.certificate(Certificate::Client);
+    let (reason, step, task, hold) = match next {
+        RotationStep::Sign => (
+            Reason::NewCAPending,
+            "etcd starts to serve a certificate of the new CA",
+            format!("load the new ca.crt, which has both CAs (Secret {secret}, if Muster issues their certificate)"),
+            "BeforeSigning",
+        ),
+        RotationStep::Retire => (
+            Reason::OldCARetiring,
+            "etcd stops accepting certificates of the old CA",
+            format!("load a certificate of the new CA (Secret {secret}, if Muster issues it)"),
+            "BeforeRetiring",
+        ),
+    };
+    let task = format!(
+        "Before that, clients must {task}; restart those that read their files only once, such as kube-apiserver."
+    );
+    let (reason, message) = match (held, at) {
+        (false, Some(at)) => (
+            reason,
+            format!(
+                "The CA is being rotated. At {at:.0} at the earliest, {step}. {task} For more time, set spec.tls.holdRotation: {hold}."
+            ),
+        ),
+        (_, at) => {
+            let limit = at
+                .map(|at| format!(", or at {at:.0} at the latest"))
+                .unwrap_or_default();
+            (
+                Reason::CARotationHeld,
+                format!("The CA rotation is on hold. When spec.tls.holdRotation allows it{limit}, {step}. {task}"),
+            )
+        }
+    };
+    Some(Finding::new(CA_ROTATION, true, reason, message))
+}

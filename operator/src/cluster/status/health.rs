@@ -1,0 +1,461 @@
+//! The health of a cluster, from its pods, its plan, and what agents publish. No client.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use muster_api::Reason;
+use muster_api::names::Names;
+use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+
+use self::trouble::Trouble;
+use crate::cluster::desired::version;
+use crate::cluster::observe::{ObservedCluster, PodView};
+use crate::cluster::plan::Plan;
+use crate::cluster::plan::birth_record::{self, RecordStep};
+use crate::cluster::plan::pvc_expansion::SmallVolumes;
+use crate::cluster::plan::rollout::RolloutHold;
+use crate::cluster::plan::size::{SizePlan, SizeStep};
+use crate::cluster::plan::{origin, other_volumes};
+use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
+use crate::k8s::diagnose::Obstacle;
+
+mod agents;
+mod clocks;
+mod database;
+mod placement;
+mod silent;
+#[cfg(test)]
+mod tests;
+mod trouble;
+mod warnings;
+
+/// The facts that the health of a cluster is judged from.
+#[derive(Debug, Clone)]
+pub(crate) struct HealthInput<'a> {
+    pub(crate) cluster: &'a ValidatedCluster,
+    pub(crate) plan: &'a SizePlan,
+    pub(crate) pods: &'a [PodView],
+    /// The status that agents have published.
+    pub(crate) status: &'a EtcdClusterStatus,
+    /// Number of pods that wait to be replaced.
+    pub(crate) outdated: usize,
+    /// True if Kubernetes has yet to look at the StatefulSet as it is now: nobody knows which pods are outdated.
+    pub(crate) unseen: bool,
+    pub(crate) record_missing: bool,
+    /// The mistake in a birth record that agents cannot read.
+    pub(crate) record_damage: Option<String>,
+    /// The obstacles that keep wanted pods from running, by seat.
+    pub(crate) obstacles: &'a BTreeMap<u32, Obstacle>,
+    /// The clause that says which eviction is refused, and why.
+    pub(crate) refusal: Option<&'a str>,
+    /// The sentence about what keeps the snapshot away that the cluster is to be formed from.
+    pub(crate) awaited_snapshot: Option<&'a str>,
+    /// The state of volumes that are smaller than the spec says.
+    pub(crate) small_volumes: Option<SmallVolumes>,
+    /// The sentence about volumes that cannot become what the spec says.
+    pub(crate) other_volumes: Option<String>,
+    /// The sentence about pods that run another version than the template says.
+    pub(crate) mismatch: Option<String>,
+    /// The reason why outdated pods are not evicted.
+    pub(crate) hold: Option<RolloutHold>,
+    /// The namespace from which the cluster's objects were copied.
+    pub(crate) copied_from: Option<&'a str>,
+    /// True until the founder has recorded the snapshot that it started from.
+    pub(crate) unrecorded: bool,
+}
+
+/// A cluster's phase and conditions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Health {
+    pub(crate) phase: Phase,
+    /// The cause of what is out of order, if something is.
+    pub(crate) cause: Option<Reason>,
+    pub(crate) findings: Vec<Finding>,
+}
+
+pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
+    if let Some(message) = input.cluster_lost() {
+        return lost(input, &message);
+    }
+    let quorum = input.quorum();
+    let hindrances = input.hindrances();
+    let progress = input.progress().map(|progress| input.unless_paused(progress));
+    let progress = progress.map(|progress| progress.held_up_by(&hindrances));
+    let trouble = input.trouble(quorum, progress.is_some());
+    let cause = input.cause(trouble.as_ref());
+    let stalled = trouble.as_ref().filter(|trouble| trouble.waits_for_person());
+    let stalled = stalled.map(|trouble| Finding::new(STALLED, true, trouble.reason, trouble.message.clone()));
+    let phase = input.phase(quorum, trouble.as_ref(), progress.as_ref());
+    let lost = match quorum {
+        Quorum::Ok => Finding::new(QUORUM_LOST, false, Reason::QuorumPresent, "The cluster serves."),
+        Quorum::Lost => Finding::new(QUORUM_LOST, true, Reason::QuorumLost, input.lost_quorum()),
+        Quorum::Unknown => Finding::new(
+            QUORUM_LOST,
+            None,
+            Reason::Unknown,
+            "No member says whether there is a quorum.",
+        ),
+    };
+    let mut findings = vec![
+        input.available(quorum),
+        input.ready(quorum, trouble.as_ref(), progress.as_ref()),
+        match progress {
+            Some(progress) => {
+                // kstatus takes a cluster for one that makes progress if both are true.
+                let goes_on = progress.reason != Reason::Paused && stalled.is_none();
+                Finding::new(RECONCILING, goes_on, progress.reason, progress.message)
+            }
+            None => Finding::new(RECONCILING, false, Reason::Steady, input.plan.why.clone()),
+        },
+        match trouble {
+            Some(trouble) => Finding::new(DEGRADED, true, trouble.reason, trouble.message),
+            None => Finding::new(DEGRADED, false, Reason::AsExpected, "Nothing is out of order."),
+        },
+        lost,
+    ];
+    findings.extend(stalled);
+    findings.extend(input.warnings());
+    Health { phase, cause, findings }
+}
+
+/// Every volume is gone: nothing happens until a person decides.
+fn lost(input: &HealthInput<'_>, message: &str) -> Health {
+    // The seat's message ends with the command, which without a snapshot in the spec gives an empty cluster.
+    let last = input.status.last_backup.as_ref();
+    let last = last.map(|backup| format!(" (the last good one is {} of {})", backup.name, backup.taken_at));
+    let message = match input.cluster.snapshot {
+        Some(_) => message.to_owned(),
+        None => format!(
+            "To restore a backup{}, first delete the EtcdCluster and create it with spec.bootstrap.restore. {message}",
+            last.unwrap_or_default()
+        ),
+    };
+    let finding = |kind, holds| Finding::new(kind, holds, Reason::ClusterLost, &message);
+    let mut findings = vec![
+        finding(READY, false),
+        finding(AVAILABLE, false),
+        finding(RECONCILING, false),
+        finding(DEGRADED, true),
+        finding(QUORUM_LOST, true),
+        finding(STALLED, true),
+    ];
+    findings.extend(input.warnings());
+    Health {
+        phase: Phase::Lost,
+        cause: Some(Reason::ClusterLost),
+        findings,
+    }
+}
+
+struct Progress {
+    phase: Phase,
+    reason: Reason,
+    message: String,
+}
+
+impl Progress {
+    /// The step, and what keeps it from its end unless the step's own sentence has it.
+    fn held_up_by(mut self, sentences: &[String]) -> Self {
+        for sentence in sentences {
+            if !self.message.contains(sentence) {
+                self.message = format!("{} {sentence}", self.message);
+            }
+        }
+        self
+    }
+}
+
+impl<'a> HealthInput<'a> {
+    /// `set` is the StatefulSet as it is now.
+    pub(crate) fn new(
+        cluster: &'a ValidatedCluster,
+        observed: &'a ObservedCluster,
+        published: &'a EtcdClusterStatus,
+        plan: &'a Plan,
+        set: Option<&StatefulSet>,
+    ) -> Self {
+        Self {
+            cluster,
+            plan: &plan.size,
+            pods: &observed.pods,
+            status: published,
+            outdated: set.map_or(0, |set| plan.rollout.outdated(set)),
+            unseen: set.is_some_and(|set| plan.rollout.is_unseen(set)),
+            record_missing: plan.record == RecordStep::Missing,
+            record_damage: observed.record.as_ref().and_then(birth_record::damage),
+            obstacles: &observed.obstacles,
+            refusal: None,
+            awaited_snapshot: None,
+            small_volumes: plan.growth.small.clone(),
+            other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
+            mismatch: version::mismatch(observed, published),
+            hold: plan.rollout.hold,
+            copied_from: origin::copied_from(cluster, observed.record.as_ref()),
+            unrecorded: super::origin::is_unrecorded(observed.record.as_ref()),
+        }
+    }
+
+    /// The same facts, with an eviction that is refused.
+    pub(crate) fn with_refusal(self, refusal: Option<&'a str>) -> Self {
+        Self { refusal, ..self }
+    }
+
+    /// The same facts, with a snapshot that does not come.
+    pub(crate) fn with_awaited_snapshot(self, awaited_snapshot: Option<&'a str>) -> Self {
+        Self {
+            awaited_snapshot,
+            ..self
+        }
+    }
+
+    /// The same facts, with what is known of small volumes now.
+    pub(crate) fn with_small_volumes(self, small_volumes: Option<SmallVolumes>) -> Self {
+        Self { small_volumes, ..self }
+    }
+
+    fn names(&self) -> &Names {
+        &self.cluster.names
+    }
+
+    /// Lost only if nobody sees a quorum: a member that is cut off does not
+    /// speak for the others. A pod that is not ready may not have spoken at all:
+    /// what its seat saw is what the pod before it saw.
+    fn quorum(&self) -> Quorum {
+        let views: Vec<Quorum> = self
+            .alive()
+            .filter(|seat| seat.quorum == Quorum::Lost || self.is_ready(seat))
+            .map(|seat| seat.quorum)
+            .collect();
+        [Quorum::Ok, Quorum::Lost]
+            .into_iter()
+            .find(|view| views.contains(view))
+            .unwrap_or(Quorum::Unknown)
+    }
+
+    /// True if the seat's pod is ready: what a seat said before its pod stopped to run is of the past.
+    fn is_ready(&self, seat: &SeatStatus) -> bool {
+        self.pods.iter().any(|pod| pod.name == seat.name && pod.ready)
+    }
+
+    /// The entries of seats whose pods are there to stay: what others said is of the past.
+    fn alive(&self) -> impl Iterator<Item = &SeatStatus> {
+        self.status.seats.iter().filter(|seat| {
+            let stays = |pod: &PodView| pod.name == seat.name && pod.seat < self.plan.replicas;
+            self.pods.iter().any(stays)
+        })
+    }
+
+    /// The sentence of a seat that found every volume empty. It does not count while a member runs
+    /// anywhere, or while the number of pods changes: the seat may be about to change its mind.
+    fn cluster_lost(&self) -> Option<String> {
+        let settled = matches!(
+            self.plan.step,
+            SizeStep::Keep | SizeStep::AwaitReady | SizeStep::AwaitMembers
+        );
+        let seat = self.alive().find(|seat| seat.phase == SeatPhase::Lost)?;
+        // Without the seat's name: whichever of them says it, it is the same.
+        let nobody_runs = self.alive().all(|seat| seat.quorum == Quorum::Unknown);
+        (settled && nobody_runs).then(|| format!("A person has to decide: {}", seat.why))
+    }
+
+    /// The state in one word, the worst first.
+    fn phase(&self, quorum: Quorum, trouble: Option<&Trouble>, progress: Option<&Progress>) -> Phase {
+        let paused = self.cluster.paused;
+        match (trouble, progress) {
+            (None, _) if paused => Phase::Paused,
+            _ if self.sleeps() => Phase::Hibernated,
+            _ if quorum == Quorum::Lost && (paused || self.plan.step != SizeStep::Rescue) => Phase::QuorumLost,
+            (Some(_), _) if paused => Phase::Degraded,
+            (_, Some(progress)) => progress.phase,
+            (Some(_), None) => Phase::Degraded,
+            (None, None) => Phase::Ready,
+        }
+    }
+
+    /// True if the cluster hibernates, as it was asked to: nothing more is to come.
+    fn sleeps(&self) -> bool {
+        self.plan.size == 0 && self.plan.step == SizeStep::Keep && self.pods.is_empty()
+    }
+
+    /// The step as it is, or as one that waits because the operator is paused. The steps of agents go on.
+    fn unless_paused(&self, progress: Progress) -> Progress {
+        let operators = self.plan.step != SizeStep::Keep || progress.reason == Reason::Updating;
+        if !self.cluster.paused || !operators {
+            return progress;
+        }
+        Progress {
+            phase: Phase::Paused,
+            reason: Reason::Paused,
+            message: format!("This waits, as spec.paused is true: {}", progress.message),
+        }
+    }
+
+    /// The condition that clients are served, as other Kubernetes objects have it.
+    fn available(&self, quorum: Quorum) -> Finding {
+        let finding = |holds, reason, message: &str| Finding::new(AVAILABLE, holds, reason, message);
+        match quorum {
+            _ if self.sleeps() => finding(Some(false), Reason::Hibernated, "The cluster hibernates."),
+            _ if self.is_raised("CORRUPT") => finding(
+                Some(false),
+                Reason::MembersDiffer,
+                "etcd refuses its clients (alarm CORRUPT).",
+            ),
+            Quorum::Ok => finding(Some(true), Reason::QuorumPresent, "A quorum of the members serves."),
+            Quorum::Lost => finding(Some(false), Reason::QuorumLost, "No quorum serves."),
+            Quorum::Unknown => finding(None, Reason::Unknown, "No member says whether there is a quorum."),
+        }
+    }
+
+    /// The condition that all is as it should be. What is out of order comes before what is under way: it may be why
+    /// nothing moves. A cluster that hibernates is what was asked for.
+    fn ready(&self, quorum: Quorum, trouble: Option<&Trouble>, progress: Option<&Progress>) -> Finding {
+        let finding = |reason, message: &str| Finding::new(READY, false, reason, message);
+        match (trouble, progress) {
+            (_, None) if self.sleeps() => {
+                let data = match self.cluster.claim {
+                    Some(_) => "The cluster has no pods, and all its data is kept.",
+                    None => "The cluster has no pods. Its storage is ephemeral, so its data went with them.",
+                };
+                let next = self.cluster.versions.next.iter().map(String::as_str);
+                let message: Vec<&str> = std::iter::once(data).chain(next).collect();
+                Finding::new(READY, true, Reason::Hibernated, message.join(" "))
+            }
+            _ if quorum == Quorum::Lost => finding(Reason::QuorumLost, &self.lost_quorum()),
+            (Some(trouble), _) => match &self.cluster.versions.next {
+                // What is out of order may be what a newer spec has corrected.
+                Some(next) => {
+                    let version = self.cluster.version;
+                    let message = format!(
+                        "{} {next} Until then pods keep the image and the options that they have: to change those, set spec.version to {version}.",
+                        trouble.message
+                    );
+                    finding(trouble.reason, &message)
+                }
+                None => finding(trouble.reason, &trouble.message),
+            },
+            (None, Some(progress)) => finding(progress.reason, &progress.message),
+            (None, None) => {
+                let all_ready = match self.plan.size {
+                    1 => "The one member votes and is ready.".to_owned(),
+                    size => format!("All {size} members vote and are ready."),
+                };
+                Finding::new(READY, true, Reason::MembersReady, all_ready)
+            }
+        }
+    }
+
+    fn progress(&self) -> Option<Progress> {
+        let (phase, reason) = match self.plan.step {
+            SizeStep::Create => (Phase::Creating, Reason::Creating),
+            SizeStep::Grow => (Phase::Growing, Reason::Growing),
+            SizeStep::AnnounceShrink | SizeStep::AwaitMembers | SizeStep::Lower => {
+                (Phase::Shrinking, Reason::Shrinking)
+            }
+            SizeStep::AwaitReady => (Phase::ShrinkWaiting, Reason::ShrinkWaiting),
+            SizeStep::Hibernate => (Phase::Hibernating, Reason::Hibernating),
+            SizeStep::Wake => (Phase::Waking, Reason::Waking),
+            SizeStep::Rescue => (Phase::Rescuing, Reason::Rescuing),
+            SizeStep::Keep => return self.settling(),
+        };
+        Some(Progress {
+            phase,
+            reason,
+            message: self.plan.why.clone(),
+        })
+    }
+
+    /// Replicas are right; pods and members may not be there yet.
+    fn settling(&self) -> Option<Progress> {
+        if self.plan.size == 0 {
+            return (!self.pods.is_empty()).then(|| Progress {
+                phase: Phase::Hibernating,
+                reason: Reason::Hibernating,
+                message: "The pods end; no member leaves.".into(),
+            });
+        }
+        if self.status.cluster_id.is_none() || self.unrecorded {
+            return Some(Progress {
+                phase: Phase::Creating,
+                reason: Reason::Creating,
+                message: self.waiting_seats(),
+            });
+        }
+        let voters: BTreeSet<u32> = self.seats_of(|member| member.role == Role::Voter && member.started);
+        if let Some(seat) = (0..self.plan.size).find(|seat| !voters.contains(seat)) {
+            let message = self
+                .seat_sentence(seat)
+                .unwrap_or_else(|| format!("{} is about to join.", self.names().pod(seat)));
+            return Some(Progress {
+                phase: Phase::Joining,
+                reason: Reason::Joining,
+                message,
+            });
+        }
+        let extra = self.status.members.len().saturating_sub(self.plan.size as usize);
+        let extra = extra.saturating_sub(origin::elsewhere(self.cluster, self.status));
+        if extra > 0 {
+            let message = format!(
+                "The member list still has {extra} more than the {} that are wanted.",
+                self.plan.size
+            );
+            return Some(Progress {
+                phase: Phase::Leaving,
+                reason: Reason::Leaving,
+                message,
+            });
+        }
+        let replaced = (self.outdated > 0).then(|| {
+            format!(
+                "{} of {} pods wait to be replaced, one at a time.",
+                self.outdated, self.plan.size
+            )
+        });
+        let unseen = self
+            .unseen
+            .then(|| "Kubernetes is about to look at the changed StatefulSet.".to_owned());
+        let replaced = replaced.or(unseen);
+        let (upgrade, switch) = (self.cluster.versions.next.clone(), self.cluster.switch.waits.clone());
+        let sentences = replaced
+            .into_iter()
+            .chain(upgrade)
+            .chain(self.held_growth())
+            .chain(switch);
+        let sentences: Vec<String> = sentences.chain(self.awaited_auth()).collect();
+        (!sentences.is_empty()).then(|| Progress {
+            phase: Phase::Updating,
+            reason: Reason::Updating,
+            message: sentences.join(" "),
+        })
+    }
+
+    /// The sentence about a size that waits until somebody can join.
+    fn held_growth(&self) -> Option<String> {
+        let (size, version) = (self.cluster.size, self.cluster.version);
+        let held = self.cluster.versions.holds_growth && size > self.plan.size;
+        held.then(|| format!("The cluster grows to {size} members when the first one runs {version}: until then etcd lets nobody join."))
+    }
+
+    /// The sentence about authentication that is on its way to where the spec wants it.
+    fn awaited_auth(&self) -> Option<String> {
+        let wanted = self.cluster.auth.filter(|_| self.cluster.awaits_auth(self.status))?;
+        let turned = if wanted { "on" } else { "off" };
+        let sentence = format!("The agent beside the leader turns etcd's authentication {turned}.");
+        self.unsettled_auth().is_none().then_some(sentence)
+    }
+
+    fn unready(&self) -> Vec<u32> {
+        let ready: BTreeSet<u32> = self
+            .pods
+            .iter()
+            .filter(|pod| pod.ready && !pod.terminating)
+            .map(|pod| pod.seat)
+            .collect();
+        (0..self.plan.size).filter(|seat| !ready.contains(seat)).collect()
+    }
+
+    fn seats_of(&self, which: impl Fn(&&MemberStatus) -> bool) -> BTreeSet<u32> {
+        let seat = |member: &MemberStatus| self.names().seat_of_peer_url(&member.peer_url);
+        self.status.members.iter().filter(which).filter_map(seat).collect()
+    }
+}

@@ -1,0 +1,51 @@
+//! Databases without room, and the alarms of etcd.
+
+use super::*;
+use crate::k8s::conditions::{AVAILABLE, DATABASE_NEARLY_FULL};
+
+#[test]
+fn an_alarm_of_etcd_is_told_with_the_way_out() {
+    let told = |alarm: &str| {
+        let mut case = at_rest(3);
+        // Every member knows the alarms of all.
+        case.status.seats[1].alarms = vec![alarm.to_owned()];
+        let health = case.assess();
+        assert_eq!(
+            (health.holds(READY), health.holds(AVAILABLE)),
+            (Some(false), Some(alarm == "NOSPACE")),
+            "a full database is still read"
+        );
+        (health.phase.name(), health.cause)
+    };
+    assert_eq!(told("NOSPACE"), ("Degraded", Some(Reason::DatabaseFull)));
+    assert_eq!(told("CORRUPT"), ("Degraded", Some(Reason::MembersDiffer)));
+}
+
+#[test]
+fn members_with_other_data_are_named_or_nobody_knows_who_is_right() {
+    let said = |seats: &[usize]| {
+        let mut case = at_rest(3);
+        for seat in seats {
+            case.status.seats[*seat].differs_at = Some(9);
+        }
+        let health = case.assess();
+        assert_eq!(health.cause, Some(Reason::MembersDiffer));
+        health.finding(DEGRADED).unwrap().message.clone()
+    };
+    let one = said(&[1]);
+    assert!(
+        one.contains("db-1 are not those of most") && one.contains("Replace it: kubectl muster replace db db-1"),
+        "{one}"
+    );
+    assert!(said(&[0, 1, 2]).contains("none is like most"));
+}
+
+#[test]
+fn a_database_near_its_quota_is_warned_about_and_nothing_else() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().finding(DATABASE_NEARLY_FULL), None);
+    case.status.seats[2].database_is_nearly_full = true;
+    let health = case.assess();
+    assert!(health.finding(DATABASE_NEARLY_FULL).unwrap().message.contains("db-2"));
+    assert_eq!((health.phase.name(), health.holds(READY)), ("Ready", Some(true)));
+}

@@ -1,0 +1,51 @@
+//! Agents and clocks in running pods that are not as they should be.
+
+use super::*;
+
+#[test]
+fn agents_of_an_earlier_release_are_named() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().holds(AGENTS_OUTDATED), None);
+    case.status.seats[1].agent_version = Some("0.0.9".into());
+    case.status.seats[2].agent_version = None;
+    let health = case.assess();
+    let told = health.finding(AGENTS_OUTDATED).unwrap();
+    assert!(told.message.contains("of db-1 (0.0.9), db-2 are"), "{}", told.message);
+    assert_eq!(health.holds(READY), Some(true), "a warning");
+    // An operator that was rolled back has nothing to complain about.
+    case.status.seats.truncate(1);
+    case.status.seats[0].agent_version = Some("999.0.0".into());
+    assert_eq!(case.assess().holds(AGENTS_OUTDATED), None);
+}
+
+#[test]
+fn a_node_with_another_time_is_named() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().holds(CLOCK_SKEW), None);
+    case.status.seats[1].clock_ahead_seconds = Some(3600);
+    case.status.seats[2].clock_ahead_seconds = Some(-90);
+    let health = case.assess();
+    let told = &health.finding(CLOCK_SKEW).unwrap().message;
+    let expected =
+        "the node of db-1 is 60 min ahead of the API server's, that of db-2 is 2 min behind the API server's.";
+    assert!(told.contains(expected), "{told}");
+}
+
+#[test]
+fn the_last_words_of_a_silent_seat_are_not_told_as_news() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().holds(SEATS_SILENT), None);
+    case.pods[1].ready = false;
+    case.pods[1].silence = Some(crate::k8s::diagnose::silence::Silence {
+        since: "2027-01-01T03:00:00Z".parse().unwrap(),
+        cause: "its node does not answer",
+    });
+    let health = case.assess();
+    for condition in [SEATS_SILENT, READY, DEGRADED] {
+        let told = &health.finding(condition).unwrap().message;
+        assert!(
+            told.starts_with("db-1 has not reported since 2027-01-01T03:00:00Z: its node"),
+            "{told}"
+        );
+    }
+}

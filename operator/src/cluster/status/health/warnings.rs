@@ -1,0 +1,35 @@
+//! Conditions that block nothing, and are there only while they hold.
+
+use muster_api::Reason;
+
+use super::HealthInput;
+use crate::k8s::conditions::{
+    AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, EVEN_SIZE, Finding, SEATS_SILENT, SHARED_NODE, VERSION_ADVISORY,
+    VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
+};
+
+impl HealthInput<'_> {
+    pub(super) fn warnings(&self) -> Vec<Finding> {
+        let size = self.plan.size;
+        let even = (size >= 2 && size.is_multiple_of(2))
+            .then(|| format!("{size} members tolerate no more failures than {}.", size - 1));
+        let all = [
+            (EVEN_SIZE, Reason::EvenSize, even),
+            (VERSION_ADVISORY, Reason::KnownDefects, self.cluster.version.advisory()),
+            (SHARED_NODE, Reason::MembersShareNode, self.shared_nodes()),
+            (VERSION_MISMATCH, Reason::VersionMismatch, self.mismatch.clone()),
+            (AGENTS_OUTDATED, Reason::AgentsOutdated, self.outdated_agents()),
+            (CLOCK_SKEW, Reason::ClockSkew, self.wrong_clocks()),
+            (DATABASE_NEARLY_FULL, Reason::DatabaseNearlyFull, self.nearly_full()),
+            (SEATS_SILENT, Reason::SeatsSilent, self.silent_seats()),
+            (VOLUMES_OUTDATED, Reason::VolumesOutdated, self.other_volumes.clone()),
+        ];
+        let small = self
+            .small_volumes
+            .clone()
+            .map(|small| (VOLUMES_TOO_SMALL, small.reason, Some(small.message)));
+        let all = all.into_iter().chain(small);
+        all.filter_map(|(kind, reason, message)| Some(Finding::new(kind, true, reason, message?)))
+            .collect()
+    }
+}

@@ -1,0 +1,369 @@
+//! The operator's part of an EtcdCluster's status: rendered from what was applied (no client), and written by
+//! [`report()`].
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
+use muster_api::Reason;
+use muster_api::cluster::{EtcdCluster, Retention};
+use muster_api::names::Names;
+use muster_api::names::selector_text;
+use muster_api::status::EtcdClusterStatus;
+use muster_api::transport::Transport;
+use muster_api::workload::replicas;
+
+use self::health::HealthInput;
+pub(crate) use self::report::{report, report_released, report_unreadable, report_unreleased};
+use crate::cluster::apply::Applied;
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::format_v1;
+use crate::k8s::conditions::{
+    AGENTS_OUTDATED, AVAILABLE, BACKED_UP, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
+    EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY, RECONCILING, SEATS_SILENT,
+    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+};
+use crate::k8s::conditions::{CA_ROTATION, PROGRESSING};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::ownership::Blocked;
+
+use crate::cluster::desired::version;
+use crate::cluster::plan::origin::endpoints;
+use crate::cluster::spec::{Invalid, ValidatedCluster};
+use crate::k8s::decode::Unreadable;
+
+mod ca_rotation;
+pub(crate) mod events;
+pub(crate) mod health;
+mod origin;
+mod report;
+#[cfg(test)]
+mod tests;
+
+/// The end of a reconciliation.
+#[derive(Debug)]
+pub(crate) enum Outcome<'a> {
+    /// Everything is as it was built.
+    Applied(&'a Applied, HealthInput<'a>),
+    /// Nothing was touched, as the spec says so.
+    Paused(HealthInput<'a>),
+    /// Nothing was touched yet: an object of the past has to go first.
+    Waiting(Blocker),
+    /// Nothing was touched, or something could not be.
+    Stalled(Blocker),
+}
+
+/// The obstacle that keeps a reconciliation from its end.
+#[derive(Debug)]
+pub(crate) struct Blocker {
+    phase: Phase,
+    reason: Reason,
+    message: String,
+}
+
+impl Outcome<'_> {
+    /// The spec cannot work.
+    pub(crate) fn invalid(invalid: &Invalid) -> Self {
+        Self::Stalled(Blocker {
+            phase: Phase::Invalid,
+            reason: Reason::InvalidSpec,
+            message: invalid.to_string(),
+        })
+    }
+
+    /// The API server refused an object for what it contains.
+    pub(crate) fn refused(error: &ReconcileError) -> Self {
+        Self::Stalled(Blocker {
+            phase: Phase::Refused,
+            reason: Reason::RefusedByKubernetes,
+            message: error.to_string(),
+        })
+    }
+
+    /// Certificates that somebody else makes are missing, or cannot be used.
+    pub(crate) fn uncertified(error: &ReconcileError) -> Self {
+        Self::Stalled(Blocker {
+            phase: Phase::Blocked,
+            reason: Reason::CertificateUnusable,
+            message: error.to_string(),
+        })
+    }
+
+    /// An object is in the way: for good, or until it is deleted.
+    pub(crate) fn blocked(blocked: &Blocked) -> Self {
+        let blocker = |phase| Blocker {
+            phase,
+            reason: blocked.reason(),
+            message: blocked.to_string(),
+        };
+        match blocked {
+            Blocked::Foreign { .. } | Blocked::Unfit { .. } => Self::Stalled(blocker(Phase::Blocked)),
+            Blocked::Predecessor { .. } => Self::Waiting(blocker(Phase::Waiting)),
+        }
+    }
+
+    /// The same end, with what the API server says if it refuses to let go of the volumes that the spec keeps.
+    fn unreleased(self, error: &ReconcileError) -> Self {
+        let add = |mut blocker: Blocker| {
+            let (message, more) = (blocker.message.trim_end_matches('.'), error.to_string());
+            if message != more {
+                blocker.message = format!("{message}. Volumes would still end with the EtcdCluster: {more}");
+            }
+            blocker
+        };
+        match self {
+            end if error.refused().is_none() => end,
+            Self::Waiting(blocker) => Self::Waiting(add(blocker)),
+            Self::Stalled(blocker) => Self::Stalled(add(blocker)),
+            Self::Applied(..) | Self::Paused(_) => Self::refused(error),
+        }
+    }
+}
+
+/// Renders the status of an EtcdCluster that this release cannot read: why, and what was last known beside it.
+pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClusterStatus {
+    let cluster = &unreadable.cluster;
+    let blocker = Blocker {
+        phase: Phase::Invalid,
+        reason: Reason::UnreadableObject,
+        message: unreadable.to_string(),
+    };
+    let stored = cluster.status.clone().unwrap_or_default();
+    EtcdClusterStatus {
+        observed_generation: cluster.metadata.generation,
+        phase: Some(blocker.phase.name().to_owned()),
+        summary: Some(blocker.phase.name().to_owned()),
+        bootstrapped: stored.bootstrapped,
+        restored_from: stored.restored_from,
+        reason: Some(blocker.reason.name().to_owned()),
+        conditions: conditions(cluster, blocker.findings(true), KEPT, now),
+        replicas: stored.replicas,
+        ready_replicas: stored.ready_replicas,
+        selector: stored.selector,
+        version: stored.version,
+        target_version: stored.target_version,
+        when_deleted: stored.when_deleted,
+        volume_size: stored.volume_size,
+        ..EtcdClusterStatus::default()
+    }
+}
+
+/// Conditions that a stalled reconciliation leaves as they are.
+const KEPT: &[&str] = &[
+    AVAILABLE,
+    DEGRADED,
+    QUORUM_LOST,
+    AGENTS_OUTDATED,
+    CA_ROTATION,
+    CERTIFICATES_EXPIRING,
+    CLOCK_SKEW,
+    DATABASE_NEARLY_FULL,
+    NOT_RESTORED,
+    PLAIN_TEXT,
+    EVEN_SIZE,
+    SEATS_SILENT,
+    SHARED_NODE,
+    VERSION_ADVISORY,
+    VERSION_MISMATCH,
+    VOLUMES_OUTDATED,
+    VOLUMES_TOO_SMALL,
+];
+
+/// Renders the operator's fields, and nothing of anybody else's.
+pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Time) -> EtcdClusterStatus {
+    let cluster = &observed.cluster;
+    let published = observed.published();
+    let wanted = match outcome {
+        Outcome::Applied(applied, _) => replicas(applied.set()),
+        _ => observed.set.as_ref().map_or(0, replicas),
+    };
+    // Pods above the replicas are about to be deleted: they do not count even
+    // before they are.
+    let ready = observed
+        .pods
+        .iter()
+        .filter(|pod| pod.ready && !pod.terminating && pod.seat < wanted)
+        .count();
+    let version = version::of_members(observed, &published).map(|version| version.to_string());
+    let when_deleted = when_deleted(observed, matches!(outcome, Outcome::Applied(..)));
+    // Nothing new is known of the members when the reconciliation did not get to its end.
+    let (phase, cause, mut findings, target, kept) = match outcome {
+        Outcome::Applied(_, input) | Outcome::Paused(input) => {
+            let health = health::assess(input);
+            let target = Some(input.cluster.version.to_string());
+            (health.phase, health.cause, health.findings, target, &[][..])
+        }
+        Outcome::Waiting(blocker) | Outcome::Stalled(blocker) => {
+            let findings = blocker.findings(matches!(outcome, Outcome::Stalled(_)));
+            let target = published.target_version;
+            (blocker.phase, Some(blocker.reason), findings, target, KEPT)
+        }
+    };
+    let volume_size = match outcome {
+        Outcome::Applied(_, input) | Outcome::Paused(input) => {
+            input.small_volumes.as_ref().map(|small| small.size.clone())
+        }
+        Outcome::Waiting(_) | Outcome::Stalled(_) => published.volume_size,
+    };
+    findings.extend(paused(cluster));
+    let mut bootstrapped = published.bootstrapped;
+    if let Outcome::Applied(_, input) | Outcome::Paused(input) = outcome {
+        findings.extend(warnings(observed, input, now.0));
+        bootstrapped = published.cluster_id.is_some() && !input.cluster.moving;
+    }
+    let selector = format_v1::selector(&Names::new(cluster.name_any()), observed.legacy_selector);
+    EtcdClusterStatus {
+        observed_generation: cluster.metadata.generation,
+        phase: Some(phase.name().to_owned()),
+        summary: Some(phase.name().to_owned()),
+        bootstrapped,
+        restored_from: origin::restored_from(observed),
+        reason: cause.map(|reason| reason.name().to_owned()),
+        conditions: conditions(cluster, findings, kept, now),
+        replicas: Some(observed.pods.len() as i32),
+        ready_replicas: Some(ready as i32),
+        selector: Some(selector_text(&selector)),
+        target_version: target.filter(|target| Some(target) != version.as_ref()),
+        version,
+        when_deleted,
+        volume_size,
+        ..EtcdClusterStatus::default()
+    }
+}
+
+/// The conditions about certificates and about the origin of the data.
+fn warnings(
+    observed: &ObservedCluster,
+    input: &HealthInput<'_>,
+    now: Timestamp,
+) -> impl Iterator<Item = Finding> + use<> {
+    let valid = input.cluster;
+    let not_restored = origin::not_restored(valid.snapshot.as_deref(), &endpoints(valid), observed.record.as_ref());
+    // Until a member has served, there may be no data to continue with.
+    let not_restored = not_restored.filter(|_| input.status.cluster_id.is_some());
+    let findings = [
+        expiring(valid, now),
+        ca_rotation::finding(valid),
+        plain_text(&observed.cluster, valid),
+        not_restored.map(|message| Finding::new(NOT_RESTORED, true, Reason::NotRestored, message)),
+    ];
+    findings.into_iter().flatten()
+}
+
+/// The retention policy in effect. What the spec keeps was given up before any report. The operator owns claims only once
+/// the status says `Delete`: nobody deletes an EtcdCluster without being able to know what ends with it.
+fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
+    let storage = &observed.cluster.spec.storage;
+    if storage.ephemeral.is_some() {
+        return None;
+    }
+    let mut owners = observed.claims.iter().flat_map(|claim| &claim.owners);
+    let owned = owners.any(|owner| Some(&owner.uid) == observed.cluster.metadata.uid.as_ref());
+    if storage.when_deleted() == Retention::Retain || applied || owned {
+        return Some(storage.when_deleted().name().to_owned());
+    }
+    observed.published().when_deleted
+}
+
+/// The condition that certificates end soon, if they do.
+fn expiring(cluster: &ValidatedCluster, now: Timestamp) -> Option<Finding> {
+    let noted = cluster.certificates.as_ref();
+    let end = noted.filter(|noted| !noted.awaits_certificates())?.end;
+    let cause = match (cluster.paused, &cluster.tls) {
+        (true, _) => "the operator is paused for this cluster",
+        (false, None) => {
+            "nobody renews them on the way to plain text, which takes long: if it cannot end before, set spec.tls to what it was, with plaintextClients: Accepted"
+        }
+        (false, Some(_)) => "they should have been renewed long ago",
+    };
+    let message = format!(
+        "Certificates end at {}, when members and clients will refuse each other: {cause}.",
+        end.at
+    );
+    (end.warning <= now).then(|| Finding::new(CERTIFICATES_EXPIRING, true, Reason::CertificatesExpiring, message))
+}
+
+/// The condition that a cluster serves in plain text, if nobody has asked for that: it was created before clusters had TLS,
+/// or `spec.tls` was removed on the way there.
+fn plain_text(cluster: &EtcdCluster, valid: &ValidatedCluster) -> Option<Finding> {
+    let message = match valid.transport {
+        Transport::Plain => {
+            "Traffic is plain text, as the cluster was created without TLS: set spec.tls to {plaintextClients: Accepted}, and to {mode: Auto} when all clients use TLS; or to {mode: Disabled}."
+        }
+        Transport::Both => {
+            "Clients may use plain text, and the spec does not ask for it: set spec.tls to {mode: Auto} when all of them use TLS, or to {plaintextClients: Accepted}."
+        }
+        Transport::Tls => return None,
+    };
+    let unasked = cluster.spec.tls.is_none();
+    unasked.then(|| Finding::new(PLAIN_TEXT, true, Reason::PlainText, message))
+}
+
+/// The condition that the operator is paused, if it is.
+fn paused(cluster: &EtcdCluster) -> Option<Finding> {
+    let message = "The operator changes nothing of this cluster, as spec.paused is true. Its agents go on.";
+    cluster
+        .spec
+        .paused
+        .then(|| Finding::new(PAUSED, true, Reason::Paused, message))
+}
+
+/// The conditions that were found, and those of the kinds in `kept` as they are stored; sorted by type.
+fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: &[&str], now: &Time) -> Vec<Condition> {
+    let kept = kept.iter().filter_map(|kind| previous(cluster, kind).cloned());
+    let found = findings.into_iter().map(|finding| finding.condition(cluster, now));
+    let mut conditions: Vec<_> = found.chain(kept).collect();
+    let reconciling = conditions
+        .iter()
+        .find(|condition| condition.type_ == RECONCILING)
+        .cloned();
+    conditions.extend(reconciling.map(|condition| Condition {
+        type_: PROGRESSING.to_owned(),
+        ..condition
+    }));
+    conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
+    conditions
+}
+
+impl Blocker {
+    fn findings(&self, stalled: bool) -> Vec<Finding> {
+        let message = self.sentence();
+        let mut findings = vec![
+            Finding::new(READY, false, self.reason, message.clone()),
+            Finding::new(RECONCILING, !stalled, self.reason, message.clone()),
+        ];
+        if stalled {
+            findings.push(Finding::new(STALLED, true, self.reason, message));
+        }
+        findings
+    }
+
+    /// Errors begin small and end without a full stop; sentences do not.
+    fn sentence(&self) -> String {
+        let mut letters = self.message.trim_end_matches('.').chars();
+        let first = letters.next().map(|letter| letter.to_uppercase().to_string());
+        format!("{}{}.", first.unwrap_or_default(), letters.as_str())
+    }
+}
+
+/// True if the status that is stored already says the same.
+pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> bool {
+    let Some(stored) = &cluster.status else { return false };
+    let mut stored_conditions = stored.conditions.clone();
+    // Somebody else writes it.
+    stored_conditions.retain(|condition| condition.type_ != BACKED_UP);
+    stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
+    stored.observed_generation == status.observed_generation
+        && stored.phase == status.phase
+        && stored.summary == status.summary
+        && stored.bootstrapped == status.bootstrapped
+        && stored.restored_from == status.restored_from
+        && stored.reason == status.reason
+        && stored.replicas == status.replicas
+        && stored.ready_replicas == status.ready_replicas
+        && stored.selector == status.selector
+        && stored.version == status.version
+        && stored.target_version == status.target_version
+        && stored.when_deleted == status.when_deleted
+        && stored.volume_size == status.volume_size
+        && stored_conditions == status.conditions
+}

@@ -1,0 +1,133 @@
+//! The origin of the cluster's data in its status: what it started from, and whether that is what the spec asks for. No client.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::backup::restore::AWAITED_FILE;
+use muster_api::birth::{BirthRecord, Founding, key};
+use muster_api::snapshot_source::SnapshotSource;
+
+use crate::cluster::observe::ObservedCluster;
+
+fn parsed(record: Option<&ConfigMap>) -> Option<BirthRecord> {
+    BirthRecord::from_data(record?.data.as_ref()?).ok()
+}
+
+/// The value of `status.restoredFrom`. It stays as it is while a recovery may still be withdrawn, and when the record was lost.
+pub(super) fn restored_from(observed: &ObservedCluster) -> Option<SnapshotSource> {
+    let published = || observed.cluster.status.as_ref()?.restored_from.clone();
+    let Some(record) = parsed(observed.record.as_ref()).map(|record| record.effective()) else {
+        return published();
+    };
+    let mut source = match &record.phase {
+        Founding::Formed(formed) if formed.claim.is_none() => record.restored_from.or_else(published),
+        Founding::Formed(_) => record.restored_from,
+        Founding::Claimed(_) if !record.predecessors.is_empty() && !record.begun => published(),
+        Founding::Claimed(_) | Founding::Unclaimed => None,
+    }?;
+    // Only here: the record must keep the name that the spec has, or the restore would look like one from another source.
+    if source.source == AWAITED_FILE {
+        "a file".clone_into(&mut source.source);
+    }
+    Some(source)
+}
+
+/// True if a new cluster may serve before its founder has recorded what it started from.
+pub(super) fn is_unrecorded(record: Option<&ConfigMap>) -> bool {
+    parsed(record).map(|record| record.effective()).is_some_and(|record| {
+        let is_certain = record.predecessors.is_empty() || record.begun;
+        matches!(record.phase, Founding::Claimed(_)) && record.snapshot.is_some() && is_certain
+    })
+}
+
+/// True if the cluster had formed before the present EtcdCluster was created.
+pub(super) fn is_inherited(record: Option<&ConfigMap>) -> bool {
+    let inherited = record.and_then(|record| record.data.as_ref()?.get(key::INHERITED)?.parse().ok());
+    inherited.is_some_and(|id| {
+        parsed(record).is_some_and(|record| record.cluster_id() == Some(id) || record.predecessors.contains(&id))
+    })
+}
+
+/// The message about a snapshot that the spec names and that was not restored, or about a cluster that was not joined.
+pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Option<&ConfigMap>) -> Option<String> {
+    let record = parsed(object)?.effective();
+    let Founding::Formed(formed) = &record.phase else {
+        return None;
+    };
+    // A recovery replaces the founder and the snapshot. A cluster that has joined another, or whose record was lost, has none.
+    let has_founder = formed.claim.is_some() && record.predecessors.is_empty();
+    if !joins.is_empty() && has_founder {
+        return Some(format!(
+            "The cluster has not joined the one at {}: it goes on with the data that volumes of its name had before. To join that one, create an EtcdCluster with another name.",
+            joins.join(", ")
+        ));
+    }
+    let wanted = wanted?;
+    let is_other = match has_founder {
+        true => record.snapshot.as_deref() != Some(wanted),
+        // It was waiting for the snapshot when a member with data appeared.
+        false => formed.claim.is_none() && record.snapshot.is_some(),
+    };
+    (is_other || is_inherited(object)).then(|| {
+        format!(
+            "Nothing was restored from {wanted} for this EtcdCluster: it continues with the data that was on its volumes. To get the snapshot, create an EtcdCluster with another name, or discard this one's data first (docs/restore.md). Otherwise remove spec.bootstrap."
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A record of these `key=value` pairs.
+    fn record(pairs: &str) -> ConfigMap {
+        let pairs = pairs.split_whitespace().map(|pair| pair.split_once('=').unwrap());
+        ConfigMap {
+            data: Some(pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()),
+            ..ConfigMap::default()
+        }
+    }
+
+    const FOUNDED: &str = "phase=formed clusterID=7 token=t seat=0 volume=v";
+
+    #[test]
+    fn a_cluster_says_when_it_has_other_data_than_the_snapshot_in_its_spec() {
+        for (pairs, is_reported) in [
+            (format!("{FOUNDED} snapshot=b"), false),
+            (format!("{FOUNDED} snapshot=b inherited=6"), false),
+            (format!("{FOUNDED} snapshot=db-1 predecessors=6"), false),
+            (format!("{FOUNDED} abandoned=7"), false),
+            ("phase=formed clusterID=7".to_owned(), false),
+            ("phase=unclaimed snapshot=b".to_owned(), false),
+            (FOUNDED.to_owned(), true),
+            (format!("{FOUNDED} snapshot=a"), true),
+            (format!("{FOUNDED} snapshot=b inherited=7"), true),
+            (format!("{FOUNDED} snapshot=db-1 predecessors=6 inherited=6"), true),
+            ("phase=formed clusterID=7 snapshot=b".to_owned(), true),
+        ] {
+            let reported = not_restored(Some("b"), &[], Some(&record(&pairs)));
+            assert_eq!(reported.is_some(), is_reported, "{pairs}");
+            assert_eq!(not_restored(None, &[], Some(&record(&pairs))), None, "{pairs}");
+        }
+    }
+
+    #[test]
+    fn a_cluster_with_a_founder_of_its_own_has_joined_no_other() {
+        let reported = |pairs| not_restored(None, &["http://old:2379".to_owned()], Some(&record(pairs)));
+        assert!(
+            reported(FOUNDED)
+                .unwrap()
+                .contains("has not joined the one at http://old:2379")
+        );
+        assert_eq!(reported("phase=formed clusterID=7"), None);
+    }
+
+    #[test]
+    fn a_restored_cluster_is_not_ready_before_its_source_is_recorded() {
+        let claimed = FOUNDED.replace("formed", "claimed");
+        let waits = |pairs: String| is_unrecorded(Some(&record(&pairs)));
+        assert!(
+            waits(format!("{claimed} snapshot=b"))
+                && waits(format!("{claimed} snapshot=db-1 predecessors=6 begun=true"))
+        );
+        assert!(!waits(format!("{FOUNDED} snapshot=b")) && !waits(format!("{claimed} snapshot=db-1 predecessors=6")));
+    }
+}

@@ -1,0 +1,174 @@
+//! Writes the operator's part of the status, and Events about what began. Client required.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::jiff::Timestamp;
+use kube::Resource;
+use kube::runtime::events::{Event, EventType};
+use muster_api::Reason;
+use muster_api::cluster::{EtcdCluster, Retention};
+use muster_api::names::OPERATOR_MANAGER;
+use muster_api::status::EtcdClusterStatus;
+use serde_json::json;
+use tracing::Level;
+
+use super::{Outcome, is_current, render, render_unreadable};
+use crate::cluster::apply::apply_status;
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::plan::retain::Release;
+use crate::cluster::status::events;
+use crate::k8s::conditions::{BACKED_UP, STALLED};
+use crate::k8s::decode::Unreadable;
+use crate::k8s::error::{ReconcileError, named};
+use crate::runtime::context::Context;
+
+/// Writes the status if it says something new, and Events about conditions that began.
+///
+/// # Errors
+/// The status could not be written.
+pub(crate) async fn report(
+    context: &Context,
+    observed: &ObservedCluster,
+    outcome: &Outcome<'_>,
+) -> Result<(), ReconcileError> {
+    let status = render(observed, outcome, &Time(Timestamp::now()));
+    let source = status.restored_from.clone();
+    publish(context, &observed.cluster, status).await?;
+    let is_new = source != observed.published().restored_from && !super::origin::is_inherited(observed.record.as_ref());
+    if let Some(source) = source.filter(|_| is_new) {
+        let note = format!("The cluster started from {}.", source.describe());
+        let event = events::event(EventType::Normal, Reason::Restored, &note);
+        log(&named(&observed.cluster), &event, Level::INFO);
+        context.events.publish(&observed.cluster, &[event]).await;
+    }
+    Ok(())
+}
+
+/// Writes the status of a cluster whose volumes would still end with it, although its spec keeps them. The spec is not
+/// observed before they are given up: people wait for that before they delete the EtcdCluster.
+///
+/// # Errors
+/// The status could not be written.
+pub(crate) async fn report_unreleased(
+    context: &Context,
+    observed: &ObservedCluster,
+    outcome: Outcome<'_>,
+    error: &ReconcileError,
+) -> Result<(), ReconcileError> {
+    let status = render(observed, &outcome.unreleased(error), &Time(Timestamp::now()));
+    let owned = !Release::plan(observed).claims.is_empty();
+    let status = EtcdClusterStatus {
+        observed_generation: observed.published().observed_generation,
+        when_deleted: match owned {
+            true => Some(Retention::Delete.name().to_owned()),
+            false => status.when_deleted,
+        },
+        ..status
+    };
+    publish(context, &observed.cluster, status).await
+}
+
+/// Writes that the volumes do not end with the EtcdCluster any more, and leaves the rest of the status as it is. For a
+/// reconciliation that gets no further.
+///
+/// # Errors
+/// The status could not be written.
+pub(crate) async fn report_released(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {
+    let stored = observed.published();
+    let told = stored.when_deleted.as_deref() == Some(Retention::Delete.name());
+    if !told || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
+        return Ok(());
+    }
+    let own = |condition: &Condition| condition.type_ != BACKED_UP;
+    let status = EtcdClusterStatus {
+        when_deleted: Some(Retention::Retain.name().to_owned()),
+        conditions: stored
+            .conditions
+            .iter()
+            .filter(|condition| own(condition))
+            .cloned()
+            .collect(),
+        last_backup: None,
+        // The agents' fields.
+        cluster_id: None,
+        leader: None,
+        members: Vec::new(),
+        members_confirmed: None,
+        auth: None,
+        seats: Vec::new(),
+        ..stored
+    };
+    publish(context, &observed.cluster, status).await
+}
+
+/// Writes the status of an EtcdCluster that this release cannot read.
+///
+/// # Errors
+/// The status could not be written.
+pub(crate) async fn report_unreadable(context: &Context, unreadable: &Unreadable) -> Result<(), ReconcileError> {
+    let status = render_unreadable(unreadable, &Time(Timestamp::now()));
+    publish(context, &unreadable.cluster, status).await
+}
+
+async fn publish(context: &Context, cluster: &EtcdCluster, status: EtcdClusterStatus) -> Result<(), ReconcileError> {
+    if is_current(cluster, &status) {
+        return Ok(());
+    }
+    let patch = json!({ "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster", "status": status });
+    apply_status(&context.client, cluster, OPERATOR_MANAGER, &patch)
+        .await
+        .map_err(ReconcileError::writing("write the status"))?;
+    let events = events::of_conditions(cluster, &status.conditions);
+    for event in &events {
+        log(&named(cluster), event, level(event, &status.conditions));
+    }
+    context.events.publish(cluster, &events).await;
+    Ok(())
+}
+
+/// The level of an Event's line in the log, as docs/operations.md promises it: an error waits for a person, and so does a
+/// cluster with the condition `Stalled`.
+fn level(event: &Event, conditions: &[Condition]) -> Level {
+    let stalled = |condition: &&Condition| condition.type_ == STALLED && condition.status == "True";
+    let mut stalled = conditions.iter().filter(stalled);
+    match event.type_ {
+        _ if stalled.any(|condition| condition.reason == event.reason) => Level::ERROR,
+        EventType::Warning => Level::WARN,
+        EventType::Normal => Level::INFO,
+    }
+}
+
+fn log(cluster: &str, event: &Event, level: Level) {
+    let (reason, note) = (&event.reason, event.note.as_deref().unwrap_or_default());
+    match level {
+        Level::ERROR => tracing::error!(cluster, reason, "{note}"),
+        Level::WARN => tracing::warn!(cluster, reason, "{note}"),
+        _ => tracing::info!(cluster, reason, "{note}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::Reason;
+    use muster_api::cluster::EtcdClusterSpec;
+
+    use super::*;
+    use crate::k8s::conditions::{DEGRADED, Finding, READY};
+
+    #[test]
+    fn a_cluster_that_waits_for_a_person_is_an_error_in_the_log() {
+        let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
+        let levels = |findings: &[(&'static str, Reason)]| {
+            let condition = |(kind, reason): &(&'static str, Reason)| {
+                Finding::new(kind, true, *reason, "").condition(&cluster, &Time(Timestamp::UNIX_EPOCH))
+            };
+            let conditions: Vec<Condition> = findings.iter().map(condition).collect();
+            let events = events::of_conditions(&cluster, &conditions);
+            events.iter().map(|event| level(event, &conditions)).collect::<Vec<_>>()
+        };
+        assert_eq!(levels(&[(READY, Reason::MembersReady)]), [Level::INFO]);
+        assert_eq!(levels(&[(DEGRADED, Reason::Unschedulable)]), [Level::WARN]);
+        assert_eq!(levels(&[(STALLED, Reason::InvalidSpec)]), [Level::ERROR]);
+        let lost = Reason::ClusterLost;
+        assert_eq!(levels(&[(DEGRADED, lost), (STALLED, lost)]), [Level::ERROR]);
+    }
+}

@@ -1,0 +1,247 @@
+//! A cluster that the operator has brought where it should be, and what ends its rest.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use muster_api::birth::BirthRecord;
+use muster_api::cluster::{AgentSettings, AgentUpdate, EtcdCluster, EtcdClusterSpec};
+use muster_api::id::HexId;
+use muster_api::names::Names;
+use muster_api::tls::{Tls, TlsMode};
+use muster_api::transport::PeerListener;
+use muster_api::workload::{AGENT_IMAGE, ANNOTATIONS, DEPENDENTS, POD_TEMPLATE, VERSION};
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::*;
+use crate::cluster::build::fingerprint::Dependent;
+use crate::cluster::build::{birth_record, dependents};
+use crate::cluster::observe::{ClaimView, PodView};
+use crate::k8s::template_digest;
+use crate::pki::Noted;
+
+const ID: HexId = HexId(7);
+
+fn version(resource_version: &str) -> ObjectMeta {
+    ObjectMeta {
+        uid: Some("u".into()),
+        resource_version: Some(resource_version.into()),
+        ..ObjectMeta::default()
+    }
+}
+
+fn versions() -> Versions {
+    let mut versions = Versions::default();
+    for which in Dependent::ALL {
+        versions.note(which, Some(&version("1")));
+    }
+    versions
+}
+
+/// A cluster of one ready member, as agents publish it. The operator has not seen it yet.
+fn published() -> EtcdCluster {
+    let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
+    cluster.spec.tls = Some(Tls {
+        mode: TlsMode::Disabled,
+        ..Tls::default()
+    });
+    cluster.metadata.uid = Some("cluster".into());
+    cluster.metadata.namespace = Some("ns".into());
+    cluster.metadata.generation = Some(1);
+    let url = Names::new("db").peer_url(PeerListener::Plain, 0, "ns", "cluster.local");
+    let status = json!({
+        "clusterID": ID, "leader": "db-0",
+        "members": [{ "id": ID, "name": "db-0", "peerURL": url, "role": "Voter", "started": true }],
+        "seats": [{ "name": "db-0", "phase": "Voter", "memberID": ID, "quorum": "Ok", "voters": 1, "agentVersion": env!("CARGO_PKG_VERSION") }],
+    });
+    cluster.status = Some(serde_json::from_value(status).unwrap());
+    cluster
+}
+
+/// The StatefulSet and the birth record that the operator makes, and what Kubernetes adds to them.
+fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
+    let valid = spec::stored(cluster, &Written::default()).unwrap();
+    let observed = ObservedCluster {
+        cluster: cluster.clone(),
+        set: None,
+        record: None,
+        pods: Vec::new(),
+        claims: Vec::new(),
+        revision: None,
+        obstacles: BTreeMap::new(),
+        legacy_selector: false,
+    };
+    let plan = plan(&observed, &observed.published(), &Written::default(), &valid).unwrap();
+    let prepared = prepare(&valid, &observed, &plan, None);
+    let crate::cluster::build::prepared::SetWrite::Apply(mut set) = prepared.set else {
+        panic!("the StatefulSet is not made");
+    };
+    let fingerprint = versions().fingerprint(&dependents(&valid)).unwrap();
+    set.annotations_mut().insert(DEPENDENTS.into(), fingerprint);
+    let note = template_digest::to_note(&set).unwrap();
+    set.annotations_mut().insert(POD_TEMPLATE.into(), note);
+    set.metadata.uid = Some("set".into());
+    set.metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+    set.metadata.generation = Some(1);
+    let status = json!({ "replicas": 1, "observedGeneration": 1, "updateRevision": "r1" });
+    set.status = Some(serde_json::from_value(status).unwrap());
+    let record = BirthRecord {
+        version: Some(set.annotations()[VERSION].clone()),
+        ..BirthRecord::formed("cluster", ID)
+    };
+    let mut record = birth_record::build(&valid, &record);
+    let home = (muster_api::birth::key::HOME.to_owned(), "ns".to_owned());
+    record.data.get_or_insert_default().extend([home]);
+    (*set, record)
+}
+
+/// A cluster after its last reconciliation, changed by `change` before that.
+fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
+    let mut cluster = published();
+    let (set, record) = objects(&cluster);
+    change(&mut cluster);
+    let mut seen = SeenCluster {
+        cluster: dynamic(&cluster),
+        set,
+        record,
+        pods: vec![PodView {
+            name: "db-0".into(),
+            uid: "p".into(),
+            ready: true,
+            revision: Some("r1".into()),
+            node: Some("node".into()),
+            ..PodView::default()
+        }],
+        claims: vec![ClaimView {
+            name: "data-db-0".into(),
+            uid: "c".into(),
+            created: Some(Time(Timestamp::UNIX_EPOCH)),
+            labelled: true,
+            bound: true,
+            used_by: Some(ID),
+            ..ClaimView::default()
+        }],
+        dependents: versions(),
+    };
+    // The status that the operator writes at the end.
+    let observed = ObservedCluster {
+        cluster: cluster.clone(),
+        set: Some(seen.set.clone()),
+        record: Some(seen.record.clone()),
+        pods: seen.pods.clone(),
+        claims: seen.claims.clone(),
+        revision: None,
+        obstacles: BTreeMap::new(),
+        legacy_selector: false,
+    };
+    let now = Time(Timestamp::UNIX_EPOCH);
+    let status = match spec::stored(&cluster, &Written::default()) {
+        Err(invalid) => render(&observed, &Outcome::invalid(&invalid), &now),
+        Ok(valid) => {
+            let published = observed.published();
+            let written = Written::of(&observed, &published);
+            let plan = plan(&observed, &published, &written, &valid).unwrap();
+            let applied = unchanged(&observed, &valid, &plan, seen.dependents).unwrap();
+            let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
+            render(&observed, &Outcome::Applied(&applied, health), &now)
+        }
+    };
+    let stored = seen.cluster.data["status"].as_object_mut().unwrap();
+    for (field, value) in serde_json::to_value(status).unwrap().as_object().unwrap() {
+        stored.insert(field.clone(), value.clone());
+    }
+    seen
+}
+
+fn dynamic(cluster: &EtcdCluster) -> DynamicObject {
+    serde_json::from_value(serde_json::to_value(cluster).unwrap()).unwrap()
+}
+
+/// True if a settled cluster is at rest after that change.
+fn rests(change: impl FnOnce(&mut SeenCluster)) -> bool {
+    let mut seen = settled(|_| ());
+    change(&mut seen);
+    at_rest(seen, "agent:1", Timestamp::now())
+}
+
+#[test]
+fn a_cluster_that_is_where_it_should_be_is_at_rest() {
+    assert!(rests(|_| ()));
+    // A new release of the operator restarts no pod.
+    assert!(at_rest(settled(|_| ()), "agent:2", Timestamp::now()));
+    let rolling = |cluster: &mut EtcdCluster| {
+        let update = AgentUpdate::Rolling;
+        cluster.spec.agent = Some(AgentSettings {
+            update,
+            ..AgentSettings::default()
+        });
+    };
+    assert!(
+        !at_rest(settled(rolling), "agent:2", Timestamp::now()),
+        "unless it is to have the newest agent"
+    );
+}
+
+#[test]
+fn every_change_of_an_object_ends_the_rest() {
+    assert!(!rests(|seen| seen.cluster.data["spec"]["size"] = 3.into()));
+    assert!(!rests(|seen| seen.set.spec.as_mut().unwrap().replicas = Some(3)));
+    assert!(!rests(|seen| seen.record.data = None));
+    assert!(!rests(|seen| seen.pods.clear()));
+    assert!(!rests(|seen| seen.pods[0].ready = false));
+    for which in [Dependent::Role, Dependent::Budget, Dependent::Clients] {
+        assert!(
+            !rests(|seen| _ = seen.dependents.note(which, None)),
+            "{which:?} deleted"
+        );
+        let edited = version("2");
+        assert!(
+            !rests(|seen| _ = seen.dependents.note(which, Some(&edited))),
+            "{which:?} edited"
+        );
+    }
+}
+
+#[test]
+fn a_claim_without_its_mark_ends_the_rest_and_so_does_one_that_is_not_seen() {
+    assert!(!rests(|seen| seen.claims[0].used_by = None));
+    assert!(!rests(|seen| seen.claims.clear()));
+}
+
+#[test]
+fn a_status_that_says_something_else_ends_the_rest() {
+    assert!(!rests(|seen| seen.cluster.data["status"]["readyReplicas"] = 0.into()));
+    assert!(!rests(
+        |seen| seen.cluster.data["status"]["seats"][0]["quorum"] = "Lost".into()
+    ));
+}
+
+#[test]
+fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
+    let invalid = |cluster: &mut EtcdCluster| cluster.spec.size = 12;
+    assert!(at_rest(settled(invalid), "agent:1", Timestamp::now()));
+    let mut untold = settled(invalid);
+    untold.cluster.data["status"]["conditions"] = json!([]);
+    assert!(!at_rest(untold, "agent:1", Timestamp::now()));
+}
+
+/// Nor does one end the operator, which would be for all clusters.
+#[test]
+fn no_annotation_of_the_operators_passes_for_another() {
+    let good = settled(|_| ());
+    muster_test_corpus::feed("annotations", |text| {
+        let mut seen = good.clone();
+        seen.set.annotations_mut().extend(muster_test_corpus::entries(text));
+        if let Some(noted) = Noted::on(&seen.set) {
+            prop_assert_eq!(noted.to_string().parse(), Ok(noted));
+        }
+        // The agent in the pods may be of any release.
+        let mut known = ANNOTATIONS.iter().filter(|key| **key != AGENT_IMAGE);
+        let changed = known.find(|key| seen.set.annotations().get(**key) != good.set.annotations().get(**key));
+        let rests = at_rest(seen, "agent:1", Timestamp::now());
+        prop_assert!(!rests || changed.is_none(), "{changed:?}");
+        Ok(())
+    });
+}

@@ -1,0 +1,66 @@
+//! Pods whose agent cannot report, by the pod's own status. No client.
+//!
+//! Agents write only what changes, so the age of an entry says nothing. Kubernetes knows when the writer has gone.
+
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::jiff::Timestamp;
+
+use super::pod::{condition_is, containers, is_ready, last_end, unready_since};
+use crate::cluster::build::pod::AGENT;
+
+/// A time in which nobody reports on a seat.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Silence {
+    /// The time at which Kubernetes noticed.
+    pub(crate) since: Timestamp,
+    /// The cause, as a clause.
+    pub(crate) cause: &'static str,
+}
+
+/// Returns the silence of a pod's agent; none while that runs, for all that Kubernetes knows.
+pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
+    let agent = containers(pod).find(|container| container.name == AGENT);
+    let state = agent.and_then(|agent| agent.state.as_ref());
+    if state.is_some_and(|state| state.running.is_some()) {
+        // The kubelet changes both conditions. The controller that has lost a node changes only Ready.
+        let gated = pod.spec.as_ref().is_some_and(|spec| spec.readiness_gates.is_some());
+        let since = unready_since(pod).filter(|_| condition_is(pod, "ContainersReady", "True") && !gated)?;
+        let cause = "its node does not answer";
+        return Some(Silence { since, cause });
+    }
+    let ended = agent.and_then(|agent| Some(last_end(agent)?.finished_at.as_ref()?.0));
+    let created = pod.metadata.creation_timestamp.as_ref().map(|time| time.0);
+    let since = ended.or(created).filter(|_| !is_ready(pod))?;
+    let cause = "its agent does not run";
+    Some(Silence { since, cause })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_seat_is_silent_without_its_agent_or_its_node_and_not_without_its_etcd() {
+        const NOTICED: &str = "2027-01-01T03:00:00Z";
+        for (ready, containers, agent, cause) in [
+            ("True", "True", "running", None),
+            ("False", "False", "running", None),
+            ("False", "True", "running", Some("its node does not answer")),
+            ("False", "False", "waiting", Some("its agent does not run")),
+        ] {
+            let pod = json!({ "status": {
+                "conditions": [
+                    { "type": "Ready", "status": ready, "lastTransitionTime": NOTICED },
+                    { "type": "ContainersReady", "status": containers },
+                ],
+                "initContainerStatuses": [{ "name": AGENT, "state": { agent: {} },
+                    "lastState": { "terminated": { "exitCode": 1, "finishedAt": NOTICED } } }],
+            } });
+            let since = NOTICED.parse().unwrap();
+            let expected = cause.map(|cause| Silence { since, cause });
+            assert_eq!(silence(&serde_json::from_value(pod).unwrap()), expected);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+//! Kubernetes helpers that both controllers share.
+
+pub(crate) mod conditions;
+pub(crate) mod decode;
+pub(crate) mod diagnose;
+pub(crate) mod error;
+pub(crate) mod events;
+pub(crate) mod lenient;
+pub(crate) mod managed_fields;
+pub(crate) mod ownership;
+pub(crate) mod platform;
+pub(crate) mod response_limits;
+pub(crate) mod template_digest;
+pub(crate) mod watch_health;

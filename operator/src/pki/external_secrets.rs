@@ -1,0 +1,344 @@
+//! The Secrets that others keep with a cluster's certificates, and the cluster's own as they follow from them. No client.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{DynamicObject, ObjectMeta};
+use muster_api::names::{Certificate, OPERATOR_MANAGER};
+use muster_api::tls::trust_digest;
+use serde_json::Value;
+
+use super::external::{Exchange, MOST_TRUSTED, Offer, Shelf, Trust, decide};
+use super::rotation::{PAUSE, Pods};
+use super::verify::{Flaw, Maker, Trusted};
+use super::{Advanced, CLOCKS, Data, FirstEnd, MOST_STEPS, Request, Running, Secrets, key, later, verify};
+
+/// The time in which issuers sign, if nothing is wrong.
+const SOON: Duration = Duration::from_secs(30);
+/// The pause before a certificate that is being made is looked for again.
+const BRIEF: Duration = Duration::from_secs(3);
+/// The key of a Secret's data with the moment at which the operator changed it last.
+const CHANGED: &str = "changed";
+
+/// A Secret that somebody else keeps.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Source {
+    /// The Secret's name.
+    pub(crate) name: String,
+    /// Its data; none if there is no such Secret.
+    pub(crate) data: Option<Data>,
+    pub(crate) issuance: Issuance,
+}
+
+/// The state of a certificate that somebody makes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Issuance {
+    /// It is as it will be, for all that is known.
+    Done,
+    /// It will be there in seconds.
+    Begun,
+    /// Its maker says this.
+    Waits(String),
+}
+
+impl Issuance {
+    /// The progress of a Certificate, by the conditions that cert-manager writes.
+    pub(crate) fn of(certificate: &DynamicObject, now: Timestamp) -> Self {
+        let conditions = certificate.data.pointer("/status/conditions");
+        let conditions = conditions.and_then(Value::as_array).into_iter().flatten();
+        let condition = |kind: &str| conditions.clone().find(|condition| condition["type"] == *kind);
+        let metadata = &certificate.metadata;
+        let current = |ready: &&Value| ready["observedGeneration"].as_i64() == metadata.generation;
+        let (since, said) = match condition("Ready").filter(current) {
+            Some(ready) if ready["status"] == "True" => return Self::Done,
+            Some(ready) => {
+                let since = condition("Issuing").unwrap_or(ready)["lastTransitionTime"].as_str();
+                let since = since.and_then(|time| time.parse().ok());
+                (since, ready["message"].as_str().unwrap_or("it is not ready"))
+            }
+            None => (asked(metadata), "it has not looked at the Certificate yet"),
+        };
+        // A time that lies ahead is of a clock that was wrong.
+        let recent = |since: Timestamp| since <= later(now, CLOCKS) && now < later(since, SOON);
+        match since.is_some_and(recent) {
+            true => Self::Begun,
+            false => Self::Waits(said.to_owned()),
+        }
+    }
+}
+
+/// The moment at which the operator changed what it asks for.
+fn asked(metadata: &ObjectMeta) -> Option<Timestamp> {
+    let owners = metadata.managed_fields.iter().flatten();
+    let own = owners.filter(|owner| owner.manager.as_deref() == Some(OPERATOR_MANAGER));
+    own.filter_map(|owner| Some(owner.time.as_ref()?.0)).max()
+}
+
+/// A certificate of others, and the authorities beside it.
+struct Brought {
+    offer: Offer,
+    authorities: Vec<Trusted>,
+    certificate: String,
+    key: String,
+}
+
+/// Takes over what can be taken over now from the Secrets of others.
+pub(crate) fn take(
+    found: &Secrets,
+    sources: &BTreeMap<Certificate, Source>,
+    request: &Request,
+    running: &Running,
+    now: Timestamp,
+) -> Advanced {
+    let mut own = Own::read(found, sources, now);
+    let mut brought = Offers::judge(sources, &own.trusted, request, now);
+    if joined(own.trusted.iter().chain(&brought.authorities)).len() > MOST_TRUSTED {
+        brought.problems.push(format!(
+            "the Secrets name more authorities than can be trusted together, which are {MOST_TRUSTED}"
+        ));
+        brought.certificates.clear();
+        brought.complete = false;
+    }
+    let mut shelf = own.beside(&brought, request, running, now);
+    let mut step = decide(&shelf, request.life, now);
+    for _ in 0..MOST_STEPS {
+        if step.trust == Trust::Keep && step.take.is_empty() {
+            break;
+        }
+        own.make(&step, &brought, now);
+        shelf = own.beside(&brought, request, running, now);
+        step = decide(&shelf, request.life, now);
+    }
+    // What is being made is no problem, as long as pods can start.
+    let startable = Certificate::MOUNTED
+        .iter()
+        .all(|needed| own.certificates.contains_key(needed));
+    if brought.begun && startable {
+        brought.problems.clear();
+    }
+    let pause = match (brought.begun, brought.problems.is_empty()) {
+        (true, _) => BRIEF,
+        (false, false) => PAUSE,
+        (false, true) => Duration::MAX,
+    };
+    let bundle = bundle(&own.trusted);
+    Advanced {
+        trust: trust_digest(bundle.as_bytes()),
+        end: own.end(now),
+        secrets: own.write(found, &bundle, now),
+        look: step.look.min(later(now, pause)),
+        stuck: step.stuck,
+        rotation: super::external::progress(&shelf, request.life, now),
+        problem: (!brought.problems.is_empty()).then(|| brought.problems.join("; ")),
+    }
+}
+
+/// The certificates that others have made.
+struct Offers {
+    certificates: BTreeMap<Certificate, Brought>,
+    /// All authorities beside them.
+    authorities: Vec<Trusted>,
+    /// True if there is one for each certificate that somebody makes.
+    complete: bool,
+    /// True if some are being made.
+    begun: bool,
+    problems: Vec<String>,
+}
+
+impl Offers {
+    /// Judges what there is, beside the authorities that are trusted so far.
+    fn judge(sources: &BTreeMap<Certificate, Source>, trusted: &[Trusted], request: &Request, now: Timestamp) -> Self {
+        let named = sources.values().filter_map(|source| source.data.as_ref());
+        let named: Vec<Trusted> = named
+            .flat_map(|data| verify::authorities(text(data, key::TRUSTED)))
+            .collect();
+        let known = joined(trusted.iter().chain(&named));
+        let (mut certificates, mut problems) = (BTreeMap::new(), Vec::new());
+        for (certificate, source) in sources {
+            match judged(source, *certificate, &known, request, now) {
+                Ok(brought) => drop(certificates.insert(*certificate, brought)),
+                Err(problem) => problems.push(problem),
+            }
+        }
+        Self {
+            authorities: joined(certificates.values().flat_map(|brought| &brought.authorities)),
+            complete: problems.is_empty(),
+            begun: sources.values().any(|source| source.issuance == Issuance::Begun),
+            certificates,
+            problems,
+        }
+    }
+}
+
+/// The cluster's own Secrets while they are worked on.
+struct Own {
+    authority: Option<Data>,
+    certificates: BTreeMap<Certificate, Data>,
+    /// The Secret of the users' clients, if nobody makes their certificate any more. It says whom to trust until they have
+    /// others.
+    clients: Option<Data>,
+    trusted: Vec<Trusted>,
+    /// The moment of the last change.
+    changed: Timestamp,
+}
+
+impl Own {
+    /// Reads those for which somebody makes a certificate: others say nothing any more.
+    fn read(found: &Secrets, sources: &BTreeMap<Certificate, Source>, now: Timestamp) -> Self {
+        let mut certificates = found.certificates.clone();
+        let clients = certificates.remove(&Certificate::Client);
+        let (made, clients) = match sources.contains_key(&Certificate::Client) {
+            true => (clients, None),
+            false => (None, clients),
+        };
+        certificates.extend(made.map(|data| (Certificate::Client, data)));
+        let told: String = certificates.values().map(|data| text(data, key::TRUSTED)).collect();
+        let changed = certificates
+            .values()
+            .filter_map(|data| text(data, CHANGED).parse().ok())
+            .filter(|changed| *changed <= later(now, CLOCKS));
+        Self {
+            authority: found.authority.clone(),
+            trusted: verify::authorities(&told),
+            changed: changed.max().unwrap_or(Timestamp::UNIX_EPOCH),
+            certificates,
+            clients,
+        }
+    }
+
+    /// The end of the first of them, also of one that should be another.
+    fn end(&self, now: Timestamp) -> FirstEnd {
+        let shown = self.certificates.values().map(|data| text(data, key::CERTIFICATE));
+        FirstEnd::first(shown.filter_map(verify::life), now)
+    }
+
+    /// They, and what others have made.
+    fn beside(&self, brought: &Offers, request: &Request, running: &Running, now: Timestamp) -> Shelf {
+        let present = self.certificates.iter().filter_map(|(certificate, data)| {
+            let (text, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
+            let subject = request.subject(*certificate);
+            let leaf = verify::leaf(text, key, &subject, &self.trusted, Maker::Other(now));
+            Some((*certificate, leaf.ok()?))
+        });
+        let offers = brought.certificates.iter().map(|(certificate, brought)| {
+            let own = self.certificates.get(certificate);
+            let taken = own.is_some_and(|data| {
+                text(data, key::CERTIFICATE) == brought.certificate && text(data, key::KEY) == brought.key
+            });
+            let offer = brought.offer.clone();
+            (*certificate, Offer { taken, ..offer })
+        });
+        Shelf {
+            trusted: self.trusted.iter().map(|trusted| trusted.id.clone()).collect(),
+            present: present.collect(),
+            offers: offers.collect(),
+            complete: brought.complete,
+            pods: Pods::of(running, &trust_digest(bundle(&self.trusted).as_bytes())),
+            changed: self.changed,
+            hold: request.hold,
+        }
+    }
+
+    fn make(&mut self, step: &Exchange, brought: &Offers, now: Timestamp) {
+        self.changed = now;
+        match step.trust {
+            Trust::Keep => {}
+            Trust::Widen => self.trusted = joined(self.trusted.iter().chain(&brought.authorities)),
+            Trust::Narrow => self.trusted.clone_from(&brought.authorities),
+        }
+        for certificate in &step.take {
+            let brought = &brought.certificates[certificate];
+            let data = self.certificates.entry(*certificate).or_default();
+            data.insert(key::CERTIFICATE.to_owned(), brought.certificate.clone());
+            data.insert(key::KEY.to_owned(), brought.key.clone());
+        }
+    }
+
+    fn write(mut self, found: &Secrets, bundle: &str, now: Timestamp) -> Secrets {
+        let clients = self.clients.take();
+        self.certificates
+            .extend(clients.map(|data| (Certificate::Client, data)));
+        for (certificate, data) in &mut self.certificates {
+            data.insert(key::TRUSTED.to_owned(), bundle.to_owned());
+            if found.certificates.get(certificate) != Some(data) {
+                data.insert(CHANGED.to_owned(), now.to_string());
+            }
+        }
+        Secrets {
+            authority: self.authority.as_ref().map(|data| retired(data, &self.trusted, bundle)),
+            certificates: self.certificates,
+        }
+    }
+}
+
+/// The text under a key; empty if there is none.
+fn text<'a>(data: &'a Data, key: &str) -> &'a str {
+    data.get(key).map_or("", String::as_str)
+}
+
+/// A Secret's certificate, if it can be used; else the end of a sentence that says why not.
+fn judged(
+    source: &Source,
+    certificate: Certificate,
+    known: &[Trusted],
+    request: &Request,
+    now: Timestamp,
+) -> Result<Brought, String> {
+    let said = match &source.issuance {
+        Issuance::Waits(said) => format!(" (cert-manager: {})", said.trim_end_matches('.')),
+        Issuance::Done | Issuance::Begun => String::new(),
+    };
+    let problem = |problem: &str| format!("Secret {} {problem}{said}", source.name);
+    let data = source.data.as_ref().ok_or_else(|| problem("is not there"))?;
+    let authorities = verify::authorities(text(data, key::TRUSTED));
+    let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
+    let subject = request.subject(certificate);
+    let leaf = verify::leaf(shown, key, &subject, known, Maker::Other(now));
+    let leaf = leaf.map_err(|flaw| problem(&flaw.to_string()))?;
+    if authorities.is_empty() {
+        return Err(problem("has no certificate of an authority in ca.crt"));
+    }
+    if !authorities.iter().any(|authority| leaf.signers.contains(&authority.id)) {
+        return Err(problem(&Flaw::Signer.to_string()));
+    }
+    if leaf.life.ends <= now {
+        return Err(problem(&format!("has a certificate that ended at {}", leaf.life.ends)));
+    }
+    Ok(Brought {
+        offer: Offer {
+            leaf,
+            authorities: authorities.iter().map(|trusted| trusted.id.clone()).collect(),
+            taken: false,
+        },
+        authorities,
+        certificate: shown.to_owned(),
+        key: key.to_owned(),
+    })
+}
+
+/// The authority that the operator made before others brought certificates: without its key once nobody trusts it, or
+/// it would sign again if they stopped. Until then it names all that are trusted, in case it is to go on.
+fn retired(data: &Data, trusted: &[Trusted], bundle: &str) -> Data {
+    let signer = verify::authorities(text(data, key::CERTIFICATE));
+    let is_trusted = |signer: &Trusted| trusted.iter().any(|trusted| trusted.id == signer.id);
+    if signer.iter().any(is_trusted) {
+        let mut data = data.clone();
+        data.insert(key::TRUSTED.to_owned(), bundle.to_owned());
+        return data;
+    }
+    data.keys().map(|key| (key.clone(), String::new())).collect()
+}
+
+/// Each of them once.
+fn joined<'a>(authorities: impl IntoIterator<Item = &'a Trusted>) -> Vec<Trusted> {
+    let by_id: BTreeMap<_, _> = authorities.into_iter().map(|trusted| (&trusted.id, trusted)).collect();
+    by_id.into_values().cloned().collect()
+}
+
+/// A text that is the same for the same authorities.
+pub(super) fn bundle(trusted: &[Trusted]) -> String {
+    let mut trusted: Vec<&Trusted> = trusted.iter().collect();
+    trusted.sort_by(|a, b| a.id.cmp(&b.id));
+    trusted.iter().map(|trusted| trusted.text.as_str()).collect()
+}

@@ -1,0 +1,199 @@
+//! A simulated cluster for tests: its Secrets, and pods that know the Secrets of some time ago.
+
+use crate::pki::rotation::*;
+
+/// Life of a certificate.
+pub(super) const LEAF: Duration = Duration::from_secs(3600);
+/// Life of an authority.
+pub(super) const AUTHORITY: Duration = Duration::from_secs(36_000);
+
+/// The Secrets, the pods, and the operator's clock.
+#[derive(Debug, Clone)]
+pub(super) struct World {
+    pub(super) now: Timestamp,
+    /// The time by which the operator's clock is ahead of the pods'.
+    ahead: Duration,
+    pub(super) seen: Inventory,
+    /// All authorities that there ever were.
+    made: BTreeMap<AuthorityId, Life>,
+    pub(super) pods: Vec<Pod>,
+}
+
+/// A pod that runs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Pod {
+    /// The authorities that etcd was started with.
+    pub(super) trusts: BTreeSet<AuthorityId>,
+    /// The authority that signed the certificate which it shows.
+    pub(super) shows: AuthorityId,
+    /// The moment at which that certificate ends, or its authority.
+    pub(super) until: Timestamp,
+}
+
+/// An event between two steps.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Event {
+    /// Time passes, and the kubelet brings the Secrets to all pods.
+    Minutes(u64),
+    /// The kubelet brings the Secrets to a pod.
+    Refresh(usize),
+    /// A pod is replaced: in the rollout, or by accident.
+    Replace(usize),
+    /// All pods end.
+    Stop,
+    /// So many pods start.
+    Start(usize),
+    Ask,
+    /// Somebody deletes the Secret of the authority.
+    LoseAuthority,
+    /// Somebody deletes the Secret of a certificate.
+    LoseLeaf(usize),
+    /// The operator's clock is ahead from now on, by so many minutes.
+    Ahead(u64),
+}
+
+impl World {
+    pub(super) fn new(pods: usize) -> Self {
+        let seen = Inventory {
+            signer: None,
+            next: None,
+            trusted: BTreeSet::new(),
+            leaves: BTreeMap::new(),
+            pods: Pods::None,
+            asked: false,
+            hold: None,
+        };
+        let mut world = Self {
+            now: Timestamp::UNIX_EPOCH,
+            ahead: Duration::ZERO,
+            seen,
+            made: BTreeMap::new(),
+            pods: Vec::new(),
+        };
+        world.step();
+        world.happen(Event::Start(pods));
+        world
+    }
+
+    fn fresh_pod(&self) -> Option<Pod> {
+        let leaf = self.seen.leaves.get(&Certificate::Peer)?;
+        let signer = leaf.signers.first()?;
+        Some(Pod {
+            trusts: self.seen.trusted.clone(),
+            shows: signer.clone(),
+            until: leaf.life.ends.min(self.made[signer].ends),
+        })
+    }
+
+    fn life(&self, of: Duration) -> Life {
+        Life {
+            begins: self.now,
+            ends: later(self.now, of),
+        }
+    }
+
+    fn make(&mut self) -> Authority {
+        let id = (self.made.len() + 1).to_string();
+        let life = self.life(AUTHORITY);
+        self.seen.trusted.insert(id.clone());
+        self.made.insert(id.clone(), life);
+        Authority { id, life }
+    }
+
+    /// Looks, and does what is decided; returns the step.
+    pub(super) fn step(&mut self) -> Step {
+        self.seen.pods = match self.pods.is_empty() {
+            true => Pods::None,
+            false if self.pods.iter().any(|pod| self.is_outdated(pod)) => Pods::Behind,
+            false => Pods::Trust,
+        };
+        let step = decide(&self.seen, LEAF, self.now);
+        match step.change {
+            Change::Keep => {}
+            Change::Found => {
+                self.seen.trusted.clear();
+                self.seen.next = None;
+                self.seen.asked = false;
+                self.seen.signer = Some(self.make());
+            }
+            Change::Prepare => {
+                self.seen.asked = false;
+                self.seen.next = Some(self.make());
+            }
+            Change::Promote => self.seen.signer = self.seen.next.take(),
+            Change::Retire => {
+                let signer = self.seen.signer.as_ref().unwrap().id.clone();
+                self.seen.trusted = [signer].into();
+            }
+        }
+        for certificate in &step.issue {
+            let signer = self.seen.signer.as_ref().expect("somebody signs").id.clone();
+            let life = self.life(LEAF);
+            let exact = true;
+            let signers = [signer].into();
+            self.seen.leaves.insert(*certificate, Leaf { signers, life, exact });
+        }
+        step
+    }
+
+    /// Lets time pass until the operator's clock says so. The kubelet brings Secrets within two minutes, which is less than
+    /// the time that clients get.
+    pub(super) fn pass(&mut self, until: Timestamp) {
+        self.now = until;
+        (0..self.pods.len()).for_each(|pod| self.happen(Event::Refresh(pod)));
+    }
+
+    pub(super) fn happen(&mut self, event: Event) {
+        let count = self.pods.len();
+        match event {
+            Event::Minutes(minutes) => self.pass(later(self.now, Duration::from_secs(60 * minutes))),
+            Event::Refresh(pod) => {
+                if let (Some(fresh), 1..) = (self.fresh_pod(), count) {
+                    let trusts = std::mem::take(&mut self.pods[pod % count].trusts);
+                    self.pods[pod % count] = Pod { trusts, ..fresh };
+                }
+            }
+            // Without its Secrets no pod starts.
+            Event::Replace(pod) => {
+                if let (Some(fresh), 1..) = (self.fresh_pod(), count) {
+                    self.pods[pod % count] = fresh;
+                }
+            }
+            Event::Stop => self.pods.clear(),
+            Event::Start(pods) => self.pods = self.fresh_pod().map_or_else(Vec::new, |pod| vec![pod; pods]),
+            Event::Ask => self.seen.asked = true,
+            // The certificates say which authorities are trusted.
+            Event::LoseAuthority => (self.seen.signer, self.seen.next) = (None, None),
+            Event::LoseLeaf(which) => {
+                let certificate = Certificate::ALL[which % Certificate::ALL.len()];
+                self.seen.leaves.remove(&certificate);
+            }
+            Event::Ahead(minutes) => {
+                let time = self.time();
+                self.ahead = Duration::from_secs(60 * minutes);
+                self.now = later(time, self.ahead);
+            }
+        }
+    }
+
+    /// The time by the pods' clocks.
+    fn time(&self) -> Timestamp {
+        self.now.checked_sub(self.ahead).expect("a time after the start")
+    }
+
+    /// True of a pod that the rollout replaces: it was started with other authorities than those to trust.
+    pub(super) fn is_outdated(&self, pod: &Pod) -> bool {
+        pod.trusts != self.seen.trusted
+    }
+
+    /// Every two members trust the authority of each other's certificate.
+    pub(super) fn members_trust_each_other(&self) -> bool {
+        let accepted = |pod: &Pod| self.pods.iter().all(|other| other.trusts.contains(&pod.shows));
+        self.pods.iter().all(accepted)
+    }
+
+    /// Every two members accept each other's certificate.
+    pub(super) fn members_can_talk(&self) -> bool {
+        self.members_trust_each_other() && self.pods.iter().all(|pod| self.time() < pod.until)
+    }
+}

@@ -1,0 +1,273 @@
+//! Reads certificates, and judges whether they are what they should be. No client.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use k8s_openapi::jiff::Timestamp;
+use muster_api::digest;
+use muster_api::names::Certificate;
+use rustls::RootCertStore;
+use rustls::crypto::{CryptoProvider, ring};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::sign::CertifiedKey;
+use x509_cert::der::Decode;
+use x509_cert::der::oid::ObjectIdentifier;
+use x509_cert::ext::pkix::name::GeneralName;
+use x509_cert::ext::pkix::{ExtendedKeyUsage, SubjectAltName};
+
+use super::external::MOST_TRUSTED;
+use super::issue::{self, BACKDATED};
+use super::request::Subject;
+use super::rotation::{Authority, AuthorityId, Leaf, Life, later};
+
+/// Certificates in a text that are looked at: those of all Secrets of a cluster.
+const MOST_PARTS: usize = Certificate::ALL.len() * MOST_TRUSTED + 1;
+/// Certificates of a chain: the one that is shown, and those between it and an authority.
+const LONGEST_CHAIN: usize = 4;
+/// Names that a sentence lists.
+const LISTED: usize = 3;
+/// The use as a server, among those that a certificate is limited to.
+const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
+/// The first line of a certificate in PEM.
+const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+/// The last line of a certificate in PEM.
+const PEM_END: &str = "-----END CERTIFICATE-----";
+
+/// An authority's certificate.
+#[derive(Debug, Clone)]
+pub(super) struct Trusted {
+    pub(super) id: AuthorityId,
+    /// The certificate in PEM, with a line's end.
+    pub(super) text: String,
+    certificate: CertificateDer<'static>,
+}
+
+/// The authorities in a text, each once; what cannot be read is none. There are two while one is replaced: a text of many
+/// is somebody's who wants to keep the operator busy. One more than can be trusted is read, so that somebody is told.
+pub(super) fn authorities(text: &str) -> Vec<Trusted> {
+    let mut found: Vec<Trusted> = Vec::new();
+    for part in text.split_inclusive(PEM_END).take(MOST_PARTS) {
+        // What stands before a certificate may be its key, which is nobody else's business.
+        let part = part.rfind(PEM_BEGIN).map_or("", |begin| &part[begin..]);
+        let Ok(certificate) = CertificateDer::from_pem_slice(part.as_bytes()) else {
+            continue;
+        };
+        let trusted = Trusted {
+            id: id(&certificate),
+            text: format!("{}\n", part.trim()),
+            certificate,
+        };
+        if roots(&trusted).is_some() && !found.iter().any(|known| known.id == trusted.id) {
+            found.push(trusted);
+        }
+        if found.len() > MOST_TRUSTED {
+            break;
+        }
+    }
+    found
+}
+
+/// The authority of that name whose certificate and key these are; none if they do not belong together, or cannot sign.
+pub(super) fn authority(certificate: &str, key: &str, name: &str) -> Option<Authority> {
+    let (chain, _) = pair(certificate, key)?;
+    let [certificate] = &chain[..] else { return None };
+    let Content { life, common_name, .. } = Content::read(certificate)?;
+    if common_name.as_deref() != Some(name) || !issue::can_sign(key) {
+        return None;
+    }
+    Some(Authority {
+        id: id(certificate),
+        life: Life {
+            begins: later(life.begins, BACKDATED),
+            ..life
+        },
+    })
+}
+
+/// The maker of a certificate, by which its times are read.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Maker {
+    /// The operator, which dates its certificates back.
+    Operator,
+    /// Somebody else; and the present time.
+    Other(Timestamp),
+}
+
+/// The flaw of a Secret with a certificate, as the end of a sentence about it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Flaw {
+    #[error("has no certificate in tls.crt with its key in tls.key")]
+    Pair,
+    #[error("has a certificate with the common name {found:?}, and needs {wanted:?}")]
+    CommonName { found: String, wanted: String },
+    #[error(
+        "has a certificate that must name no host and no address, since etcd would look them up at each connection"
+    )]
+    Named,
+    #[error("has a certificate that does not name {0}")]
+    Names(String),
+    #[error("has a certificate that is not for the use as a server")]
+    Use,
+    #[error("has a certificate for clients that no authority in its ca.crt has signed")]
+    Signer,
+}
+
+/// The certificate in a Secret, with its key.
+///
+/// # Errors
+/// It is not for `subject`, or none of `trusted` has signed it.
+pub(super) fn leaf(
+    certificate: &str,
+    key: &str,
+    subject: &Subject,
+    trusted: &[Trusted],
+    maker: Maker,
+) -> Result<Leaf, Flaw> {
+    let (chain, provider) = pair(certificate, key).ok_or(Flaw::Pair)?;
+    let content = Content::read(&chain[0]).ok_or(Flaw::Pair)?;
+    let exact = content.is_for(subject)? && chain.len() == 1;
+    let life = match maker {
+        Maker::Operator => Life {
+            begins: later(content.life.begins, BACKDATED),
+            ..content.life
+        },
+        Maker::Other(_) => content.life,
+    };
+    // Whether it has ended is another question.
+    let then = match maker {
+        Maker::Operator => life.begins,
+        Maker::Other(now) => now.max(life.begins),
+    };
+    let then = u64::try_from(then.min(life.ends).as_second()).unwrap_or(0);
+    let then = UnixTime::since_unix_epoch(Duration::from_secs(then));
+    let has_signed = |signer: &&Trusted| {
+        let roots = roots(signer).map(Arc::new);
+        let verifier = roots.map(|roots| WebPkiClientVerifier::builder_with_provider(roots, provider.clone()).build());
+        verifier.is_some_and(|verifier| {
+            verifier.is_ok_and(|it| it.verify_client_cert(&chain[0], &chain[1..], then).is_ok())
+        })
+    };
+    let signers = trusted.iter().filter(has_signed).map(|signer| signer.id.clone());
+    let signers: BTreeSet<AuthorityId> = signers.collect();
+    if signers.is_empty() {
+        return Err(Flaw::Signer);
+    }
+    Ok(Leaf { signers, life, exact })
+}
+
+/// The life of the certificate in a text, whatever it says.
+pub(super) fn life(certificate: &str) -> Option<Life> {
+    let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
+    Some(Content::read(&certificate)?.life)
+}
+
+/// The certificate and those behind it, if the key is its own. A chain of thousands would keep the operator busy for
+/// minutes: whoever checks a signature tries them all.
+fn pair(certificate: &str, key: &str) -> Option<(Vec<CertificateDer<'static>>, Arc<CryptoProvider>)> {
+    let provider = Arc::new(ring::default_provider());
+    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).take(LONGEST_CHAIN + 1);
+    let chain: Vec<_> = chain.collect::<Result<_, _>>().ok()?;
+    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()?;
+    if chain.is_empty() || chain.len() > LONGEST_CHAIN {
+        return None;
+    }
+    CertifiedKey::from_der(chain.clone(), key, &provider).ok()?;
+    Some((chain, provider))
+}
+
+fn roots(trusted: &Trusted) -> Option<RootCertStore> {
+    let mut store = RootCertStore::empty();
+    store.add(trusted.certificate.clone()).ok()?;
+    Some(store)
+}
+
+fn id(certificate: &CertificateDer<'_>) -> AuthorityId {
+    digest(certificate)
+}
+
+/// The part of a certificate that it is judged by.
+struct Content {
+    life: Life,
+    common_name: Option<String>,
+    /// Its hosts and addresses.
+    names: BTreeSet<String>,
+    /// True if it has no name of another kind.
+    only_hosts: bool,
+    /// True if servers may use it.
+    for_servers: bool,
+}
+
+impl Content {
+    /// Reads a certificate; nothing if it cannot be read.
+    fn read(certificate: &CertificateDer<'_>) -> Option<Self> {
+        let parsed = x509_cert::Certificate::from_der(certificate).ok()?;
+        let parsed = parsed.tbs_certificate();
+        let time = |time: x509_cert::time::Time| {
+            // The last second of the year 9999 stands for no end at all.
+            let seconds = i64::try_from(time.to_unix_duration().as_secs()).unwrap_or(i64::MAX);
+            Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
+        };
+        let common_name = parsed.subject().common_name().ok()?;
+        let names = parsed.get_extension::<SubjectAltName>().ok()?;
+        let names = names.map_or_else(Vec::new, |(_, names)| names.0);
+        let uses = parsed.get_extension::<ExtendedKeyUsage>().ok()?;
+        Some(Self {
+            for_servers: uses.is_none_or(|(_, uses)| uses.0.contains(&SERVER_AUTH)),
+            life: Life {
+                begins: time(parsed.validity().not_before),
+                ends: time(parsed.validity().not_after),
+            },
+            common_name: common_name.map(|name| name.value().into_owned()),
+            only_hosts: names.iter().all(|name| host_or_address(name).is_some()),
+            names: names.iter().filter_map(host_or_address).collect(),
+        })
+    }
+
+    /// Checks that it says what `subject` needs. Returns true if it says nothing else.
+    fn is_for(&self, subject: &Subject) -> Result<bool, Flaw> {
+        if let Some(wanted) = subject.common_name.as_ref().filter(|_| subject.member) {
+            let found = self.common_name.clone().unwrap_or_default();
+            if found != *wanted {
+                let wanted = wanted.clone();
+                return Err(Flaw::CommonName { found, wanted });
+            }
+        }
+        if !subject.is_server() && !self.names.is_empty() {
+            return Err(Flaw::Named);
+        }
+        if subject.is_server() && !self.for_servers {
+            return Err(Flaw::Use);
+        }
+        let is_named = |name: &str| {
+            let wildcard = name.split_once('.').map(|(_, rest)| format!("*.{rest}"));
+            self.names.contains(name) || wildcard.is_some_and(|wildcard| self.names.contains(&wildcard))
+        };
+        let mut missing = subject.needed.iter().map(String::as_str).filter(|name| !is_named(name));
+        let listed: Vec<&str> = missing.by_ref().take(LISTED).collect();
+        if !listed.is_empty() {
+            let more = match missing.count() {
+                0 => String::new(),
+                count => format!(" and {count} more"),
+            };
+            return Err(Flaw::Names(format!("{}{more}", listed.join(", "))));
+        }
+        Ok(self.names == subject.names() && self.only_hosts && self.common_name == subject.common_name)
+    }
+}
+
+fn host_or_address(name: &GeneralName) -> Option<String> {
+    match name {
+        GeneralName::DnsName(name) => Some(name.to_string()),
+        GeneralName::IpAddress(bytes) => {
+            let bytes = bytes.as_bytes();
+            let v4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            let address = v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
+            address.ok().map(|address| address.to_string())
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,146 @@
+//! Health and metrics over HTTP.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Instant;
+
+use muster_http::{Answer, METRICS, StatusCode};
+use tokio::net::TcpListener;
+
+use crate::cluster::cache::Watched;
+use crate::runtime::metrics::{ClusterNumbers, Metrics};
+
+/// The state that the endpoints show.
+#[derive(Debug, Default)]
+pub(crate) struct Vitals {
+    pub(crate) metrics: Metrics,
+    /// True once the API server has answered.
+    pub(crate) ready: AtomicBool,
+    /// The clusters of the present term and the state of their watches, by namespaces that are watched apart; of an
+    /// earlier term nothing is left.
+    clusters: Mutex<Vec<Weak<Watched>>>,
+}
+
+impl Vitals {
+    /// Notes that the operator leads, and where it has the clusters from now on.
+    pub(crate) fn begin_term<'a>(&self, clusters: impl Iterator<Item = &'a Arc<Watched>>) {
+        *self.clusters.lock().unwrap_or_else(PoisonError::into_inner) = clusters.map(Arc::downgrade).collect();
+    }
+
+    fn clusters(&self) -> Vec<Arc<Watched>> {
+        let clusters = self.clusters.lock().unwrap_or_else(PoisonError::into_inner);
+        clusters.iter().filter_map(Weak::upgrade).collect()
+    }
+
+    fn metrics(&self) -> String {
+        let (now, mut numbers) = (Instant::now(), ClusterNumbers::default());
+        for clusters in self.clusters() {
+            for (told, number) in clusters.conditions() {
+                *numbers.conditions.entry(told).or_default() += number;
+            }
+            numbers.certificates.extend(clusters.certificates());
+            numbers.ca_rotations.extend(clusters.ca_rotations());
+            numbers.backups.extend(clusters.backups());
+            numbers.unwatched += i64::from(clusters.watches.problem(now).is_some());
+        }
+        self.metrics.text(numbers)
+    }
+}
+
+/// Serves for as long as it is polled.
+///
+/// # Errors
+/// The address is taken.
+pub(crate) async fn serve(address: SocketAddr, vitals: Arc<Vitals>) -> std::io::Result<Infallible> {
+    let listener = TcpListener::bind(address).await?;
+    Ok(muster_http::serve(listener, move |path| answer(path, &vitals)).await)
+}
+
+fn answer(path: &str, vitals: &Vitals) -> Answer {
+    match path {
+        "/livez" => Answer::text(StatusCode::OK, "ok\n"),
+        "/readyz" => match not_ready(vitals) {
+            None => Answer::text(StatusCode::OK, "ok\n"),
+            Some(why) => Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n")),
+        },
+        "/metrics" => Answer {
+            status: StatusCode::OK,
+            content_type: METRICS,
+            body: vitals.metrics(),
+        },
+        _ => Answer::text(StatusCode::NOT_FOUND, "there are /livez, /readyz and /metrics\n"),
+    }
+}
+
+/// The sentence that says why the operator is not ready, if it is not.
+fn not_ready(vitals: &Vitals) -> Option<String> {
+    if !vitals.ready.load(Ordering::Relaxed) {
+        return Some("the API server has not answered yet".into());
+    }
+    // One namespace that is gone, or that the operator has lost its rights in, does not keep it from the others.
+    let (now, clusters) = (Instant::now(), vitals.clusters());
+    let problems: Option<Vec<String>> = clusters.iter().map(|one| one.watches.problem(now)).collect();
+    problems?.into_iter().next()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn readiness_follows_the_api_server_and_liveness_does_not() {
+        let vitals = Vitals::default();
+        assert_eq!(answer("/livez", &vitals).status, StatusCode::OK);
+        assert_eq!(answer("/readyz", &vitals).status, StatusCode::SERVICE_UNAVAILABLE);
+        vitals.ready.store(true, Ordering::Relaxed);
+        assert_eq!(answer("/readyz", &vitals).status, StatusCode::OK);
+    }
+
+    #[test]
+    fn an_operator_is_not_ready_and_says_why_when_the_watches_of_every_namespace_fail() {
+        let (vitals, namespaces) = (Vitals::default(), [Arc::default(), Arc::default()]);
+        vitals.ready.store(true, Ordering::Relaxed);
+        vitals.begin_term(namespaces.iter());
+        let answer = |path| answer(path, &vitals);
+        let fail = |clusters: &Watched| {
+            for seconds in 0..=30 {
+                let now = Instant::now() + Duration::from_secs(seconds);
+                clusters.watches.failed("forbidden".into(), now);
+            }
+        };
+        fail(&namespaces[0]);
+        assert_eq!(answer("/readyz").status, StatusCode::OK);
+        let metrics = answer("/metrics").body;
+        assert!(metrics.contains("muster_operator_unwatched_namespaces 1"), "{metrics}");
+        fail(&namespaces[1]);
+        assert_eq!(answer("/readyz").status, StatusCode::SERVICE_UNAVAILABLE);
+        assert!(answer("/readyz").body.contains("forbidden"), "{:?}", answer("/readyz"));
+        assert_eq!(answer("/livez").status, StatusCode::OK);
+        drop(namespaces);
+        assert_eq!(
+            answer("/readyz").status,
+            StatusCode::OK,
+            "an earlier term says nothing about this one"
+        );
+    }
+
+    #[test]
+    fn metrics_have_the_content_type_that_scrapers_ask_for() {
+        let metrics = answer("/metrics", &Vitals::default());
+        assert!(
+            metrics
+                .content_type
+                .starts_with("application/openmetrics-text; version=1.0.0")
+        );
+        assert!(metrics.body.ends_with("# EOF\n"), "{}", metrics.body);
+    }
+
+    #[test]
+    fn other_paths_are_not_found() {
+        assert_eq!(answer("/", &Vitals::default()).status, StatusCode::NOT_FOUND);
+    }
+}

@@ -1,0 +1,368 @@
+//! The operator's metrics.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use muster_api::Reason;
+use prometheus_client::encoding::text::encode;
+use prometheus_client::encoding::{EncodeLabelSet, EncodeLabelValue};
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::histogram::Histogram;
+use prometheus_client::registry::{Registry, Unit};
+
+use crate::k8s::conditions::Told;
+
+#[derive(Debug)]
+pub(crate) struct Metrics {
+    registry: Registry,
+    reconciliations: Family<ResultLabel, Counter>,
+    duration: Histogram,
+    queue: Gauge,
+    last_success: Gauge,
+    steps: Family<StepLabel, Counter>,
+    evictions: Counter,
+    leading: Gauge,
+    conditions: Family<ConditionLabels, Gauge>,
+    certificates: Family<ClusterLabels, Gauge>,
+    unwatched: Gauge,
+    backups: Family<ResultLabel, Counter>,
+    last_backups: Family<ClusterLabels, Gauge>,
+    ca_rotations: Family<ClusterLabels, Gauge>,
+}
+
+/// The numbers that are looked up when somebody asks for the metrics.
+#[derive(Debug, Default)]
+pub(crate) struct ClusterNumbers {
+    /// The conditions, and the number of clusters that have each.
+    pub(crate) conditions: BTreeMap<Told, i64>,
+    /// The end of each cluster's first certificate, in seconds since 1970.
+    pub(crate) certificates: Vec<(String, i64)>,
+    /// The time of the next step of each CA rotation, in seconds since 1970.
+    pub(crate) ca_rotations: Vec<(String, i64)>,
+    /// The time of each cluster's last good backup, in seconds since 1970.
+    pub(crate) backups: Vec<(String, i64)>,
+    /// Number of watched namespaces in which no change is seen.
+    pub(crate) unwatched: i64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ConditionLabels {
+    condition: Label,
+    status: Label,
+    reason: Label,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ClusterLabels {
+    namespace: String,
+    cluster: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ResultLabel {
+    result: Label,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct StepLabel {
+    step: Label,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Label(&'static str);
+
+impl EncodeLabelValue for Label {
+    fn encode(&self, encoder: &mut prometheus_client::encoding::LabelValueEncoder<'_>) -> std::fmt::Result {
+        self.0.encode(encoder)
+    }
+}
+
+impl Default for Metrics {
+    fn default() -> Self {
+        let mut registry = Registry::with_prefix("muster_operator");
+        let reconciliations = Family::default();
+        let duration = Histogram::new([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0]);
+        let (queue, last_success) = (Gauge::default(), Gauge::default());
+        let (steps, evictions) = (Family::default(), Counter::default());
+        let leading = Gauge::default();
+        let conditions = Family::default();
+
+        let unwatched = Gauge::default();
+        registry.register(
+            "reconciliations",
+            "Reconciliations by result: ok, or the category of the error (blocked, conflict, deadline, refused, read, unreadable, write)",
+            reconciliations.clone(),
+        );
+        registry.register_with_unit(
+            "reconciliation_duration",
+            "Duration of reconciliations",
+            Unit::Seconds,
+            duration.clone(),
+        );
+        registry.register(
+            "queued_reconciliations",
+            "EtcdClusters that are being reconciled or wait for their turn",
+            queue.clone(),
+        );
+        registry.register(
+            "last_success_timestamp_seconds",
+            "Time of the last reconciliation that succeeded, in seconds since 1970; at rest there is none for long",
+            last_success.clone(),
+        );
+        registry.register(
+            "sizing_steps",
+            "Changes of a cluster's size by step, which is the reason of the Event",
+            steps.clone(),
+        );
+        registry.register("evictions", "Pods evicted in order to be replaced", evictions.clone());
+        registry.register("leading", "1 if this operator holds the Lease, else 0", leading.clone());
+        registry.register(
+            "cluster_conditions",
+            "EtcdClusters by condition, its status and its reason; of the operator that holds the Lease",
+            conditions.clone(),
+        );
+        let (certificates, ca_rotations) = certificates(&mut registry);
+        registry.register(
+            "unwatched_namespaces",
+            "Watched namespaces in which a watch keeps failing, so that changes are not seen; 1 for all namespaces together",
+            unwatched.clone(),
+        );
+        let (backups, last_backups) = backups(&mut registry);
+        Self {
+            registry,
+            backups,
+            last_backups,
+            reconciliations,
+            duration,
+            queue,
+            last_success,
+            steps,
+            evictions,
+            leading,
+            conditions,
+            certificates,
+            ca_rotations,
+            unwatched,
+        }
+    }
+}
+
+/// Registers the metrics of certificates.
+fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Family<ClusterLabels, Gauge>) {
+    let (ends, rotations) = (Family::default(), Family::default());
+    registry.register(
+        "certificates_end_timestamp_seconds",
+        "End of the certificate of an EtcdCluster that ends first, in seconds since 1970; of clusters with TLS",
+        ends.clone(),
+    );
+    registry.register(
+        "ca_rotation_deadline_timestamp_seconds",
+        "Time by which the clients of an EtcdCluster must have reloaded their certificates, in seconds since 1970; during a CA rotation",
+        rotations.clone(),
+    );
+    (ends, rotations)
+}
+
+/// Registers the metrics of backups.
+fn backups(registry: &mut Registry) -> (Family<ResultLabel, Counter>, Family<ClusterLabels, Gauge>) {
+    let (ended, last) = (Family::default(), Family::default());
+    registry.register(
+        "backups",
+        "Backups that have ended, by result: ok or failed",
+        ended.clone(),
+    );
+    registry.register(
+        "last_backup_timestamp_seconds",
+        "Time of the last good backup of an EtcdCluster, in seconds since 1970; of clusters that have one",
+        last.clone(),
+    );
+    (ended, last)
+}
+
+/// The place of a reconciliation in the queue, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct QueuePlace(Gauge);
+
+impl Drop for QueuePlace {
+    fn drop(&mut self) {
+        self.0.dec();
+    }
+}
+
+impl Metrics {
+    /// Counts a reconciliation as one that waits or runs.
+    pub(crate) fn queued(&self) -> QueuePlace {
+        self.queue.inc();
+        QueuePlace(self.queue.clone())
+    }
+
+    /// Counts a reconciliation that has ended. `result` is `ok` or a category of errors.
+    pub(crate) fn reconciled(&self, result: &'static str, took: Duration) {
+        if result == "ok" {
+            let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            self.last_success.set(i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
+        }
+        self.reconciliations
+            .get_or_create(&ResultLabel { result: Label(result) })
+            .inc();
+        self.duration.observe(took.as_secs_f64());
+    }
+
+    /// Counts a change of a cluster's size.
+    pub(crate) fn sized(&self, step: Reason) {
+        let step = Label(step.name());
+        self.steps.get_or_create(&StepLabel { step }).inc();
+    }
+
+    pub(crate) fn evicted(&self) {
+        self.evictions.inc();
+    }
+
+    /// Counts a backup that has ended: `ok` or `failed`.
+    pub(crate) fn backed_up(&self, result: &'static str) {
+        self.backups.get_or_create(&ResultLabel { result: Label(result) }).inc();
+    }
+
+    /// Notes that the Lease was taken or lost.
+    pub(crate) fn lead(&self, leading: bool) {
+        self.leading.set(leading.into());
+    }
+
+    /// The metrics in the text format of Prometheus.
+    pub(crate) fn text(&self, numbers: ClusterNumbers) -> String {
+        fill(&self.certificates, numbers.certificates);
+        fill(&self.ca_rotations, numbers.ca_rotations);
+        fill(&self.last_backups, numbers.backups);
+        self.unwatched.set(numbers.unwatched);
+        self.conditions.clear();
+        for (told, clusters) in numbers.conditions {
+            let labels = ConditionLabels {
+                condition: Label(told.condition),
+                status: Label(told.status),
+                reason: Label(told.reason),
+            };
+            self.conditions.get_or_create(&labels).set(clusters);
+        }
+        let mut text = String::new();
+        // Writing to a String does not fail.
+        let _ = encode(&mut text, &self.registry);
+        text
+    }
+}
+
+/// Shows these clusters' times, and no others.
+fn fill(times: &Family<ClusterLabels, Gauge>, found: Vec<(String, i64)>) {
+    times.clear();
+    for (name, time) in found {
+        let (namespace, cluster) = name.split_once('/').unwrap_or_default();
+        let labels = ClusterLabels {
+            namespace: namespace.to_owned(),
+            cluster: cluster.to_owned(),
+        };
+        times.get_or_create(&labels).set(time);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// Alerts, dashboards and other people's rules rely on the names.
+    #[test]
+    fn the_exported_names_are_those_that_the_alerts_are_checked_against() {
+        let metrics = Metrics::default();
+        metrics.reconciled("ok", Duration::from_millis(7));
+        metrics.sized(Reason::Growing);
+        let told = Told {
+            condition: "Ready",
+            status: "True",
+            reason: "MembersReady",
+        };
+        metrics.backed_up("ok");
+        let text = metrics.text(ClusterNumbers {
+            conditions: [(told, 9)].into(),
+            certificates: vec![("ns/db".into(), 1)],
+            backups: vec![("ns/db".into(), 1)],
+            unwatched: 0,
+            ca_rotations: vec![("ns/db".into(), 1)],
+        });
+        let samples = text.lines().filter(|line| !line.starts_with('#'));
+        let names: BTreeSet<_> = samples.filter_map(|line| line.split(['{', ' ']).next()).collect();
+        let listed = include_str!("../../../tests/monitoring/exported/muster-operator.txt");
+        assert_eq!(
+            names.into_iter().collect::<Vec<_>>(),
+            listed.lines().collect::<Vec<_>>()
+        );
+    }
+
+    #[test]
+    fn a_reconciliation_is_in_the_queue_until_it_ends() {
+        let metrics = Metrics::default();
+        let text = || metrics.text(ClusterNumbers::default());
+        let place = metrics.queued();
+        assert!(
+            text().contains("muster_operator_queued_reconciliations 1\n"),
+            "{}",
+            text()
+        );
+        drop(place);
+        assert!(
+            text().contains("muster_operator_queued_reconciliations 0\n"),
+            "{}",
+            text()
+        );
+    }
+
+    #[test]
+    fn only_a_success_moves_the_time_of_the_last_one() {
+        let metrics = Metrics::default();
+        let never = "muster_operator_last_success_timestamp_seconds 0\n";
+        metrics.reconciled("write", Duration::ZERO);
+        assert!(metrics.text(ClusterNumbers::default()).contains(never));
+        metrics.reconciled("ok", Duration::ZERO);
+        assert!(!metrics.text(ClusterNumbers::default()).contains(never));
+    }
+
+    #[test]
+    fn every_metric_carries_the_prefix() {
+        let metrics = Metrics::default();
+        metrics.reconciled("ok", Duration::from_millis(7));
+        metrics.sized(Reason::Growing);
+        metrics.lead(true);
+        let ready = Told {
+            condition: "Ready",
+            status: "True",
+            reason: "MembersReady",
+        };
+        let numbers = |clusters, name: &str| ClusterNumbers {
+            conditions: [(ready, clusters)].into(),
+            certificates: vec![(name.into(), 1_800_000_000)],
+            backups: vec![(name.into(), 1_700_000_000)],
+            unwatched: 1,
+            ca_rotations: vec![],
+        };
+        metrics.text(numbers(9, "ns/gone"));
+        let text = metrics.text(numbers(7, "ns/db"));
+        for line in [
+            "muster_operator_cluster_conditions{condition=\"Ready\",status=\"True\",reason=\"MembersReady\"} 7",
+            "muster_operator_reconciliations_total{result=\"ok\"} 1",
+            "muster_operator_sizing_steps_total{step=\"Growing\"} 1",
+            "muster_operator_leading 1",
+            "muster_operator_certificates_end_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1800000000",
+            "muster_operator_last_backup_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1700000000",
+            "muster_operator_unwatched_namespaces 1",
+            "muster_operator_reconciliation_duration_seconds_count 1",
+        ] {
+            assert!(text.contains(line), "{line} in\n{text}");
+        }
+        assert!(!text.contains("gone"), "{text}");
+        let strange = text
+            .lines()
+            .find(|line| !line.starts_with('#') && !line.starts_with("muster_operator_"));
+        assert_eq!(strange, None);
+    }
+}
