@@ -7,6 +7,8 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use muster_api::names;
 
+use crate::runtime::logs::LogStyle;
+
 /// The agent's image of this release, as `images/build.sh` names it. No registry can have it: names that end in
 /// `.invalid` are reserved, and never resolve. A node has the image because somebody loaded it, or the name is replaced.
 pub const AGENT_IMAGE: &str = concat!("registry.invalid/muster/agent:", env!("CARGO_PKG_VERSION"));
@@ -113,16 +115,6 @@ impl Settings {
             named => Some(named.to_owned()),
         }
     }
-}
-
-/// Format of log lines.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
-pub enum LogStyle {
-    /// Text for people.
-    #[default]
-    Text,
-    /// One JSON object a line.
-    Json,
 }
 
 /// Manifests to write, and their folder.

@@ -9,8 +9,7 @@ use muster_api::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::workload::replicas;
 
 use super::BackupCause;
-use crate::cluster::build::pod::transport;
-use crate::cluster::desired::version::image;
+use crate::k8s::template::{image, transport};
 
 /// The variable of a Job's container with the pod's own namespace. Arguments name no namespace themselves, so that a Job or
 /// CronJob that is copied to another one, as Velero does, never reaches the original cluster or its snapshots.

@@ -5,8 +5,7 @@ use kube::api::ListParams;
 use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 
 use super::overdue::LATE;
-use super::reconcile::objects;
-use crate::k8s::decode::decode;
+use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;

@@ -11,13 +11,13 @@ use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
-use super::observe::JobView;
-use super::reconcile::{is_of, objects};
+use super::observe::{JobView, is_job_of};
 use super::report::{is_doubtful, report};
 use super::revive;
-use crate::cluster::apply::{exactly, merging};
+use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
+use crate::k8s::patch::{exactly, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -109,7 +109,7 @@ pub(super) async fn forget(
         .get_metadata_opt(name)
         .await
         .map_err(ReconcileError::reading("Job"))?;
-    if found.is_some_and(|job| is_of(&job.metadata, backup)) {
+    if found.is_some_and(|job| is_job_of(&job.metadata, backup)) {
         match jobs.patch_metadata(name, &merging(), &patch).await {
             Err(kube::Error::Api(status)) if status.is_not_found() => {}
             marked => drop(marked.map_err(ReconcileError::writing(format!("label Job {name}")))?),

@@ -10,13 +10,14 @@ use std::time::Instant;
 use futures::{Stream, StreamExt, future};
 use k8s_openapi::NamespaceResourceScope;
 use kube::api::{ApiResource, DynamicObject, ObjectMeta, PartialObjectMeta};
-use kube::runtime::watcher::{self, Event};
+use kube::runtime::watcher;
+use kube::runtime::watcher::Event;
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::names::CLUSTER_LABEL;
 use muster_api::workload::DIFFERING;
 
-use crate::cluster::watch::{Kind, events};
 use crate::k8s::lenient::{self, Readable};
+use crate::k8s::watch::{Kind, events};
 use crate::k8s::watch_health::Watches;
 
 /// A namespace, and a name in it.

@@ -15,7 +15,7 @@ use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, Certificate, Names};
 use muster_api::version::Version;
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
-use crate::cluster::build::pod::{confined, field, mount, quantities, unprivileged, value};
+use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};
 use crate::k8s::platform::Users;
 use crate::pki::key;
 

@@ -10,15 +10,16 @@ use kube::api::ListParams;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
+use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE};
 
 use super::BackupCause;
 use super::access::Reach;
-use crate::cluster::observe::of_job;
-use crate::k8s::decode;
 use crate::k8s::diagnose::Obstacle;
+use crate::k8s::diagnose::read::of_job;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
-use crate::k8s::response_limits;
+use crate::k8s::ownership::controller;
+use crate::k8s::{decode, response_limits};
 use crate::runtime::context::Context;
 
 /// A Job, and what its pods say.
@@ -164,6 +165,20 @@ fn last_words(pod: &Pod) -> Option<BackupResult> {
         .flat_map(|container| [&container.state, &container.last_state]);
     let mut ends = states.filter_map(|state| state.as_ref()?.terminated.as_ref()?.message.as_deref());
     ends.find_map(BackupResult::from_message)
+}
+
+/// True if a Job is the one of a backup: it was made for it, or the EtcdBackup was made for a Job of the schedule.
+/// A Job of Muster that has the backup's name and no owner was restored together with it.
+pub(crate) fn is_job_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
+    let owned = job
+        .owner_references
+        .iter()
+        .flatten()
+        .any(|owner| Some(&owner.uid) == backup.uid.as_ref());
+    let schedule = |object: &ObjectMeta| object.labels.as_ref()?.get(BACKUP_SCHEDULE).cloned();
+    let is_backup = job.labels.as_ref().is_some_and(|labels| labels.contains_key(BACKUP_OF));
+    let orphaned = is_backup && controller(job).is_none() && schedule(job).is_none();
+    owned || orphaned || (schedule(job).is_some() && schedule(job) == schedule(backup))
 }
 
 #[cfg(test)]

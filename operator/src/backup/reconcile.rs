@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, PostParams};
-use kube::core::NamespaceResourceScope;
+use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::runtime::controller::Action;
-use kube::{Api, Client, Resource, ResourceExt};
+use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
-use muster_api::names::{BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::names::{BACKUP_ENDED, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::json;
 
 use super::access::Reach;
@@ -20,10 +18,11 @@ use super::feed::place;
 use super::job::Setting;
 use super::observe::{self, JobView};
 use super::{BackupCause, BackupKey, ended, plan};
-use crate::k8s::decode::decode;
+use crate::backup::observe::is_job_of;
+use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
-use crate::k8s::ownership::controller;
+use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
 
 /// The pause of looks at a backup whose cluster cannot be backed up yet.
@@ -86,18 +85,10 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
     Ok(next)
 }
 
-/// The stored objects of a kind of our own: none is decoded before it is looked at.
-pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
-{
-    Api::namespaced_with(client.clone(), namespace, &ApiResource::erase::<K>(&()))
-}
-
 /// The status of a backup with a Job of its name, and the next look.
 fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
     let name = job.metadata.name.as_deref().unwrap_or_default();
-    if !is_of(&job.metadata, backup) {
+    if !is_job_of(&job.metadata, backup) {
         let message = format!(
             "Job {name} exists and does not belong to this EtcdBackup. Delete it, or create an EtcdBackup with another name."
         );
@@ -115,20 +106,6 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
         _ => Action::await_change(),
     };
     (status, next)
-}
-
-/// True if a Job is the one of a backup: it was made for it, or the EtcdBackup was made for a Job of the schedule.
-/// A Job of Muster that has the backup's name and no owner was restored together with it.
-pub(super) fn is_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
-    let owned = job
-        .owner_references
-        .iter()
-        .flatten()
-        .any(|owner| Some(&owner.uid) == backup.uid.as_ref());
-    let schedule = |object: &ObjectMeta| object.labels.as_ref()?.get(BACKUP_SCHEDULE).cloned();
-    let is_backup = job.labels.as_ref().is_some_and(|labels| labels.contains_key(BACKUP_OF));
-    let orphaned = is_backup && controller(job).is_none() && schedule(job).is_none();
-    owned || orphaned || (schedule(job).is_some() && schedule(job) == schedule(backup))
 }
 
 /// Makes the Job, if the cluster can be backed up.
@@ -154,27 +131,13 @@ async fn begin(
     };
     let (name, owner) = (backup.name_any(), backup.controller_owner_ref(&()).unwrap_or_default());
     let job = setting.backup(&name, owner, &backup.spec);
-    match create(context, namespace, job).await {
+    match create_job(&context.client, namespace, job).await {
         Ok(()) => Ok((plan::pending(None), Action::requeue(PAUSES[0]))),
         Err(error) if error.refused().is_some() => {
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job cannot be made: {error}."));
             Ok((plan::pending(Some(cause)), Action::requeue(WAIT)))
         }
         Err(error) => Err(error),
-    }
-}
-
-/// Creates a Job. One that is there already is looked at next.
-pub(crate) async fn create(context: &Context, namespace: &str, job: Job) -> Result<(), ReconcileError> {
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
-    let parameters = PostParams {
-        field_manager: Some(OPERATOR_MANAGER.into()),
-        ..PostParams::default()
-    };
-    let what = format!("create Job {}", job.name_any());
-    match jobs.create(&parameters, &Readable(job)).await {
-        Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),
-        created => created.map(drop).map_err(ReconcileError::writing(what)),
     }
 }
 

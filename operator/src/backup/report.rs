@@ -15,11 +15,11 @@ use muster_api::status::LastBackup;
 use serde_json::json;
 
 use super::active;
-use crate::cluster::apply::apply_status;
-use crate::cluster::status::events::event;
 use crate::k8s::conditions::{BACKED_UP, Finding};
 use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
+use crate::k8s::events::event;
+use crate::k8s::patch::apply_status;
 use crate::runtime::context::Context;
 
 /// Tells a cluster how its last backup ended, if the cluster is still there.

@@ -14,11 +14,10 @@ use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
 use serde_json::json;
 
-use super::reconcile::objects;
-use crate::cluster::apply::merging;
-use crate::k8s::decode::decode;
+use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
+use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 
 /// The pause before a watch that has failed begins again.

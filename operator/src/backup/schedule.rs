@@ -17,13 +17,12 @@ use serde_json::{Value, json};
 use super::access::Reach;
 use super::feed::place;
 use super::job::Setting;
-use super::reconcile::objects;
 use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
-use crate::cluster::apply::merging;
-use crate::k8s::decode::decode;
+use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{belongs_to, controller};
+use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 

@@ -5,21 +5,17 @@ use std::time::{Duration, Instant};
 
 use futures::{Future, StreamExt, stream};
 use kube::Client;
-use kube::api::PartialObjectMeta;
 use kube::runtime::controller::{Action, Error as ControllerError};
 use kube::runtime::{Controller, reflector};
-use muster_api::cluster::EtcdCluster;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::cluster::cache::ClusterKey;
 use crate::cluster::reconcile::reconcile;
 use crate::cluster::watch::Sources;
 use crate::k8s::error::{ReconcileError, named};
 use crate::runtime::concurrency::gather_news;
 use crate::runtime::context::Context;
-
-/// An EtcdCluster in the queue: its name. [`Watched`](crate::cluster::cache::Watched) has the rest.
-pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;
 
 /// Longest wait for the first lists. Somebody may have filled a namespace with large objects, which take their time.
 const PATIENCE: Duration = Duration::from_secs(120);

@@ -37,10 +37,9 @@ use muster_api::status::EtcdClusterStatus;
 
 use crate::backup::revive;
 use crate::cluster::apply::evict::Eviction;
-use crate::cluster::apply::{Applied, Target};
-use crate::cluster::apply::{restore, upgrade_backup};
+use crate::cluster::apply::{Applied, Target, restore, upgrade_backup};
 use crate::cluster::build::prepared::{Prepared, prepare};
-use crate::cluster::controller::ClusterKey;
+use crate::cluster::cache::ClusterKey;
 use crate::cluster::desired::version::Written;
 use crate::cluster::observe::{ObservedCluster, PodView, dereference};
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
@@ -49,9 +48,8 @@ use crate::cluster::plan::retain::Release;
 use crate::cluster::plan::size::SizePlan;
 use crate::cluster::plan::{Plan, missing_pods, plan, takeover};
 use crate::cluster::spec::{self, ValidatedCluster};
-use crate::cluster::status::events;
 use crate::cluster::status::health::HealthInput;
-use crate::cluster::status::{Outcome, report, report_released, report_unreadable, report_unreleased};
+use crate::cluster::status::{Outcome, events, report, report_released, report_unreadable, report_unreleased};
 use crate::cluster::steady::at_rest;
 use crate::k8s::conditions::{VOLUMES_TOO_SMALL, previous};
 use crate::k8s::error::{ReconcileError, named};
@@ -288,7 +286,7 @@ async fn carry_out(
         announce(context, cluster, &plan.size).await;
         announce_put_back(context, observed, plan, &applied).await;
         if let Some(note) = valid.versions.unsaved.as_ref().filter(|_| plan.template.is_none()) {
-            let event = events::event(EventType::Warning, Reason::UpgradedWithoutBackup, note);
+            let event = crate::k8s::events::event(EventType::Warning, Reason::UpgradedWithoutBackup, note);
             context.events.publish(cluster, &[event]).await;
         }
     }
@@ -422,7 +420,7 @@ async fn replace(
     context.vitals.metrics.evicted();
     let note = format!("{} is replaced, as the pod template changed.", pod.name);
     tracing::info!(cluster = name, pod = pod.name, "{note}");
-    let event = events::event(EventType::Normal, Reason::PodReplaced, &note);
+    let event = crate::k8s::events::event(EventType::Normal, Reason::PodReplaced, &note);
     context.events.publish(cluster, &[event]).await;
     Ok(Replacement::Done)
 }
@@ -461,7 +459,7 @@ async fn announce_put_back(context: &Context, observed: &ObservedCluster, plan: 
     let name = named(&observed.cluster);
     context.put_backs.note(&name, Instant::now());
     tracing::warn!(cluster = name, "{note}");
-    let event = events::event(EventType::Warning, Reason::PodTemplateRestored, note);
+    let event = crate::k8s::events::event(EventType::Warning, Reason::PodTemplateRestored, note);
     context.events.publish(&observed.cluster, &[event]).await;
 }
 

@@ -15,7 +15,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::{manifest, rights, yaml};
 use crate::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
-use crate::cluster::build::pod::value;
+use crate::k8s::container::value;
 
 pub(super) const NAME: &str = "muster-operator";
 pub(super) const NAMESPACE: &str = "muster-system";

@@ -6,7 +6,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{ApiResource, DynamicObject};
-use kube::{Api, Client};
+use kube::core::NamespaceResourceScope;
+use kube::{Api, Client, Resource};
 use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::status::EtcdClusterStatus;
 use serde::de::DeserializeOwned;
@@ -85,4 +86,12 @@ pub(crate) fn decode<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T
         };
         (field, format!("{place}: {}", error.into_inner()))
     })
+}
+
+/// The stored objects of a kind of our own: none is decoded before it is looked at.
+pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+{
+    Api::namespaced_with(client.clone(), namespace, &ApiResource::erase::<K>(&()))
 }

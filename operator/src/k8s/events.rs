@@ -5,9 +5,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use kube::runtime::events::{Event, Recorder, Reporter};
+use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use kube::{Client, Resource, ResourceExt};
 use muster_api::cluster::EtcdCluster;
+use muster_api::reasons::{Place, Reason};
 
 use crate::k8s::error::said;
 
@@ -81,16 +82,33 @@ impl EventRecorder {
     }
 }
 
+/// An Event about the EtcdCluster.
+pub(crate) fn event(type_: EventType, reason: Reason, note: &str) -> Event {
+    debug_assert!(reason.places().contains(&Place::OperatorEvent), "{reason} in an Event");
+    named_event(type_, reason.name(), note)
+}
+
+/// An Event with the reason of a condition, which is from the same table.
+pub(crate) fn named_event(type_: EventType, reason: &str, note: &str) -> Event {
+    Event {
+        type_,
+        reason: reason.to_owned(),
+        note: Some(muster_api::event_note(note)),
+        action: "Reconcile".to_owned(),
+        secondary: None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use hyper::{Method, Request, Response};
     use kube::client::Body;
     use kube::runtime::events::EventType;
+    use muster_api::Reason;
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
-    use crate::cluster::status::events::event;
-    use muster_api::Reason;
+    use crate::k8s::events::event;
 
     #[tokio::test]
     async fn each_event_says_its_own_sentence() {

@@ -1,6 +1,7 @@
 //! Kubernetes helpers that both controllers share.
 
 pub(crate) mod conditions;
+pub(crate) mod container;
 pub(crate) mod decode;
 pub(crate) mod diagnose;
 pub(crate) mod error;
@@ -8,7 +9,10 @@ pub(crate) mod events;
 pub(crate) mod lenient;
 pub(crate) mod managed_fields;
 pub(crate) mod ownership;
+pub(crate) mod patch;
 pub(crate) mod platform;
 pub(crate) mod response_limits;
+pub(crate) mod template;
 pub(crate) mod template_digest;
+pub(crate) mod watch;
 pub(crate) mod watch_health;

@@ -15,8 +15,6 @@ use muster_api::Reason;
 use muster_api::cluster::is_etcd_cluster;
 use muster_api::names::{CLUSTER_LABEL, Names};
 
-use crate::cluster::observe::format_v1;
-
 /// The EtcdCluster on whose behalf objects are looked at.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Claimant<'a> {
@@ -104,10 +102,14 @@ pub(crate) fn is_stateful_set(owner: &OwnerReference, name: &str) -> bool {
 /// True if an object has the label of the cluster of that name, or only the labels of format version 1.
 pub(crate) fn is_labelled(metadata: &ObjectMeta, cluster: &str) -> bool {
     let label = metadata.labels.as_ref().and_then(|labels| labels.get(CLUSTER_LABEL));
-    label.map_or_else(
-        || format_v1::is_labelled(metadata, &Names::new(cluster)),
-        |name| name == cluster,
-    )
+    label.map_or_else(|| has_v1_labels(metadata, &Names::new(cluster)), |name| name == cluster)
+}
+
+/// True if an object has the labels that format version 1 gave to the objects of the cluster.
+pub(crate) fn has_v1_labels(metadata: &ObjectMeta, names: &Names) -> bool {
+    let has =
+        |(key, value): (&String, &String)| metadata.labels.as_ref().and_then(|labels| labels.get(key)) == Some(value);
+    names.legacy_labels().iter().all(has)
 }
 
 #[cfg(test)]

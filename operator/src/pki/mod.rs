@@ -28,11 +28,10 @@ pub(crate) use self::request::{Request, domain_of_members};
 pub(crate) use self::rotation::later;
 use self::rotation::{Change, Inventory, Life, Pods, Step};
 use self::verify::{Maker, Trusted};
-use crate::cluster::build::pod;
 use crate::cluster::desired::tls::Reached;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::plan::pod_template::written_last;
-use crate::cluster::plan::rollout::revision;
+use crate::cluster::observe::stateful_set::{revision, written_last};
+use crate::k8s::template;
 
 mod external;
 mod external_secrets;
@@ -40,6 +39,7 @@ mod issue;
 mod progress;
 mod request;
 mod rotation;
+pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 mod verify;
@@ -235,7 +235,7 @@ impl Running {
             let revision = revision(set)?;
             let current = pods.iter().all(|pod| pod.revision.as_deref() == Some(revision));
             let template = written_last(set, observed.revision.as_ref()).filter(|_| current)?;
-            pod::trust(&template).map(str::to_owned)
+            template::trust(&template).map(str::to_owned)
         });
         trust.map_or(Self::Unknown, Self::With)
     }

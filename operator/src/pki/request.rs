@@ -9,7 +9,7 @@ use muster_api::names::{Certificate, Names};
 use muster_api::status::MemberStatus;
 use muster_api::tls::RotationHold;
 
-use crate::cluster::spec::TlsPlan;
+use crate::pki::settings::TlsPlan;
 
 /// The common name of the users' certificate. etcd takes it for a user's name once authentication is on, and this one may
 /// do everything: clients go on as before.

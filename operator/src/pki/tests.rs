@@ -6,7 +6,7 @@ use muster_api::names::Names;
 use muster_api::workload::certificates_end;
 
 use super::*;
-use crate::cluster::spec::{CertificateMaker, TlsPlan};
+use crate::pki::settings::{CertificateMaker, TlsPlan};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 

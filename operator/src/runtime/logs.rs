@@ -1,8 +1,7 @@
 //! Log lines on standard error.
 
+use clap::ValueEnum;
 use tracing_subscriber::EnvFilter;
-
-use crate::cli::LogStyle;
 
 /// Sends log lines to standard error.
 pub fn install(format: LogStyle, directives: &str) {
@@ -15,4 +14,14 @@ pub fn install(format: LogStyle, directives: &str) {
         LogStyle::Text => builder.with_ansi(false).init(),
         LogStyle::Json => builder.json().flatten_event(true).init(),
     }
+}
+
+/// Format of log lines.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub enum LogStyle {
+    /// Text for people.
+    #[default]
+    Text,
+    /// One JSON object a line.
+    Json,
 }

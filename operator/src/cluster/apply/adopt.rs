@@ -7,8 +7,9 @@ use kube::core::Status;
 use muster_api::cluster::EtcdCluster;
 use serde_json::json;
 
-use super::{Target, merging};
+use super::Target;
 use crate::k8s::error::ReconcileError;
+use crate::k8s::patch::merging;
 use crate::k8s::{decode, managed_fields};
 
 impl Target<'_> {

@@ -7,16 +7,18 @@ use futures::future::try_join_all;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Patch, PatchParams, PostParams};
+use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use muster_api::names::{Certificate, OPERATOR_MANAGER};
 
 use super::Target;
 use crate::cluster::build;
-use crate::cluster::spec::{TlsPlan, ValidatedCluster};
+use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{self, Blocked};
+use crate::k8s::patch::as_operator;
+use crate::pki::settings::TlsPlan;
 use crate::pki::{Data, FirstEnd, Noted, Request, Running, Secrets, advance, later, longest_pause, take};
 
 impl Target<'_> {
@@ -172,13 +174,6 @@ impl Target<'_> {
             }
         }
         Ok(())
-    }
-}
-
-fn as_operator() -> PostParams {
-    PostParams {
-        field_manager: Some(OPERATOR_MANAGER.into()),
-        ..PostParams::default()
     }
 }
 

@@ -8,10 +8,11 @@ use muster_api::names::agent_manager;
 use muster_api::status::SeatStatus;
 use serde_json::json;
 
-use super::{Target, apply_status, exactly};
+use super::Target;
 use crate::cluster::plan::cleanup::CleanupPlan;
 use crate::k8s::decode;
 use crate::k8s::error::{ReconcileError, named};
+use crate::k8s::patch::{apply_status, exactly};
 
 impl Target<'_> {
     /// Deletes volume claims that have not changed since they were read, and takes back status entries.

@@ -5,9 +5,10 @@ use kube::Api;
 use kube::api::EvictParams;
 use kube::core::Status;
 
-use super::{Target, exactly};
+use super::Target;
 use crate::cluster::observe::PodView;
 use crate::k8s::error::ReconcileError;
+use crate::k8s::patch::exactly;
 
 #[cfg(test)]
 mod tests;

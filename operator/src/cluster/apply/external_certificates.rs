@@ -13,10 +13,11 @@ use muster_api::tls::IssuerRef;
 use super::Target;
 use super::certificates::data;
 use crate::cluster::build::certificate;
-use crate::cluster::spec::{CertificateMaker, ValidatedCluster};
+use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership;
+use crate::pki::settings::CertificateMaker;
 use crate::pki::{Issuance, Request, Source};
 
 impl Target<'_> {

@@ -11,7 +11,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{DeleteParams, DynamicObject, PartialObjectMeta, Patch, PatchParams, PostParams, Preconditions};
+use kube::api::{PartialObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::birth::key;
 use muster_api::names::OPERATOR_MANAGER;
@@ -26,7 +26,8 @@ use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{self, Claimant};
-use crate::k8s::{decode, template_digest};
+use crate::k8s::patch::merging;
+use crate::k8s::template_digest;
 
 mod adopt;
 mod certificates;
@@ -306,39 +307,5 @@ impl Target<'_> {
         .map_ok(Readable::into_inner)
         .map_err(ReconcileError::writing(what))
         .await
-    }
-}
-
-/// Server-side apply of one writer's part of an EtcdCluster's status.
-pub(crate) async fn apply_status(
-    client: &Client,
-    cluster: &impl ResourceExt,
-    manager: &str,
-    patch: &Value,
-) -> kube::Result<DynamicObject> {
-    let namespace = cluster.namespace().unwrap_or_default();
-    let api = decode::clusters(client, &namespace);
-    let parameters = PatchParams::apply(manager).force();
-    let (name, patch) = (cluster.name_any(), Patch::Apply(patch));
-    let written = api.patch_status(&name, &parameters, &patch).await;
-    written.map(Readable::into_inner)
-}
-
-/// The parameters of a merge patch in the operator's name.
-pub(crate) fn merging() -> PatchParams {
-    PatchParams {
-        field_manager: Some(OPERATOR_MANAGER.into()),
-        ..PatchParams::default()
-    }
-}
-
-/// The condition that only the object of that UID is deleted, and with a resource version only while it has that.
-pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams {
-    DeleteParams {
-        preconditions: Some(Preconditions {
-            uid: Some(uid.to_owned()),
-            resource_version: resource_version.map(str::to_owned),
-        }),
-        ..DeleteParams::default()
     }
 }

@@ -5,10 +5,11 @@ use kube::Api;
 use kube::api::{ObjectMeta, PartialObjectMeta};
 use muster_api::Names;
 
-use super::{Target, exactly};
+use super::Target;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{self, Blocked};
+use crate::k8s::patch::exactly;
 
 impl Target<'_> {
     /// Refuses a name that a NetworkPolicy of somebody else has, if there is to be one.

@@ -3,16 +3,16 @@
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{PartialObjectMeta, Patch, PostParams};
 use kube::{Api, ResourceExt};
-use muster_api::names::CLUSTER_LABEL;
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, OPERATOR_MANAGER};
+use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::{Value, json};
 
-use super::{Target, merging};
+use super::Target;
 use crate::cluster::plan::pvc_expansion::SizeRequest;
 use crate::cluster::plan::pvcs::ClaimUpdate;
 use crate::cluster::plan::retain::Release;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
+use crate::k8s::patch::merging;
 
 impl Target<'_> {
     /// The volume claims of the namespace, by their metadata.

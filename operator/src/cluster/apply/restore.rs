@@ -28,14 +28,13 @@ use serde_json::json;
 use crate::backup::access::Access;
 use crate::backup::job::{RestoreStep, Setting};
 use crate::backup::observe::{self, JobEnd, JobView};
-use crate::backup::reconcile::{create, objects};
 use crate::backup::revive;
-use crate::cluster::apply::{exactly, merging};
 use crate::cluster::observe::ObservedCluster;
-use crate::k8s::decode::decode;
+use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{belongs_to, controller};
+use crate::k8s::patch::{create_job, exactly, merging};
 use crate::runtime::context::Context;
 
 /// Time in which a cluster forms with a snapshot that it has, unless this is very large: then another Job waits in vain.
@@ -90,7 +89,7 @@ pub(crate) async fn advance(
                 Err(why) => return Ok(Some(waits(&why))),
             };
             let Some(job) = job else {
-                return match create(context, &namespace, wanted).await {
+                return match create_job(&context.client, &namespace, wanted).await {
                     Err(error) if error.refused().is_some() => {
                         Ok(Some(waits(&format!("its Job cannot be made: {error}."))))
                     }

@@ -8,10 +8,11 @@ use kube::{Api, ResourceExt};
 use muster_api::Names;
 use serde_json::json;
 
-use super::{Target, merging};
+use super::Target;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership;
+use crate::k8s::patch::merging;
 
 impl Target<'_> {
     pub(super) fn secrets(&self) -> Api<Readable<Secret>> {

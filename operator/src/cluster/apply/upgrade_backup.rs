@@ -23,16 +23,16 @@ use muster_api::workload::BACKUP_ASKED;
 
 use crate::backup::access::Reach;
 use crate::backup::job::Setting;
-use crate::backup::reconcile::{create, objects};
 use crate::backup::report::is_doubtful;
-use crate::backup::{active, cron_job};
+use crate::backup::{active, cron_job, revive};
+use crate::cluster::desired::version::Written;
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::spec::{self, ValidatedCluster};
+use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
+use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
-
-use crate::cluster::desired::version::Written;
-use crate::cluster::spec::{self, ValidatedCluster};
 
 /// The pause between a backup that has failed and the next one.
 const RETRY: SignedDuration = SignedDuration::from_mins(15);
@@ -141,7 +141,7 @@ async fn look(
     let name = format!("{}-{}", schedule.name_any(), asked.as_second());
     let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
     if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
-        let status = crate::backup::revive::status(&backup.0);
+        let status = revive::status(&backup.0);
         return Ok(SafetyCopy::of(&name, status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
@@ -161,7 +161,7 @@ async fn look(
         users: context.users,
     };
     // The schedule makes the EtcdBackup when it sees the Job.
-    match create(context, &namespace, job(schedule, &setting, name.clone())).await {
+    match create_job(&context.client, &namespace, job(schedule, &setting, name.clone())).await {
         Err(error) if error.refused().is_some() => Ok(SafetyCopy::Awaited(format!("Its Job cannot be made: {error}."))),
         created => created.map(|()| SafetyCopy::Awaited(format!("EtcdBackup {name} is about to begin."))),
     }

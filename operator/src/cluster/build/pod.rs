@@ -1,16 +1,12 @@
 //! The pod of a seat: the agent as a native sidecar, and etcd's own image,
 //! started through the launcher that the agent has put in place.
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::DeepMerge;
 use k8s_openapi::api::core::v1::{
-    Affinity, Capabilities, Container, ContainerPort, EnvVar, EnvVarSource, ExecAction, HTTPGetAction, Lifecycle,
-    LifecycleHandler, ObjectFieldSelector, PodAffinityTerm, PodAntiAffinity, PodSecurityContext, PodSpec,
-    PodTemplateSpec, Probe, ResourceRequirements, SeccompProfile, SecurityContext, TopologySpreadConstraint,
-    VolumeMount, WeightedPodAffinityTerm,
+    Affinity, Container, ContainerPort, EnvVar, ExecAction, HTTPGetAction, Lifecycle, LifecycleHandler,
+    PodAffinityTerm, PodAntiAffinity, PodSpec, PodTemplateSpec, Probe, ResourceRequirements, SecurityContext,
+    TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use muster_api::names::{
@@ -18,29 +14,16 @@ use muster_api::names::{
     TLS_DIR, TLS_VOLUME, TRANSIT_PORT,
 };
 use muster_api::template::PodSettings;
-use muster_api::transport::Transport;
 
 use super::selector;
 use crate::cluster::spec::ValidatedCluster;
-use crate::k8s::platform::Users;
+use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};
+use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, OPTIONAL, SERVER_NAME, TRUST};
 
 #[cfg(test)]
 mod tests;
 mod volumes;
 
-/// The name of the agent's container.
-pub(crate) const AGENT: &str = "agent";
-/// The variable of agents and hooks with the name that the certificate of every server has. Without it there is no TLS.
-const SERVER_NAME: &str = "MUSTER_TLS_NAME";
-/// The image and the options of etcd as the agent's variables have them.
-const ETCD_IMAGE: &str = "MUSTER_ETCD_IMAGE";
-const ETCD_OPTIONS: &str = "MUSTER_ETCD_OPTIONS";
-/// The agent's variable with the digest of the authorities to trust.
-const TRUST: &str = "MUSTER_TLS_TRUST";
-/// The variable of agents and hooks that says that plain text is understood besides TLS.
-const OPTIONAL: &str = "MUSTER_TLS_OPTIONAL";
-/// The numeric user and group of every process.
-const USER: i64 = 65532;
 /// Folder in which clients of the API server look for their credentials.
 const TOKEN_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 /// The launcher, as the etcd container sees it. Its name is of a time when it was the agent's own program; another one would
@@ -114,26 +97,6 @@ fn additions(settings: PodSettings) -> PodSpec {
 
 fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
     (!list.is_empty()).then_some(list)
-}
-
-/// etcd's image names no user but root, so the pod has to name another one, unless the platform does.
-pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
-    let user = match users {
-        Users::OfPod => Some(USER),
-        Users::OfPlatform => None,
-    };
-    PodSecurityContext {
-        run_as_non_root: Some(true),
-        run_as_user: user,
-        run_as_group: user,
-        fs_group: user,
-        fs_group_change_policy: Some("OnRootMismatch".into()),
-        seccomp_profile: Some(SeccompProfile {
-            type_: "RuntimeDefault".into(),
-            ..SeccompProfile::default()
-        }),
-        ..PodSecurityContext::default()
-    }
 }
 
 fn agent(cluster: &ValidatedCluster, image: &str) -> Container {
@@ -214,13 +177,6 @@ fn default_etcd_resources() -> ResourceRequirements {
     }
 }
 
-/// Amounts of CPU and memory.
-pub(crate) fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> {
-    [("cpu", cpu), ("memory", memory)]
-        .map(|(resource, quantity)| (resource.to_owned(), Quantity(quantity.to_owned())))
-        .into()
-}
-
 fn etcd(cluster: &ValidatedCluster) -> Container {
     let mut mounts = vec![mount("run", RUN_DIR, None), mount(CLAIM_TEMPLATE, DATA_DIR, None)];
     let mut ports = vec![
@@ -286,43 +242,6 @@ fn optional(cluster: &ValidatedCluster) -> Option<EnvVar> {
     cluster.pods.tls_optional.then(|| value(OPTIONAL, "true"))
 }
 
-/// The digest of the authorities that the pods of a template trust.
-pub(crate) fn trust(template: &PodTemplateSpec) -> Option<&str> {
-    agent_variable(template, TRUST)
-}
-
-/// The image and the options that the pods of a template have from the spec; none of a manifest of somebody else.
-pub(crate) fn etcd_of(template: &PodTemplateSpec) -> Option<(String, Vec<String>)> {
-    let options = match agent_variable(template, ETCD_OPTIONS) {
-        Some(options) => serde_json::from_str(options).ok()?,
-        None => Vec::new(),
-    };
-    Some((agent_variable(template, ETCD_IMAGE)?.to_owned(), options))
-}
-
-/// The ways in which the pods of a template are reached.
-pub(crate) fn transport(template: &PodTemplateSpec) -> Transport {
-    match (
-        agent_variable(template, SERVER_NAME),
-        agent_variable(template, OPTIONAL),
-    ) {
-        (None, _) => Transport::Plain,
-        (Some(_), Some(_)) => Transport::Both,
-        (Some(_), None) => Transport::Tls,
-    }
-}
-
-fn agent_variable<'a>(template: &'a PodTemplateSpec, name: &str) -> Option<&'a str> {
-    let containers = template.spec.as_ref()?;
-    let agent = containers
-        .init_containers
-        .iter()
-        .flatten()
-        .find(|container| container.name == AGENT)?;
-    let variable = agent.env.iter().flatten().find(|variable| variable.name == name)?;
-    variable.value.as_deref()
-}
-
 /// Over nodes, where there are enough of them.
 fn default_spread(cluster: &ValidatedCluster) -> TopologySpreadConstraint {
     TopologySpreadConstraint {
@@ -354,19 +273,6 @@ fn default_affinity(cluster: &ValidatedCluster) -> Affinity {
     }
 }
 
-/// The security context of a container without privileges.
-pub(crate) fn confined() -> SecurityContext {
-    SecurityContext {
-        allow_privilege_escalation: Some(false),
-        read_only_root_filesystem: Some(true),
-        capabilities: Some(Capabilities {
-            drop: Some(vec!["ALL".into()]),
-            add: None,
-        }),
-        ..SecurityContext::default()
-    }
-}
-
 fn probe(path: &str, port: u16, period: i32, timeout: i32, failures: i32) -> Probe {
     Probe {
         http_get: Some(HTTPGetAction {
@@ -394,43 +300,5 @@ fn port(name: &str, number: u16) -> ContainerPort {
         name: Some(name.into()),
         container_port: number.into(),
         ..ContainerPort::default()
-    }
-}
-
-pub(crate) fn mount(name: &str, path: &str, read_only: Option<bool>) -> VolumeMount {
-    VolumeMount {
-        name: name.into(),
-        mount_path: path.into(),
-        read_only,
-        ..VolumeMount::default()
-    }
-}
-
-/// A variable with a fixed value.
-pub(crate) fn value(name: &str, value: &str) -> EnvVar {
-    EnvVar {
-        name: name.into(),
-        value: Some(value.into()),
-        value_from: None,
-    }
-}
-
-/// A variable with a field of the pod.
-pub(crate) fn field(name: &str, path: &str) -> EnvVar {
-    let source = EnvVarSource {
-        field_ref: Some(field_selector(path)),
-        ..EnvVarSource::default()
-    };
-    EnvVar {
-        name: name.into(),
-        value: None,
-        value_from: Some(source),
-    }
-}
-
-fn field_selector(path: &str) -> ObjectFieldSelector {
-    ObjectFieldSelector {
-        field_path: path.into(),
-        api_version: Some("v1".into()),
     }
 }

@@ -9,7 +9,7 @@ use muster_api::quantity;
 use muster_api::workload::replicas;
 
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::plan::pvc_expansion::template_size;
+use crate::cluster::observe::stateful_set::template_size;
 use crate::cluster::plan::size::SizePlan;
 use crate::cluster::spec::ValidatedCluster;
 
@@ -70,10 +70,9 @@ mod tests {
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
-    use crate::cluster::build;
     use crate::cluster::observe::ClaimView;
     use crate::cluster::plan::size::SizeStep;
-    use crate::cluster::spec;
+    use crate::cluster::{build, spec};
 
     fn cluster(size: &str) -> ValidatedCluster {
         let mut spec = EtcdClusterSpec::of_size(3);

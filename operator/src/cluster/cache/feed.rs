@@ -11,7 +11,7 @@ use muster_api::names::CLAIM_TEMPLATE;
 
 use super::Watched;
 use super::part::Part;
-use crate::cluster::controller::ClusterKey;
+use crate::cluster::cache::ClusterKey;
 
 /// Passes the events of a watch on to the store.
 pub(crate) struct Feed<K> {

@@ -13,7 +13,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::DynamicObject;
+use kube::api::{DynamicObject, PartialObjectMeta};
+use muster_api::cluster::EtcdCluster;
 use muster_api::names::Names;
 use tokio::sync::Notify;
 
@@ -211,3 +212,6 @@ impl Watched {
         self.clusters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
+
+/// An EtcdCluster in the queue: its name. [`Watched`](crate::cluster::cache::Watched) has the rest.
+pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;

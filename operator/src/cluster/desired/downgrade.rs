@@ -11,9 +11,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::version::{MinorVersion, Version, VersionError};
 
-use super::version::{may_be_member, reported};
+use crate::cluster::observe::members::{may_be_member, reported_version};
+use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::plan::rollout::revision;
 use crate::cluster::spec::Invalid;
 
 /// The minor versions that seats tell of.
@@ -44,7 +44,7 @@ impl MinorVersions {
             let is_it = |member: &MemberStatus| member.name == pod.name && member.role == Role::Voter;
             pod.ready && !pod.terminating && published.members.iter().any(is_it)
         };
-        let runs = |pod: &PodView| reported(pod, published).map(Version::minor_version);
+        let runs = |pod: &PodView| reported_version(pod, published).map(Version::minor_version);
         let voters = || observed.pods.iter().filter(votes);
         // What is said of a pod may be of the one before: an entry of the version before tells the truth only of an old pod.
         let current: Option<&StatefulSet> = observed.set.as_ref();

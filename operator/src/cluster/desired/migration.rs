@@ -7,7 +7,7 @@ use muster_api::names::Names;
 use muster_api::status::EtcdClusterStatus;
 
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::plan::origin::strangers;
+use crate::cluster::observe::members::without_seat;
 
 /// The name of the record if its cluster has joined another one than the spec says, and whether members elsewhere are there or are
 /// to come. `formed` is the record of a cluster that may exist.
@@ -30,7 +30,7 @@ pub(super) fn state(
         // Without a record the published members tell whether all that is over.
         None => {
             let names = Names::new(observed.cluster.name_any());
-            asked.is_some() && (published.cluster_id.is_none() || strangers(&names, published) > 0)
+            asked.is_some() && (published.cluster_id.is_none() || without_seat(&names, published) > 0)
         }
     };
     (joined, moves_in)

@@ -10,8 +10,6 @@
 //! So a step can be interrupted anywhere, all pods may end at once, and every two members can talk. Agents change the
 //! URLs, at the operator's wish: an annotation of the StatefulSet. Until then the pods follow the spec in everything else.
 
-use std::fmt;
-
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
@@ -22,11 +20,11 @@ use muster_api::tls::{PlaintextClients, Tls};
 use muster_api::transport::{PeerListener, Transport};
 use muster_api::workload::{self, PEER_LISTENER};
 
-use crate::cluster::build::pod;
+use crate::cluster::observe::stateful_set::{revision, written_last};
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::plan::pod_template::written_last;
-use crate::cluster::plan::rollout::revision;
 use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::invalid::{TransportSkip, UnknownTransport};
+use crate::k8s::template;
 use crate::pki::Noted;
 
 #[cfg(test)]
@@ -52,40 +50,6 @@ impl Default for Reached {
     }
 }
 
-/// A spec without `tls` for data of which nothing says whether its members use it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Unsaid;
-
-impl fmt::Display for Unsaid {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            "there are volumes with a cluster's data, and neither a StatefulSet nor a birth record says whether its members use TLS, without which they would not find each other: set spec.tls to {mode: Auto} if they do, or to {mode: Disabled}",
-        )
-    }
-}
-
-/// A spec that asks for two steps at once, or for one that needs pods.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Jump {
-    from: Transport,
-}
-
-impl fmt::Display for Jump {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self.from {
-            Transport::Plain => {
-                "members and clients use plain text: set spec.tls.plaintextClients to Accepted first, and remove it when all clients use TLS"
-            }
-            Transport::Both => {
-                "members may be reached over TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when the cluster runs"
-            }
-            Transport::Tls => {
-                "members and clients use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when all clients use plain text"
-            }
-        })
-    }
-}
-
 impl Reached {
     /// `former` is the revision of the pod template before somebody changed it. With `formed` there may be a cluster, and with
     /// `holds_data` there are signs of one.
@@ -98,7 +62,7 @@ impl Reached {
         holds_data: bool,
     ) -> Self {
         let template = set.and_then(|set| written_last(set, former));
-        let present = template.map(|template| pod::transport(&template));
+        let present = template.map(|template| template::transport(&template));
         if !formed {
             return Self::NoData(present.unwrap_or(Transport::Tls));
         }
@@ -112,10 +76,10 @@ impl Reached {
     ///
     /// # Errors
     /// Nothing says how that is.
-    pub(crate) fn unnamed(self) -> Result<Option<Tls>, Unsaid> {
+    pub(crate) fn unnamed(self) -> Result<Option<Tls>, UnknownTransport> {
         let from = match self {
             Self::NoData(from) | Self::ByPods(from) | Self::ByRecord(from) => from,
-            Self::Unknown => return Err(Unsaid),
+            Self::Unknown => return Err(UnknownTransport),
         };
         Ok(from.has_tls().then(|| Tls {
             plaintext_clients: match from {
@@ -136,7 +100,7 @@ impl Reached {
     ///
     /// # Errors
     /// There is a step in between, or certificates are needed that the spec does not ask for.
-    pub(crate) fn check(self, wanted: Transport) -> Result<(), Jump> {
+    pub(crate) fn check(self, wanted: Transport) -> Result<(), TransportSkip> {
         let (from, possible) = match self {
             Self::NoData(_) | Self::Unknown => return Ok(()),
             Self::ByPods(from) => (from, true),
@@ -145,7 +109,7 @@ impl Reached {
         if possible && from.on_the_way_to(wanted).is_some() {
             Ok(())
         } else {
-            Err(Jump { from })
+            Err(TransportSkip { from })
         }
     }
 
@@ -194,7 +158,7 @@ impl ValidatedCluster {
     ) -> Self {
         let present = || {
             let template = written_last(observed.set.as_ref()?, observed.revision.as_ref())?;
-            pod::trust(&template).map(str::to_owned)
+            template::trust(&template).map(str::to_owned)
         };
         let trust = noted.as_ref().map(|noted| noted.trust.clone()).or_else(present);
         self.certificates = noted;

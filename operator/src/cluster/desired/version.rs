@@ -16,18 +16,19 @@ use muster_api::birth::{BirthRecord, key};
 use muster_api::limits::QUOTA;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::version::{Version, VersionError};
-use muster_api::workload::{PREDECESSORS, VERSION, replicas};
+use muster_api::workload::{PREDECESSORS, replicas};
 
 use super::downgrade::MinorVersions;
 pub(crate) use super::downgrade::VersionPlan;
-use crate::cluster::build::pod;
+use crate::cluster::desired::migration;
 use crate::cluster::desired::tls::Reached;
+use crate::cluster::observe::birth_record::may_be_formed;
+use crate::cluster::observe::members::{may_be_member, reported_version};
+use crate::cluster::observe::stateful_set::{revision, template_version, written_last};
 use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
-use crate::cluster::plan::birth_record::may_be_formed;
-use crate::cluster::plan::pod_template::written_last;
-use crate::cluster::plan::rollout::revision;
 use crate::cluster::spec::{Invalid, ValidatedCluster};
 use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::template::{self, image};
 
 #[cfg(test)]
 mod tests;
@@ -96,17 +97,16 @@ impl Written {
         let known: Option<Version> = recorded.and_then(|text| text.parse().ok());
         let lowest = runs.map(|(lowest, _)| lowest);
         let told = || set.is_none().then(|| told(published)).flatten();
-        let present = set.and_then(|set| Some((template(set)?, image(set))));
+        let present = set.and_then(|set| Some((template_version(set)?, image(set))));
         let data = lowest.or(known).or_else(told).filter(|_| formed);
         let size = u32::try_from(observed.cluster.spec.size).unwrap_or(0);
         let seats = set.map_or(size, replicas);
         let taken_over = set.filter(|set| ownership::controller(&set.metadata).is_none());
         let planned = set.and_then(|set| {
-            let (image, options) = pod::etcd_of(written_last(set, observed.revision.as_ref())?.as_ref())?;
-            Some((template(set)?, image, options))
+            let (image, options) = template::etcd_of(written_last(set, observed.revision.as_ref())?.as_ref())?;
+            Some((template_version(set)?, image, options))
         });
-        let (joined, moves_in) =
-            crate::cluster::desired::migration::state(observed, published, record.filter(|_| formed), record);
+        let (joined, moves_in) = migration::state(observed, published, record.filter(|_| formed), record);
         Self {
             joined,
             predecessors: predecessors(set, record),
@@ -290,11 +290,6 @@ fn old_logs(published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Vec<Str
         .collect()
 }
 
-/// True unless the pod is known to be no member, so that it has no data.
-pub(super) fn may_be_member(published: &EtcdClusterStatus, pod: &str) -> bool {
-    published.members.is_empty() || published.members.iter().any(|member| member.name == pod)
-}
-
 /// True if there are signs of a cluster's data, in volumes or in pods that nobody made anew. What an earlier EtcdCluster of
 /// the name takes with it is none.
 fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: Claimant<'_>) -> bool {
@@ -307,20 +302,20 @@ fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster
 
 /// The version that the members run: the lowest one while they are being replaced, and without any that of the data.
 pub(crate) fn of_members(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Option<Version> {
-    let versions = observed.pods.iter().filter_map(|pod| reported(pod, published));
+    let versions = observed.pods.iter().filter_map(|pod| reported_version(pod, published));
     versions.min().or_else(|| Written::of(observed, published).data)
 }
 
 /// The sentence about pods of the present template that run another version than the template's.
 pub(crate) fn mismatch(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Option<String> {
     let set = observed.set.as_ref()?;
-    let (present, version) = (revision(set)?, template(set)?);
+    let (present, version) = (revision(set)?, template_version(set)?);
     let differs = |pod: &&PodView| {
         let current = pod.ready && pod.revision.as_deref() == Some(present);
-        current && reported(pod, published).is_some_and(|runs| runs != version)
+        current && reported_version(pod, published).is_some_and(|runs| runs != version)
     };
     let pods: Vec<&PodView> = observed.pods.iter().filter(differs).collect();
-    let runs = reported(pods.first()?, published)?;
+    let runs = reported_version(pods.first()?, published)?;
     let names: Vec<&str> = pods.iter().map(|pod| pod.name.as_str()).collect();
     Some(format!(
         "The version of this cluster is {version}, but etcd says {runs} in {}: set spec.version to {runs}, or correct spec.image.",
@@ -333,10 +328,10 @@ fn runs(observed: &ObservedCluster, published: &EtcdClusterStatus, set: &Statefu
     let of = |pod: &PodView| {
         let current = || {
             (pod.revision.as_deref() == revision(set))
-                .then(|| template(set))
+                .then(|| template_version(set))
                 .flatten()
         };
-        reported(pod, published).or_else(current)
+        reported_version(pod, published).or_else(current)
     };
     let seats = (0..replicas(set)).map(|seat| {
         let ready = |pod: &&PodView| pod.seat == seat && pod.ready && !pod.terminating;
@@ -346,12 +341,6 @@ fn runs(observed: &ObservedCluster, published: &EtcdClusterStatus, set: &Statefu
     Some((*versions.iter().min()?, *versions.iter().max()?))
 }
 
-/// The version that the pod's agent read from etcd.
-pub(super) fn reported(pod: &PodView, published: &EtcdClusterStatus) -> Option<Version> {
-    let entry = published.seats.iter().find(|entry| entry.name == pod.name)?;
-    entry.version.as_ref()?.parse().ok()
-}
-
 /// Version that the status still tells, without a StatefulSet and in a record of an earlier release.
 fn told(published: &EtcdClusterStatus) -> Option<Version> {
     let seats = published
@@ -359,17 +348,4 @@ fn told(published: &EtcdClusterStatus) -> Option<Version> {
         .iter()
         .filter_map(|entry| entry.version.as_ref()?.parse().ok());
     seats.min().or_else(|| published.version.as_ref()?.parse().ok())
-}
-
-/// The version of a StatefulSet's template: the operator's annotation, or the image's tag where a manifest made it.
-pub(crate) fn template(set: &StatefulSet) -> Option<Version> {
-    let noted = set.annotations().get(VERSION).and_then(|text| text.parse().ok());
-    noted.or_else(|| Version::of_image(&image(set)?))
-}
-
-/// The image of etcd in a StatefulSet's template.
-pub(crate) fn image(set: &StatefulSet) -> Option<String> {
-    let pod = set.spec.as_ref()?.template.spec.as_ref()?;
-    let etcd = pod.containers.iter().find(|container| container.name == "etcd")?;
-    etcd.image.clone()
 }

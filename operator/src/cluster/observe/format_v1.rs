@@ -13,13 +13,6 @@ use muster_api::names::CLUSTER_LABEL;
 
 use crate::cluster::spec::PodPlan;
 
-/// True if an object has the labels that format version 1 gave to the objects of the cluster.
-pub(crate) fn is_labelled(metadata: &ObjectMeta, names: &Names) -> bool {
-    let has =
-        |(key, value): (&String, &String)| metadata.labels.as_ref().and_then(|labels| labels.get(key)) == Some(value);
-    names.legacy_labels().iter().all(has)
-}
-
 /// True if a StatefulSet of format version 1 made this PVC: it has the labels of the selector, and no others.
 pub(crate) fn is_claim(metadata: &ObjectMeta, names: &Names) -> bool {
     metadata.labels.as_ref() == Some(&names.legacy_selector())

@@ -12,22 +12,23 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::names::{Names, selector_text};
 use muster_api::status::EtcdClusterStatus;
 
-pub(crate) use self::obstacles::of_job;
 pub(crate) use self::pvcs::ClaimView;
 pub(crate) use self::volumes::VolumeView;
-use crate::k8s::decode;
 use crate::k8s::diagnose::silence::{Silence, silence};
 use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
-use crate::k8s::ownership;
-use crate::k8s::response_limits;
+use crate::k8s::ownership::{self, has_v1_labels};
+use crate::k8s::{decode, response_limits};
 
+pub(crate) mod birth_record;
 pub(crate) mod format_v1;
+pub(crate) mod members;
 mod obstacles;
-mod pvcs;
+pub(crate) mod pvcs;
 mod revision;
-mod volumes;
+pub(crate) mod stateful_set;
+pub(crate) mod volumes;
 
 /// The objects of a cluster as they were read.
 #[derive(Debug, Clone)]
@@ -112,7 +113,7 @@ pub(crate) async fn dereference(
     };
     let cluster = decode::read(cluster.0)?;
     let has_selector = set.as_ref().is_some_and(|set| format_v1::has_selector(set, &names));
-    let is_legacy = |record: &ConfigMap| format_v1::is_labelled(&record.metadata, &names);
+    let is_legacy = |record: &ConfigMap| has_v1_labels(&record.metadata, &names);
     let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
     // Without a StatefulSet, pods of the old one may still run.
     let (found, legacy_selector) = match has_selector || was_legacy && set.is_none() {

@@ -2,34 +2,24 @@
 //! is wrong with and that do not say what.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use futures::future::join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{Event, Pod};
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use kube::api::ListParams;
-use kube::{Api, Client, ResourceExt};
-use muster_api::Reason;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::jiff::Timestamp;
+use kube::{Client, ResourceExt};
 use muster_api::cluster::EtcdCluster;
 use muster_api::names::Names;
 use muster_api::workload::replicas;
 
 use super::ClaimView;
 use crate::k8s::conditions::{READY, previous};
+use crate::k8s::diagnose::read::{Events, of_pod};
 use crate::k8s::diagnose::{Obstacle, event, pod};
-use crate::k8s::error::{named, said};
+use crate::k8s::error::named;
 
 #[cfg(test)]
 mod tests;
-
-/// Age at which a pod should have a volume and a sandbox.
-const SET_UP: SignedDuration = SignedDuration::from_secs(4);
-/// Longest wait for Events: without them a sentence is poorer, and nothing else.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// The number of Events that are read of an object. Everybody may write more.
-const MOST: u32 = 100;
 
 /// The objects that the obstacles of a cluster are told from.
 pub(super) struct Sight<'a> {
@@ -69,7 +59,15 @@ impl Sight<'_> {
         match pod.metadata.deletion_timestamp {
             Some(_) => pod::stuck(pod, self.now),
             None if pod::is_ready(pod) => None,
-            None => of_pod(events, pod, claim, self.now).await,
+            None => {
+                of_pod(
+                    events,
+                    pod,
+                    claim.map(|pvc| (pvc.name.as_str(), pvc.uid.as_str())),
+                    self.now,
+                )
+                .await
+            }
         }
     }
 
@@ -80,87 +78,5 @@ impl Sight<'_> {
             "True" => self.now,
             _ => ready.last_transition_time.0,
         })
-    }
-}
-
-/// Reads the obstacle that keeps a Job from having a pod, or its newest pod from running.
-pub(crate) async fn of_job(
-    client: &Client,
-    namespace: &str,
-    job: &Job,
-    newest: Option<&Pod>,
-    now: Timestamp,
-) -> Option<Obstacle> {
-    let events = Events::new(client, namespace, named(job));
-    match newest {
-        Some(pod) => of_pod(&events, pod, None, now).await,
-        None if is_new(job, now) => None,
-        None => event::no_pod_of_job(&events.of(job.uid()).await),
-    }
-}
-
-/// Reads the obstacle of a pod that is not ready. `claim` is its volume claim, if that has no volume.
-async fn of_pod(events: &Events, pod: &Pod, claim: Option<&ClaimView>, now: Timestamp) -> Option<Obstacle> {
-    let told = pod::obstacle(pod, now);
-    match &told {
-        Some(image) if pod::lacks_cause(image) => {
-            return event::not_pulled(&events.of(pod.uid()).await).or(told);
-        }
-        Some(other) if other.reason != Reason::Unschedulable => return told,
-        None if !pod::waits(pod) || is_new(pod, now) => return None,
-        _ => {}
-    }
-    let being_set_up = pod::is_being_set_up(pod);
-    if being_set_up {
-        // Without its volume a pod gets no node, and the scheduler does not know why it has none.
-        let unprovisioned = match claim {
-            Some(claim) => {
-                let events = events.of(Some(claim.uid.clone())).await;
-                event::not_provisioned(&events, &claim.name, now)
-            }
-            None => None,
-        };
-        if let Some(obstacle) = unprovisioned.or(told) {
-            return Some(obstacle);
-        }
-    }
-    let events = events.of(pod.uid()).await;
-    let not_set_up = || event::not_set_up(&events, now).filter(|_| being_set_up);
-    event::not_pulled(&events).or_else(not_set_up)
-}
-
-fn is_new(object: &impl ResourceExt, now: Timestamp) -> bool {
-    let created = object.creation_timestamp();
-    created.is_some_and(|created| now.duration_since(created.0) < SET_UP)
-}
-
-/// The Events of the cluster's namespace.
-pub(super) struct Events {
-    api: Api<Event>,
-    /// The cluster's name, for logs.
-    cluster: String,
-}
-
-impl Events {
-    pub(super) fn new(client: &Client, namespace: &str, cluster: String) -> Self {
-        Self {
-            api: Api::namespaced(client.clone(), namespace),
-            cluster,
-        }
-    }
-
-    /// Reads the Events of an object. One of progress ends what an earlier one tells of, so all types are read.
-    pub(super) async fn of(&self, uid: Option<String>) -> Vec<Event> {
-        let Some(uid) = uid else { return Vec::new() };
-        let of_object = ListParams::default()
-            .fields(&format!("involvedObject.uid={uid}"))
-            .limit(MOST);
-        let problem = match tokio::time::timeout(PATIENCE, self.api.list(&of_object)).await {
-            Ok(Ok(events)) => return events.items,
-            Ok(Err(error)) => said(&error),
-            Err(_) => "no answer in time".to_owned(),
-        };
-        tracing::debug!(cluster = self.cluster, problem, "Events cannot be read");
-        Vec::new()
     }
 }

@@ -1,6 +1,7 @@
 //! The volume claims of a cluster, by their metadata. Client required for [`read`].
 
 use futures::future::try_join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::api::{ListParams, PartialObjectMeta};
@@ -118,6 +119,13 @@ fn unseen(claims: &[ClaimView], pods: &[PodView], all: bool) -> impl Iterator<It
     let ready = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.ready);
     let seen = |seat: &u32| claims.iter().any(|claim| claim.seat == *seat);
     (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || ready(seat)))
+}
+
+/// True if the StatefulSet made the claim. No other StatefulSet of its name can have been there at that time.
+pub(crate) fn was_made_by(set: &StatefulSet, claim: &ClaimView) -> bool {
+    let (set, claimed) = (&set.metadata.creation_timestamp, &claim.created);
+    let both = set.as_ref().zip(claimed.as_ref());
+    both.is_some_and(|(set, claim)| set <= claim)
 }
 
 #[cfg(test)]

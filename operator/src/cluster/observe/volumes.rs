@@ -6,13 +6,15 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Api, Client, ResourceExt};
-use muster_api::cluster::EtcdCluster;
+use muster_api::bounds::DEFAULT_VOLUME_SIZE;
+use muster_api::cluster::{EtcdCluster, Storage};
 use muster_api::quantity;
 
 use super::ClaimView;
-use super::obstacles::Events;
-use crate::cluster::plan::pvc_expansion;
+use crate::cluster::observe::pvcs;
+use crate::cluster::observe::stateful_set::template_size;
 use crate::k8s::diagnose::event;
+use crate::k8s::diagnose::read::Events;
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::lenient::Readable;
 
@@ -71,16 +73,14 @@ pub(super) async fn read(
     set: Option<&StatefulSet>,
     claims: &mut [ClaimView],
 ) -> Result<(), ReconcileError> {
-    let Some(wanted) = pvc_expansion::wanted(&cluster.spec.storage) else {
+    let Some(wanted) = wanted_bytes(&cluster.spec.storage) else {
         return Ok(());
     };
     let namespace = cluster.namespace().unwrap_or_default();
     let api: Api<Readable<PersistentVolumeClaim>> = Api::namespaced(client.clone(), &namespace);
     let events = Events::new(client, &namespace, named(cluster));
     let (api, events) = (&api, &events);
-    let unsure = claims
-        .iter_mut()
-        .filter(|claim| pvc_expansion::may_be_small(claim, set, wanted));
+    let unsure = claims.iter_mut().filter(|claim| may_be_small(claim, set, wanted));
     let reads = unsure.map(|claim| async move {
         let whole = api.get_opt(&claim.name).await?;
         claim.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
@@ -96,6 +96,23 @@ pub(super) async fn read(
     });
     let done: Result<Vec<()>, kube::Error> = try_join_all(reads).await;
     done.map(drop).map_err(ReconcileError::reading("volume claims"))
+}
+
+/// The bytes that each volume is to have; none if there are no volumes.
+pub(crate) fn wanted_bytes(storage: &Storage) -> Option<f64> {
+    let size = storage.size.as_deref().unwrap_or(DEFAULT_VOLUME_SIZE);
+    quantity(size).filter(|_| storage.ephemeral.is_none())
+}
+
+/// True if the volume of a claim may have less than `wanted`, for all that is known without reading the whole claim. While
+/// there is no StatefulSet, nobody asks.
+pub(crate) fn may_be_small(claim: &ClaimView, set: Option<&StatefulSet>, wanted: f64) -> bool {
+    let Some(set) = set.filter(|_| claim.bound && !claim.deleted) else {
+        return false;
+    };
+    let enough = |size: Option<f64>| size.is_some_and(|size| size >= wanted);
+    let made_so = || pvcs::was_made_by(set, claim) && enough(template_size(set));
+    !(enough(claim.noted_size) || made_so())
 }
 
 #[cfg(test)]

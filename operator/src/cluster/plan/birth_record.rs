@@ -3,7 +3,7 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::{BirthRecord, Founding, key};
+use muster_api::birth::{BirthRecord, key};
 use muster_api::id::HexId;
 use muster_api::names::CLUSTER_LABEL;
 use muster_api::status::EtcdClusterStatus;
@@ -128,47 +128,16 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
     )
 }
 
-/// Keys of the birth record to write; one without a value is removed.
-pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
-
-/// The mistake in a record that agents cannot read.
-pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
-    let data = record.data.clone().unwrap_or_default();
-    BirthRecord::from_data(&data).err().map(|error| error.to_string())
-}
-
-/// The seat that has claimed to found, as long as the cluster is not known to have served: nobody has joined then.
-pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> Option<u32> {
-    let data = record?.data.clone().unwrap_or_default();
-    match BirthRecord::from_data(&data).ok()?.effective().phase {
-        Founding::Claimed(claim) if cluster_id.is_none() => Some(claim.seat),
-        _ => None,
-    }
-}
-
-/// The cluster that a person has given up, while no other one has taken its place.
-pub(crate) fn given_up(record: Option<&ConfigMap>) -> Option<HexId> {
-    let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
-    record.abandoned.filter(|_| record.is_given_up())
-}
-
-/// True if the etcd cluster may exist already.
-pub(crate) fn may_be_formed(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> bool {
-    let unclaimed = |record: &ConfigMap| {
-        let data = record.data.clone().unwrap_or_default();
-        BirthRecord::from_data(&data).is_ok_and(|record| record.effective().cluster_id().is_none())
-    };
-    cluster_id.is_some() || !record.is_some_and(unclaimed)
-}
-
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
     use kube::Resource;
+    use muster_api::birth::Founding;
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
 
     use super::*;
     use crate::cluster::build::birth_record;
+    use crate::cluster::observe::birth_record::{damage, may_be_formed};
 
     fn cluster(uid: &str, retention: Retention) -> ValidatedCluster {
         let mut spec = EtcdClusterSpec::of_size(3);

@@ -20,8 +20,9 @@
 use muster_api::status::EtcdClusterStatus;
 use muster_api::version::Version;
 
-use self::birth_record::{RecordInput, RecordNotes, RecordStep};
+use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;
+use self::origin::RecordNotes;
 use self::pod_template::Template;
 use self::pvc_expansion::GrowthPlan;
 use self::pvcs::ClaimUpdate;

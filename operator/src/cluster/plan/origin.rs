@@ -2,10 +2,9 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
-use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
 
-use super::birth_record::RecordNotes;
+use crate::cluster::observe::members::without_seat;
 use crate::cluster::spec::ValidatedCluster;
 
 /// The keys that describe one etcd cluster. A record that is opened for another one loses them.
@@ -119,19 +118,14 @@ pub(crate) fn settled(
 /// The number of published members that belong to no seat, while the cluster moves in.
 pub(crate) fn elsewhere(cluster: &ValidatedCluster, published: &EtcdClusterStatus) -> usize {
     if cluster.moving {
-        strangers(&cluster.names, published)
+        without_seat(&cluster.names, published)
     } else {
         0
     }
 }
 
-/// The number of published members that belong to no seat.
-pub(crate) fn strangers(names: &Names, published: &EtcdClusterStatus) -> usize {
-    let members = published.members.iter();
-    members
-        .filter(|member| names.seat_of_peer_url(&member.peer_url).is_none())
-        .count()
-}
+/// Keys of the birth record to write; one without a value is removed.
+pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
 
 #[cfg(test)]
 mod tests {

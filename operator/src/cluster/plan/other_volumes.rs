@@ -5,12 +5,12 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-use super::takeover;
+use crate::cluster::observe::stateful_set;
 use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
 
 /// The sentence about a StatefulSet that makes such volumes; none if it does not.
 pub(crate) fn outdated(cluster: &ValidatedCluster, set: &StatefulSet) -> Option<String> {
-    let (there, wanted) = (takeover::claim(set.spec.as_ref()?)?, cluster.claim.as_ref()?);
+    let (there, wanted) = (stateful_set::pvc_template(set.spec.as_ref()?)?, cluster.claim.as_ref()?);
     (!there.can_become(wanted)).then(|| {
         format!(
             "Volumes are made with {}, and spec.storage asks for {}. To change them, give one seat after the other an empty one: kubectl muster replace {} SEAT.",

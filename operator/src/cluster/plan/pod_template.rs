@@ -8,8 +8,6 @@
 //! A template that somebody else has changed is replaced by the one that it was, in whatever is written next. It comes
 //! from the revision that Kubernetes keeps for the pods, so that they stay; without one the template is built anew.
 
-use std::borrow::Cow;
-
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use kube::ResourceExt;
@@ -18,11 +16,11 @@ use muster_api::status::SeatStatus;
 use muster_api::workload::{self, AGENT_IMAGE, POD_PLAN};
 
 use super::size::SizePlan;
-use crate::cluster::build::pod::AGENT;
-use crate::cluster::desired::version;
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::stateful_set::{self, written_last};
 use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::managed_fields::others_in_template;
+use crate::k8s::template::AGENT;
 use crate::k8s::template_digest;
 
 /// A pod template, and what it was built from.
@@ -89,7 +87,7 @@ fn of_set(
     let version = if same_plan {
         valid.version.to_string()
     } else {
-        version::template(live)?.to_string()
+        stateful_set::template_version(live)?.to_string()
     };
     let pod = written_last(live, former)?.into_owned();
     ((same_plan && !renewed) || resizes).then_some(Template {
@@ -98,17 +96,6 @@ fn of_set(
         version,
         agent: annotation(AGENT_IMAGE),
     })
-}
-
-/// The template as the operator wrote it last; none if somebody has changed it, and no revision has what it was.
-pub(crate) fn written_last<'a>(
-    live: &'a StatefulSet,
-    former: Option<&ControllerRevision>,
-) -> Option<Cow<'a, PodTemplateSpec>> {
-    match template_digest::changed_from(live) {
-        None => Some(Cow::Borrowed(&live.spec.as_ref()?.template)),
-        Some(_) => Some(Cow::Owned(template_digest::template(former?)?)),
-    }
 }
 
 /// True if the template was built with this image of the agent. What it says itself counts only where that was not

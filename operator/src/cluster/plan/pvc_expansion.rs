@@ -10,15 +10,12 @@
 //! pods that are not ready do not wait, since a full disk may be the cause. Claims are asked for more only if the cluster
 //! has used them.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
-use muster_api::Reason;
-use muster_api::bounds::DEFAULT_VOLUME_SIZE;
-use muster_api::cluster::Storage;
-use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
+use muster_api::{Reason, quantity};
 
 use super::size::SizePlan;
-use super::{pvcs, size_input, takeover};
+use super::{pvcs, size_input};
+use crate::cluster::observe::volumes::may_be_small;
 use crate::cluster::observe::{ClaimView, ObservedCluster, VolumeView};
 use crate::cluster::spec::ValidatedCluster;
 
@@ -67,28 +64,6 @@ impl SmallVolumes {
             size: size.clone(),
         }
     }
-}
-
-/// The bytes that each volume is to have; none if there are no volumes.
-pub(crate) fn wanted(storage: &Storage) -> Option<f64> {
-    let size = storage.size.as_deref().unwrap_or(DEFAULT_VOLUME_SIZE);
-    quantity(size).filter(|_| storage.ephemeral.is_none())
-}
-
-/// True if the volume of a claim may have less than `wanted`, for all that is known without reading the whole claim. While
-/// there is no StatefulSet, nobody asks.
-pub(crate) fn may_be_small(claim: &ClaimView, set: Option<&StatefulSet>, wanted: f64) -> bool {
-    let Some(set) = set.filter(|_| claim.bound && !claim.deleted) else {
-        return false;
-    };
-    let enough = |size: Option<f64>| size.is_some_and(|size| size >= wanted);
-    let made_so = || pvcs::was_made_by(set, claim) && enough(template_size(set));
-    !(enough(claim.noted_size) || made_so())
-}
-
-/// The bytes that a StatefulSet's own claims ask for.
-pub(crate) fn template_size(set: &StatefulSet) -> Option<f64> {
-    quantity(&takeover::claim(set.spec.as_ref()?)?.size)
 }
 
 /// Plans the growth of the volumes whose seats are wanted; of a hibernating cluster those of its members.

@@ -10,13 +10,13 @@
 //! collides with the scheduler's choice of a node for the volume. The operator writes to bound claims only, after that
 //! choice.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::cluster::Retention;
 use muster_api::id::HexId;
 use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 
+use crate::cluster::observe::pvcs::was_made_by;
 use crate::cluster::observe::{ClaimView, ObservedCluster};
 use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::ownership;
@@ -134,15 +134,9 @@ impl Marks<'_> {
     }
 }
 
-/// True if the StatefulSet made the claim. No other StatefulSet of its name can have been there at that time.
-pub(super) fn was_made_by(set: &StatefulSet, claim: &ClaimView) -> bool {
-    let (set, claimed) = (&set.metadata.creation_timestamp, &claim.created);
-    let both = set.as_ref().zip(claimed.as_ref());
-    both.is_some_and(|(set, claim)| set <= claim)
-}
-
 #[cfg(test)]
 mod tests {
+    use k8s_openapi::api::apps::v1::StatefulSet;
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};

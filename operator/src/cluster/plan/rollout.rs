@@ -20,8 +20,10 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase};
 
+use super::origin;
 use super::size::{SizePlan, SizeStep};
-use super::{birth_record, origin};
+use crate::cluster::observe::birth_record::{founder, may_be_formed};
+use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::spec::ValidatedCluster;
 
@@ -77,14 +79,14 @@ pub(crate) enum DataInPods {
 
 impl DataInPods {
     fn of(record: Option<&ConfigMap>, published: &EtcdClusterStatus, cluster: &ValidatedCluster) -> Self {
-        if cluster.claim.is_some() || !birth_record::may_be_formed(record, published.cluster_id) {
+        if cluster.claim.is_some() || !may_be_formed(record, published.cluster_id) {
             return Self::None;
         }
-        let given_up = birth_record::given_up(record);
+        let given_up = crate::cluster::observe::birth_record::given_up(record);
         if given_up.is_some() && published.cluster_id.is_none_or(|id| Some(id) == given_up) {
             return Self::None;
         }
-        let Some(founder) = birth_record::founder(record, published.cluster_id) else {
+        let Some(founder) = founder(record, published.cluster_id) else {
             return Self::Any;
         };
         // An etcd that never served has founded nothing yet, and its agent gives the claim back before the pod ends.
@@ -159,13 +161,6 @@ pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
             .hold()
             .filter(|_| may_evict && input.whole() && !input.outdated().is_empty()),
     }
-}
-
-/// The revision of a StatefulSet's present template; none while Kubernetes computes it.
-pub(crate) fn revision(set: &StatefulSet) -> Option<&str> {
-    let status = set.status.as_ref();
-    let current = status.filter(|status| status.observed_generation == set.metadata.generation)?;
-    current.update_revision.as_deref()
 }
 
 impl<'a> RolloutInput<'a> {

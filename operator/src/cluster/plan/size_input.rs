@@ -9,8 +9,8 @@ use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
 use muster_api::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrink};
 
-use super::birth_record;
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::{managed_fields, ownership};
 
@@ -94,7 +94,7 @@ pub(crate) fn size_input(
         reverts: cluster.scale_policy == StatefulSetScalePolicy::Revert,
         set,
         moving: cluster.moving,
-        formed: birth_record::may_be_formed(observed.record.as_ref(), published.cluster_id),
+        formed: may_be_formed(observed.record.as_ref(), published.cluster_id),
         members: member_seats(names, &published.members),
         voters: voter_seats(names, &published.members),
         // An entry without its pod is of the past.

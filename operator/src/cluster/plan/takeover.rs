@@ -5,12 +5,12 @@
 //! is taken over as it is if its name, its labels and its birth record say that it is the cluster's. What Kubernetes
 //! never changes of a StatefulSet must fit, and is looked at before anything is written.
 
-use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::names::CLAIM_TEMPLATE;
 
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::stateful_set::pvc_template;
 use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
 use crate::k8s::ownership::{self, Blocked};
 
@@ -40,7 +40,7 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidatedCluster) -> R
 fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedCluster) -> Option<String> {
     let (names, spec) = (&cluster.names, set.spec.as_ref()?);
     let selector = spec.selector.match_labels.clone().unwrap_or_default();
-    let remedy = match claim(spec) {
+    let remedy = match pvc_template(spec) {
         Some(_) => "Delete it, which stops its pods: it is made again, over the same volumes",
         None => {
             "Its data is in its pods, so do not delete it: back it up, and restore it into an EtcdCluster with another name"
@@ -67,7 +67,7 @@ fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedClu
             names.birth_record()
         ));
     }
-    let claim = claim(spec);
+    let claim = pvc_template(spec);
     let same = match (&claim, &cluster.claim) {
         (Some(there), Some(wanted)) => there.can_become(wanted),
         (there, wanted) => there == wanted,
@@ -77,22 +77,6 @@ fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedClu
             "it has other storage than the spec, and Kubernetes does not change that. Delete this EtcdCluster, which owns nothing yet, and create it with {}",
             storage(claim.as_ref())
         )
-    })
-}
-
-/// The volume claims that a StatefulSet makes for its seats.
-pub(crate) fn claim(spec: &StatefulSetSpec) -> Option<ClaimPlan> {
-    let templates = spec.volume_claim_templates.iter().flatten();
-    let data = |claim: &&PersistentVolumeClaim| claim.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
-    let template = templates.into_iter().find(data)?;
-    let spec = template.spec.as_ref()?;
-    let requests = spec
-        .resources
-        .as_ref()
-        .and_then(|resources| resources.requests.as_ref());
-    Some(ClaimPlan {
-        size: requests?.get("storage")?.0.clone(),
-        class: spec.storage_class_name.clone(),
     })
 }
 

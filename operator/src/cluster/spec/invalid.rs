@@ -1,14 +1,15 @@
 //! Reasons for which a spec cannot be built, in sentences for the person who wrote it.
 
+use std::fmt;
+
 use muster_api::bounds::MAX_SIZE;
 use muster_api::names::MAX_NAME_LENGTH;
 use muster_api::options::OptionError;
 use muster_api::tls::TlsError;
+use muster_api::transport::Transport;
 use muster_api::version::{Version, VersionError};
 use muster_api::window::WindowError;
 use muster_api::workload::VERSION;
-
-use crate::cluster::desired::tls::{Jump, Unsaid};
 
 /// A reason why a spec cannot be built.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -108,10 +109,10 @@ pub(crate) enum Invalid {
     Tls(#[from] TlsError),
     /// The members are reached in other ways than the spec says, and there is a step in between.
     #[error("{0}")]
-    Transport(Jump),
+    Transport(TransportSkip),
     /// Nothing says how the members of the data are reached.
     #[error("{0}")]
-    Unsaid(Unsaid),
+    UnknownTransport(UnknownTransport),
     /// etcd knows agents by their certificates.
     #[error(
         "spec.auth.enabled needs TLS for all clients: set it to false, or set spec.tls to a mode other than Disabled and without plaintextClients"
@@ -120,4 +121,38 @@ pub(crate) enum Invalid {
     /// The EtcdCluster has no name, namespace or UID yet.
     #[error("the EtcdCluster has not been stored")]
     Unstored,
+}
+
+/// A spec without `tls` for data of which nothing says whether its members use it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct UnknownTransport;
+
+impl fmt::Display for UnknownTransport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(
+            "there are volumes with a cluster's data, and neither a StatefulSet nor a birth record says whether its members use TLS, without which they would not find each other: set spec.tls to {mode: Auto} if they do, or to {mode: Disabled}",
+        )
+    }
+}
+
+/// A spec that asks for two steps at once, or for one that needs pods.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct TransportSkip {
+    pub(crate) from: Transport,
+}
+
+impl fmt::Display for TransportSkip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.from {
+            Transport::Plain => {
+                "members and clients use plain text: set spec.tls.plaintextClients to Accepted first, and remove it when all clients use TLS"
+            }
+            Transport::Both => {
+                "members may be reached over TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when the cluster runs"
+            }
+            Transport::Tls => {
+                "members and clients use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when all clients use plain text"
+            }
+        })
+    }
 }

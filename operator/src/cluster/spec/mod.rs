@@ -5,15 +5,12 @@
 //! with the running cluster shows.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
-use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
-use muster_api::HexId;
 use muster_api::auth::AuthWish;
 use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::cluster::{
@@ -23,29 +20,28 @@ use muster_api::defragmentation::Defragmentation;
 use muster_api::migration::Migration;
 use muster_api::names::{MAX_NAME_LENGTH, Names, RENEW_AUTHORITY};
 use muster_api::network::Network;
-use muster_api::options;
-use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate};
-use muster_api::tls::{IssuerRef, RotationHold, SecretNames, Tls};
+use muster_api::tls::Tls;
 use muster_api::transport::Transport;
 use muster_api::version::{self, Version, VersionError};
+use muster_api::{HexId, options, quantity};
 use serde::Serialize;
 
 use crate::cli::AGENT_IMAGE;
 use crate::cluster::desired::tls::{Reached, TransportPlan};
 use crate::cluster::desired::version::{VersionPlan, Written};
 use crate::cluster::observe::format_v1;
-use crate::k8s::ownership::Claimant;
-use crate::k8s::ownership::controller;
+use crate::k8s::ownership::{Claimant, controller};
 use crate::k8s::platform::Users;
 use crate::k8s::template_digest::digest;
+use crate::pki::settings::TlsPlan;
 use crate::pki::{CLOCKS, Noted, later, longest_pause};
 
 pub(crate) use invalid::Invalid;
 
 mod additions;
-mod invalid;
+pub(crate) mod invalid;
 mod migration;
 mod network;
 #[cfg(test)]
@@ -160,32 +156,6 @@ pub(crate) struct PodPlan {
     pub(crate) tls_optional: bool,
 }
 
-/// The part of a cluster's certificates that its spec decides.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct TlsPlan {
-    /// Further DNS names of the server.
-    pub(crate) hosts: Vec<String>,
-    /// Further addresses of the server.
-    pub(crate) addresses: Vec<IpAddr>,
-    /// The life of a certificate.
-    pub(crate) life: Duration,
-    /// The last wish for another authority.
-    pub(crate) renewal: Option<String>,
-    pub(crate) maker: CertificateMaker,
-    /// The step before which a CA rotation waits.
-    pub(crate) hold: Option<RotationHold>,
-}
-
-/// The one who makes a cluster's certificates.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) enum CertificateMaker {
-    Operator,
-    /// cert-manager, with this issuer.
-    CertManager(IssuerRef),
-    /// Somebody who keeps them in these Secrets.
-    Person(SecretNames),
-}
-
 /// A seat's volume claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ClaimPlan {
@@ -215,7 +185,7 @@ pub(crate) fn stored(cluster: &EtcdCluster, written: &Written) -> Result<Validat
     }
     let transport = wanted.tls.as_ref().map(Tls::transport);
     if transport.is_none_or(|transport| written.reached.comes_before(transport)) {
-        wanted.tls = written.reached.unnamed().map_err(Invalid::Unsaid)?;
+        wanted.tls = written.reached.unnamed().map_err(Invalid::UnknownTransport)?;
     }
     let valid = spec(&cluster.name_any(), &wanted)?;
     let mut versions = written.plan(valid.version);

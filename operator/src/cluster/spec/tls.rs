@@ -5,7 +5,8 @@ use muster_api::names::{Certificate, Names};
 use muster_api::tls::{SecretNames, TlsError, TlsMode};
 use muster_api::transport::Transport;
 
-use super::{CertificateMaker, Invalid, TlsPlan};
+use super::Invalid;
+use crate::pki::settings::{CertificateMaker, TlsPlan};
 
 /// Checks the wish for authentication.
 ///

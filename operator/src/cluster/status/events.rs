@@ -3,14 +3,15 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::runtime::events::{Event, EventType};
 use muster_api::cluster::EtcdCluster;
-use muster_api::reasons::{Place, Reason};
+use muster_api::reasons::Reason;
 
 use crate::cluster::plan::size::{SizePlan, SizeStep};
-use crate::k8s::conditions::CA_ROTATION;
 use crate::k8s::conditions::{
-    AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, NOT_RESTORED, PAUSED, QUORUM_LOST, READY,
-    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+    AGENTS_OUTDATED, CA_ROTATION, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, NOT_RESTORED, PAUSED,
+    QUORUM_LOST, READY, SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
+    previous,
 };
+use crate::k8s::events::{event, named_event};
 
 /// Conditions whose beginning is worth an Event.
 const NOTED: &[(&str, EventType)] = &[
@@ -82,23 +83,6 @@ pub(crate) fn of_size(plan: &SizePlan) -> Vec<Event> {
     );
     let step = (!waits).then(|| event(type_, plan.step.reason(), &plan.why));
     adopted.into_iter().chain(step).collect()
-}
-
-/// An Event about the EtcdCluster.
-pub(crate) fn event(type_: EventType, reason: Reason, note: &str) -> Event {
-    debug_assert!(reason.places().contains(&Place::OperatorEvent), "{reason} in an Event");
-    named_event(type_, reason.name(), note)
-}
-
-/// An Event with the reason of a condition, which is from the same table.
-fn named_event(type_: EventType, reason: &str, note: &str) -> Event {
-    Event {
-        type_,
-        reason: reason.to_owned(),
-        note: Some(muster_api::event_note(note)),
-        action: "Reconcile".to_owned(),
-        secondary: None,
-    }
 }
 
 #[cfg(test)]

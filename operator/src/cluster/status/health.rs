@@ -9,13 +9,13 @@ use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhas
 
 use self::trouble::Trouble;
 use crate::cluster::desired::version;
+use crate::cluster::observe::birth_record::damage;
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::plan::Plan;
-use crate::cluster::plan::birth_record::{self, RecordStep};
+use crate::cluster::plan::birth_record::RecordStep;
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
-use crate::cluster::plan::{origin, other_volumes};
+use crate::cluster::plan::{Plan, origin, other_volumes};
 use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
 use crate::k8s::diagnose::Obstacle;
@@ -183,7 +183,7 @@ impl<'a> HealthInput<'a> {
             outdated: set.map_or(0, |set| plan.rollout.outdated(set)),
             unseen: set.is_some_and(|set| plan.rollout.is_unseen(set)),
             record_missing: plan.record == RecordStep::Missing,
-            record_damage: observed.record.as_ref().and_then(birth_record::damage),
+            record_damage: observed.record.as_ref().and_then(damage),
             obstacles: &observed.obstacles,
             refusal: None,
             awaited_snapshot: None,

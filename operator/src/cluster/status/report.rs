@@ -12,13 +12,13 @@ use serde_json::json;
 use tracing::Level;
 
 use super::{Outcome, is_current, render, render_unreadable};
-use crate::cluster::apply::apply_status;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::Release;
 use crate::cluster::status::events;
 use crate::k8s::conditions::{BACKED_UP, STALLED};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::{ReconcileError, named};
+use crate::k8s::patch::apply_status;
 use crate::runtime::context::Context;
 
 /// Writes the status if it says something new, and Events about conditions that began.
@@ -36,7 +36,7 @@ pub(crate) async fn report(
     let is_new = source != observed.published().restored_from && !super::origin::is_inherited(observed.record.as_ref());
     if let Some(source) = source.filter(|_| is_new) {
         let note = format!("The cluster started from {}.", source.describe());
-        let event = events::event(EventType::Normal, Reason::Restored, &note);
+        let event = crate::k8s::events::event(EventType::Normal, Reason::Restored, &note);
         log(&named(&observed.cluster), &event, Level::INFO);
         context.events.publish(&observed.cluster, &[event]).await;
     }

@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 
 use super::places::{argument, entries, filled, lasting_place, place};
 use super::{RELEASE, documents, text};
-use crate::cluster::build::pod::value;
 use crate::generate::operator::{Installation, NAMESPACES, labels};
 use crate::generate::yaml;
+use crate::k8s::container::value;
 
 /// Fields of the pod, each with the value that fills it.
 const OF_POD: &[(&str, &str)] = &[

@@ -15,6 +15,7 @@ use muster_api::Reason;
 pub(crate) mod event;
 mod message;
 pub(crate) mod pod;
+pub(crate) mod read;
 pub(crate) mod silence;
 
 /// An obstacle that keeps a pod from running.

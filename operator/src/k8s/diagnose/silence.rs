@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 
 use super::pod::{condition_is, containers, is_ready, last_end, unready_since};
-use crate::cluster::build::pod::AGENT;
+use crate::k8s::template::AGENT;
 
 /// A time in which nobody reports on a seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,9 +1,12 @@
 //! The pods that a spec makes.
 
 use k8s_openapi::api::core::v1::LocalObjectReference;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::cluster::{AgentSettings, EtcdClusterSpec};
 
 use super::*;
+use crate::k8s::container::USER;
+use crate::k8s::platform::Users;
 
 /// The agent container's resources, and the fingerprint that decides about restarts.
 fn agent_of(agent: Option<AgentSettings>) -> (ResourceRequirements, String) {

@@ -7,9 +7,9 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
 
-use super::field_selector;
 use crate::cluster::build::root_password;
 use crate::cluster::spec::ValidatedCluster;
+use crate::k8s::container::field_selector;
 use crate::pki::key;
 
 pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {

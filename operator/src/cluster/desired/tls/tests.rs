@@ -296,7 +296,7 @@ fn without_a_template_the_record_says_how_members_are_reached_and_then_their_url
         assert_eq!(by(None, &published.members), Reached::ByRecord(kind));
     }
     assert_eq!(by(None, &[]), Reached::Unknown);
-    assert_eq!(Reached::Unknown.unnamed(), Err(Unsaid));
+    assert_eq!(Reached::Unknown.unnamed(), Err(UnknownTransport));
     assert_eq!(
         Reached::of(None, None, None, &[], true, false),
         Reached::default(),

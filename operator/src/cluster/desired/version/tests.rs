@@ -8,6 +8,7 @@ use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
 use muster_api::id::HexId;
 use muster_api::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::version::DEFAULT;
+use muster_api::workload::VERSION;
 use serde_json::json;
 
 use super::*;

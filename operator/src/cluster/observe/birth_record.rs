@@ -1,0 +1,35 @@
+//! Facts read from a cluster's birth record.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::birth::{BirthRecord, Founding};
+use muster_api::id::HexId;
+
+/// The mistake in a record that agents cannot read.
+pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
+    let data = record.data.clone().unwrap_or_default();
+    BirthRecord::from_data(&data).err().map(|error| error.to_string())
+}
+
+/// The seat that has claimed to found, as long as the cluster is not known to have served: nobody has joined then.
+pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> Option<u32> {
+    let data = record?.data.clone().unwrap_or_default();
+    match BirthRecord::from_data(&data).ok()?.effective().phase {
+        Founding::Claimed(claim) if cluster_id.is_none() => Some(claim.seat),
+        _ => None,
+    }
+}
+
+/// The cluster that a person has given up, while no other one has taken its place.
+pub(crate) fn given_up(record: Option<&ConfigMap>) -> Option<HexId> {
+    let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
+    record.abandoned.filter(|_| record.is_given_up())
+}
+
+/// True if the etcd cluster may exist already.
+pub(crate) fn may_be_formed(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> bool {
+    let unclaimed = |record: &ConfigMap| {
+        let data = record.data.clone().unwrap_or_default();
+        BirthRecord::from_data(&data).is_ok_and(|record| record.effective().cluster_id().is_none())
+    };
+    cluster_id.is_some() || !record.is_some_and(unclaimed)
+}

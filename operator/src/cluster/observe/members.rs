@@ -1,0 +1,26 @@
+//! Facts read from the members and seats that agents publish in the status.
+
+use muster_api::names::Names;
+use muster_api::status::EtcdClusterStatus;
+use muster_api::version::Version;
+
+use crate::cluster::observe::PodView;
+
+/// The number of published members that belong to no seat.
+pub(crate) fn without_seat(names: &Names, published: &EtcdClusterStatus) -> usize {
+    let members = published.members.iter();
+    members
+        .filter(|member| names.seat_of_peer_url(&member.peer_url).is_none())
+        .count()
+}
+
+/// True unless the pod is known to be no member, so that it has no data.
+pub(crate) fn may_be_member(published: &EtcdClusterStatus, pod: &str) -> bool {
+    published.members.is_empty() || published.members.iter().any(|member| member.name == pod)
+}
+
+/// The version that the pod's agent read from etcd.
+pub(crate) fn reported_version(pod: &PodView, published: &EtcdClusterStatus) -> Option<Version> {
+    let entry = published.seats.iter().find(|entry| entry.name == pod.name)?;
+    entry.version.as_ref()?.parse().ok()
+}

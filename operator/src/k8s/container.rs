@@ -1,0 +1,92 @@
+//! Builders for the parts that etcd pods, backup Jobs and the operator's Deployment share.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{
+    Capabilities, EnvVar, EnvVarSource, ObjectFieldSelector, PodSecurityContext, SeccompProfile, SecurityContext,
+    VolumeMount,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+
+use crate::k8s::platform::Users;
+
+/// The numeric user and group of every process.
+pub(crate) const USER: i64 = 65532;
+
+/// etcd's image names no user but root, so the pod has to name another one, unless the platform does.
+pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
+    let user = match users {
+        Users::OfPod => Some(USER),
+        Users::OfPlatform => None,
+    };
+    PodSecurityContext {
+        run_as_non_root: Some(true),
+        run_as_user: user,
+        run_as_group: user,
+        fs_group: user,
+        fs_group_change_policy: Some("OnRootMismatch".into()),
+        seccomp_profile: Some(SeccompProfile {
+            type_: "RuntimeDefault".into(),
+            ..SeccompProfile::default()
+        }),
+        ..PodSecurityContext::default()
+    }
+}
+
+/// The security context of a container without privileges.
+pub(crate) fn confined() -> SecurityContext {
+    SecurityContext {
+        allow_privilege_escalation: Some(false),
+        read_only_root_filesystem: Some(true),
+        capabilities: Some(Capabilities {
+            drop: Some(vec!["ALL".into()]),
+            add: None,
+        }),
+        ..SecurityContext::default()
+    }
+}
+
+/// Amounts of CPU and memory.
+pub(crate) fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> {
+    [("cpu", cpu), ("memory", memory)]
+        .map(|(resource, quantity)| (resource.to_owned(), Quantity(quantity.to_owned())))
+        .into()
+}
+
+pub(crate) fn mount(name: &str, path: &str, read_only: Option<bool>) -> VolumeMount {
+    VolumeMount {
+        name: name.into(),
+        mount_path: path.into(),
+        read_only,
+        ..VolumeMount::default()
+    }
+}
+
+/// A variable with a fixed value.
+pub(crate) fn value(name: &str, value: &str) -> EnvVar {
+    EnvVar {
+        name: name.into(),
+        value: Some(value.into()),
+        value_from: None,
+    }
+}
+
+/// A variable with a field of the pod.
+pub(crate) fn field(name: &str, path: &str) -> EnvVar {
+    let source = EnvVarSource {
+        field_ref: Some(field_selector(path)),
+        ..EnvVarSource::default()
+    };
+    EnvVar {
+        name: name.into(),
+        value: None,
+        value_from: Some(source),
+    }
+}
+
+pub(crate) fn field_selector(path: &str) -> ObjectFieldSelector {
+    ObjectFieldSelector {
+        field_path: path.into(),
+        api_version: Some("v1".into()),
+    }
+}

@@ -1,0 +1,66 @@
+//! Writes and request parameters that carry the operator's field manager.
+
+use k8s_openapi::api::batch::v1::Job;
+use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions};
+use kube::{Api, Client, ResourceExt};
+use muster_api::names::OPERATOR_MANAGER;
+use serde_json::Value;
+
+use crate::k8s::decode;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Readable;
+
+/// Server-side apply of one writer's part of an EtcdCluster's status.
+pub(crate) async fn apply_status(
+    client: &Client,
+    cluster: &impl ResourceExt,
+    manager: &str,
+    patch: &Value,
+) -> kube::Result<DynamicObject> {
+    let namespace = cluster.namespace().unwrap_or_default();
+    let api = decode::clusters(client, &namespace);
+    let parameters = PatchParams::apply(manager).force();
+    let (name, patch) = (cluster.name_any(), Patch::Apply(patch));
+    let written = api.patch_status(&name, &parameters, &patch).await;
+    written.map(Readable::into_inner)
+}
+
+/// The parameters of a merge patch in the operator's name.
+pub(crate) fn merging() -> PatchParams {
+    PatchParams {
+        field_manager: Some(OPERATOR_MANAGER.into()),
+        ..PatchParams::default()
+    }
+}
+
+/// The condition that only the object of that UID is deleted, and with a resource version only while it has that.
+pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams {
+    DeleteParams {
+        preconditions: Some(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: resource_version.map(str::to_owned),
+        }),
+        ..DeleteParams::default()
+    }
+}
+
+pub(crate) fn as_operator() -> PostParams {
+    PostParams {
+        field_manager: Some(OPERATOR_MANAGER.into()),
+        ..PostParams::default()
+    }
+}
+
+/// Creates a Job. One that is there already is looked at next.
+pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Result<(), ReconcileError> {
+    let jobs: Api<Readable<Job>> = Api::namespaced(client.clone(), namespace);
+    let parameters = PostParams {
+        field_manager: Some(OPERATOR_MANAGER.into()),
+        ..PostParams::default()
+    };
+    let what = format!("create Job {}", job.name_any());
+    match jobs.create(&parameters, &Readable(job)).await {
+        Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),
+        created => created.map(drop).map_err(ReconcileError::writing(what)),
+    }
+}

@@ -1,0 +1,140 @@
+//! A watch stream for any kind, with streaming or paginated lists and a short backoff.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use futures::{Stream, StreamExt, future};
+use kube::runtime::utils::Backoff;
+use kube::runtime::watcher::Event;
+use kube::runtime::{WatchStreamExt, watcher};
+use kube::{Api, Resource};
+use serde::de::DeserializeOwned;
+
+use crate::k8s::response_limits::{PAGE, is_too_long};
+
+/// The pause of a watch that failed so many times in a row. It grows late and little: with the usual pauses, which grow
+/// to half a minute and more, the operator saw nothing for four minutes after ten seconds without API server.
+#[derive(Debug, Default)]
+pub(crate) struct Pause(u32);
+
+impl Iterator for Pause {
+    type Item = Duration;
+
+    fn next(&mut self) -> Option<Duration> {
+        self.0 = self.0.saturating_add(1);
+        // A minute later, the rights or the namespace may be gone for good.
+        Some(if self.0 <= 120 { SHORT } else { SHORT * 10 })
+    }
+}
+
+impl Backoff for Pause {
+    fn reset(&mut self) {
+        self.0 = 0;
+    }
+}
+
+/// The pause after one of the first failures.
+pub(crate) const SHORT: Duration = Duration::from_millis(500);
+
+/// A kind of object that can be watched.
+pub(crate) trait Kind: Clone + Debug + DeserializeOwned + Send + 'static {}
+
+impl<K: Clone + Debug + DeserializeOwned + Send + 'static> Kind for K {}
+
+/// The events of a watch. Its lists come object by object from an API server that can do that, and else in pages; of one
+/// object each, once a page was too long.
+pub(crate) fn events<K>(api: Api<K>, scope: watcher::Config) -> impl Stream<Item = watcher::Result<Event<K>>> + Send
+where
+    K: Resource + Kind,
+{
+    let mut streamed = false;
+    let stream = watcher(api.clone(), scope.clone().streaming_lists()).take_while(move |event| {
+        streamed |= matches!(event, Ok(Event::InitDone));
+        future::ready(!event.as_ref().is_err_and(|error| refuses_to_stream(error, streamed)))
+    });
+    let pages = watcher(api.clone(), scope.clone().page_size(PAGE))
+        .take_while(|event| future::ready(!event.as_ref().is_err_and(|error| is_too_long(error))));
+    let single = watcher(api, scope.page_size(1));
+    stream.chain(pages).chain(single).backoff(Pause::default())
+}
+
+/// True if the API server does not send lists object by object. `streamed` tells if it has done so before.
+pub(crate) fn refuses_to_stream(error: &watcher::Error, streamed: bool) -> bool {
+    match error {
+        // Kubernetes 1.29 to 1.31 and 1.33, as long as nobody changes their feature gates.
+        watcher::Error::WatchStartFailed(kube::Error::Api(status)) => status.is_invalid() || status.code == 400,
+        // An etcd that cannot tell how far its watches are. Code 410 asks for another list.
+        watcher::Error::WatchError(status) => !streamed && status.code != 410,
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::{Request, Response};
+    use k8s_openapi::api::core::v1::ConfigMap;
+    use kube::Client;
+    use kube::client::Body;
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::k8s::lenient::Readable;
+
+    /// Watches ConfigMaps of an API server that gives these answers; returns the events of the first list, and the
+    /// requests.
+    async fn first_list(answers: Vec<Value>) -> (Vec<String>, Vec<String>) {
+        let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+        let api: Api<Readable<ConfigMap>> = Api::all(Client::new(service, "ns"));
+        let mut requests = Vec::new();
+        let answering = async {
+            for answer in answers {
+                let (request, send) = server.next_request().await.unwrap();
+                requests.push(request.uri().to_string());
+                let code = answer["code"].as_u64().unwrap_or(200) as u16;
+                let body = Body::from(format!("{answer}\n").into_bytes());
+                send.send_response(Response::builder().status(code).body(body).unwrap());
+            }
+            future::pending::<()>().await
+        };
+        let mut told = Vec::new();
+        let listing = async {
+            let mut events = std::pin::pin!(events(api, watcher::Config::default()));
+            while let Some(event) = events.next().await {
+                let event = event.map_or_else(|error| error.to_string(), |event| event.to_string());
+                told.push(event.clone());
+                if event == "InitDone" {
+                    break;
+                }
+            }
+        };
+        tokio::select! {
+            () = answering => {}
+            () = listing => {}
+        }
+        (told, requests)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_list_comes_in_pages_from_an_api_server_that_sends_no_streams() {
+        let list = json!({ "metadata": { "resourceVersion": "1" }, "items": [{ "metadata": { "name": "db" } }] });
+        let refusal = json!({ "kind": "Status", "status": "Failure", "reason": "Invalid", "code": 422 });
+        let (events, requests) = first_list(vec![refusal, list.clone()]).await;
+        assert_eq!(events, ["Init", "InitApply(db)", "InitDone"]);
+        assert!(requests[0].contains("sendInitialEvents=true"), "{requests:?}");
+        assert!(requests[1].contains("limit=25"), "{requests:?}");
+        // An API server whose etcd does not tell how far its watches are says so in the stream.
+        let status = json!({ "kind": "Status", "status": "Failure", "reason": "InternalError", "code": 500 });
+        let (events, _) = first_list(vec![json!({ "type": "ERROR", "object": status }), list]).await;
+        assert_eq!(events, ["Init", "Init", "InitApply(db)", "InitDone"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failure_that_passes_does_not_end_the_streams() {
+        let busy = json!({ "kind": "Status", "status": "Failure", "reason": "TooManyRequests", "code": 429 });
+        let end = json!({ "type": "BOOKMARK", "object": { "kind": "ConfigMap", "apiVersion": "v1", "metadata": {
+            "resourceVersion": "1", "annotations": { "k8s.io/initial-events-end": "true" } } } });
+        let (events, requests) = first_list(vec![busy, end]).await;
+        assert_eq!(events.last().unwrap(), "InitDone", "{events:?}");
+        assert!(requests[1].contains("sendInitialEvents=true"), "{requests:?}");
+    }
+}
