@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 use crate::backup;
 use crate::cli::Settings;
 use crate::cluster::controller;
+use crate::cluster::state::ControllerState;
 use crate::k8s::error::said;
 use crate::k8s::events::EventRecorder;
 use crate::k8s::platform::{Platform, Users};
@@ -163,8 +164,8 @@ async fn lead(
         named => named.iter().map(|name| Some(name.as_str())).collect(),
     };
     // Each namespace has watches and a memory of its own: a watch that begins anew replaces all that is known.
-    let contexts = scopes.iter().map(|_| {
-        Arc::new(Context {
+    let states = scopes.iter().map(|_| {
+        Arc::new(ControllerState::new(Arc::new(Context {
             events: EventRecorder::new(clients.requests.clone(), &settings.identity),
             client: clients.requests.clone(),
             agent_image: settings.agent_image.clone(),
@@ -172,23 +173,15 @@ async fn lead(
             users,
             domain: settings.cluster_domain(),
             vitals: vitals.clone(),
-            failures: Default::default(),
-            backup_failures: Default::default(),
-            waits: Default::default(),
-            refusals: Default::default(),
-            missed_pods: Default::default(),
-            put_backs: Default::default(),
-            watched: Default::default(),
-            turns: Default::default(),
-        })
+        })))
     });
-    let contexts: Vec<Arc<Context>> = contexts.collect();
-    vitals.begin_term(contexts.iter().map(|context| &context.watched));
-    let work = join_all(contexts.into_iter().zip(scopes).map(|(context, namespace)| {
+    let states: Vec<Arc<ControllerState>> = states.collect();
+    vitals.begin_term(states.iter().map(|state| &state.cache));
+    let work = join_all(states.into_iter().zip(scopes).map(|(state, namespace)| {
         let (watches, stop_backups) = (clients.watches.clone(), stopped(stop.clone()));
-        let backups = backup::controller::run(context.clone(), watches.clone(), namespace, stop_backups);
+        let backups = backup::controller::run(state.context.clone(), watches.clone(), namespace, stop_backups);
         join(
-            controller::run(context, watches, namespace, stopped(stop.clone())),
+            controller::run(state, watches, namespace, stopped(stop.clone())),
             backups,
         )
     }));

@@ -29,11 +29,20 @@ use super::feed::{BackupFeed, Generations, ObjectPlace, place};
 use super::{BackupKey, ScheduleKey, reconcile, revive, schedule};
 use crate::k8s::error::{ReconcileError, named};
 use crate::runtime::context::Context;
+use crate::runtime::per_object::PerObject;
+use crate::runtime::retry::Backoff;
 
 /// Backups, and schedules, that are looked at at a time. Clusters come first.
 const AT_A_TIME: u16 = 4;
 /// Longest time of one look.
 const DEADLINE: Duration = Duration::from_secs(60);
+
+/// The state that both queues share.
+struct ControllerState {
+    context: Arc<Context>,
+    /// The backoffs of objects whose last reconciliation failed, by kind, namespace and name.
+    failures: PerObject<Backoff>,
+}
 
 /// Looks after backups and schedules until `stop`. `watching` is the client for watches.
 pub(crate) async fn run(
@@ -60,6 +69,10 @@ pub(crate) async fn run(
     let mut watches = JoinSet::new();
     queues.watch(&feed, &mut watches);
     watches.spawn(revive::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
+    let state = Arc::new(ControllerState {
+        context,
+        failures: PerObject::default(),
+    });
     let stop = stop.shared();
     let config = || Config::default().concurrency(AT_A_TIME);
     let running = feed.keys(&format!("!{BACKUP_ENDED}"), "/spec/clusterName");
@@ -67,9 +80,9 @@ pub(crate) async fn run(
         .with_config(config())
         .reconcile_on(for_backups)
         .graceful_shutdown_on(stop.clone())
-        .run(look_at_backup, retry, context.clone())
+        .run(look_at_backup, retry, state.clone())
         .for_each(|result| {
-            note(&context, result.map(drop));
+            note(&state, result.map(drop));
             ready(())
         });
     let repeated = feed.keys("", "/spec/template/clusterName");
@@ -77,47 +90,49 @@ pub(crate) async fn run(
         .with_config(config())
         .reconcile_on(for_schedules)
         .graceful_shutdown_on(stop)
-        .run(look_at_schedule, retry, context.clone())
+        .run(look_at_schedule, retry, state.clone())
         .for_each(|result| {
-            note(&context, result.map(drop));
+            note(&state, result.map(drop));
             ready(())
         });
     join(running, repeated).await;
 }
 
-async fn look_at_backup(key: Arc<BackupKey>, context: Arc<Context>) -> Result<Action, ReconcileError> {
+async fn look_at_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
     finished(
         &*key,
-        &context,
-        timeout(DEADLINE, reconcile::reconcile(&key, &context)).await,
+        &state,
+        timeout(DEADLINE, reconcile::reconcile(&key, &state.context)).await,
     )
 }
 
-async fn look_at_schedule(key: Arc<ScheduleKey>, context: Arc<Context>) -> Result<Action, ReconcileError> {
+async fn look_at_schedule(key: Arc<ScheduleKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
     finished(
         &*key,
-        &context,
-        timeout(DEADLINE, schedule::reconcile(&key, &context)).await,
+        &state,
+        timeout(DEADLINE, schedule::reconcile(&key, &state.context)).await,
     )
 }
 
 /// The result of a look, in time or not.
 fn finished<K: Resource<DynamicType = ()>>(
     key: &K,
-    context: &Context,
+    state: &ControllerState,
     result: Result<Result<Action, ReconcileError>, tokio::time::error::Elapsed>,
 ) -> Result<Action, ReconcileError> {
     let result = result.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)));
     match &result {
-        Ok(_) => context.backup_failures.succeeded(&called(key)),
+        Ok(_) => state.failures.reset(&called(key)),
         Err(error) if error.is_conflict() => {}
         Err(error) => tracing::warn!(object = called(key), %error, "a look at a backup failed"),
     }
     result
 }
 
-fn retry<K: Resource<DynamicType = ()>>(key: Arc<K>, error: &ReconcileError, context: Arc<Context>) -> Action {
-    let pause = context.backup_failures.failed(&called(&*key), error, rand::random());
+fn retry<K: Resource<DynamicType = ()>>(key: Arc<K>, error: &ReconcileError, state: Arc<ControllerState>) -> Action {
+    let pause = state
+        .failures
+        .update(&called(&*key), |backoff| backoff.after_failure(error, rand::random()));
     Action::requeue(pause)
 }
 
@@ -127,12 +142,15 @@ fn called<K: Resource<DynamicType = ()>>(key: &K) -> String {
 }
 
 /// Notes what the queue itself says; the rest was told by [`finished`].
-fn note<E: std::error::Error + 'static>(context: &Context, result: Result<(), ControllerError<ReconcileError, E>>) {
+fn note<E: std::error::Error + 'static>(
+    state: &ControllerState,
+    result: Result<(), ControllerError<ReconcileError, E>>,
+) {
     match result {
         Err(ControllerError::ObjectNotFound(gone)) => {
             let namespace = gone.namespace.as_deref().unwrap_or_default();
             let name = format!("{} {namespace}/{}", gone.dyntype.kind, gone.name);
-            context.backup_failures.succeeded(&name);
+            state.failures.reset(&name);
         }
         Ok(()) | Err(ControllerError::ReconcilerFailed(..)) => {}
         Err(error) => tracing::warn!(%error, "a queue of backups failed"),

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::access::Access;
 use super::cron_job;
 use super::job::{RestoreStep, Setting};
+use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
 use crate::cluster::{build, spec};
@@ -24,8 +25,8 @@ pub(super) fn cluster(pods: u32, tls: bool) -> (EtcdCluster, StatefulSet) {
     cluster.metadata.namespace = Some("prod".into());
     cluster.metadata.uid = Some("u1".into());
     cluster.spec.tls = tls.then(Tls::default);
-    let mut valid = spec::spec("db", &cluster.spec).unwrap();
-    valid.pods.trust = tls.then(|| "t".to_owned());
+    let mut valid = desired("db", &cluster.spec).unwrap();
+    valid.trust = tls.then(|| "t".to_owned());
     let size = size::plan(&SizeInput {
         size: pods,
         ..SizeInput::default()
@@ -145,7 +146,7 @@ fn a_snapshot_is_tried_with_the_etcd_of_the_cluster() {
         install.args.as_deref(),
         Some(&["install".to_owned(), "/trial".to_owned()][..])
     );
-    let etcd = build::template(&spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap(), "agent:1");
+    let etcd = build::template(&desired("db", &EtcdClusterSpec::of_size(3)).unwrap(), "agent:1");
     assert_eq!(backup.image, etcd.pod.spec.unwrap().containers[0].image);
     assert_eq!(
         backup.command.as_deref(),

@@ -14,23 +14,22 @@ use crate::cluster::apply::Applied;
 use crate::cluster::build::fingerprint::Versions;
 use crate::cluster::build::prepared::prepare;
 use crate::cluster::cache::SeenCluster;
-use crate::cluster::desired::version::Written;
-use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::format_v1;
-use crate::cluster::plan::requeue::next_look;
+use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequisites, certificates};
+use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::plan::requeue::while_unready;
 use crate::cluster::plan::retain::Release;
 use crate::cluster::plan::{Plan, plan};
-use crate::cluster::spec::{self, ValidatedCluster};
+use crate::cluster::spec;
 use crate::cluster::status::health::HealthInput;
 use crate::cluster::status::{Outcome, is_current, render, render_unreadable};
-use crate::k8s::decode;
-use crate::k8s::managed_fields;
+use crate::k8s::{decode, managed_fields};
+use crate::pki::CertificateState;
 
 #[cfg(test)]
 mod tests;
 
 /// True if a reconciliation would do nothing.
-pub(crate) fn at_rest(seen: SeenCluster, agent_image: &str, now: Timestamp) -> bool {
+pub(crate) fn at_rest(seen: SeenCluster, defaults: PodDefaults<'_>, now: Timestamp) -> bool {
     let cluster = match decode::read(seen.cluster) {
         Ok(cluster) => cluster,
         Err(unreadable) => return is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now))),
@@ -52,41 +51,42 @@ pub(crate) fn at_rest(seen: SeenCluster, agent_image: &str, now: Timestamp) -> b
         return false;
     }
     let published = observed.published();
-    let written = Written::of(&observed, &published);
+    let existing = ExistingData::of(&observed, &published);
     let told = |outcome: &Outcome<'_>| is_current(&observed.cluster, &render(&observed, outcome, &Time(now)));
-    let valid = match spec::stored(&observed.cluster, &written) {
-        Ok(valid) => ValidatedCluster {
-            agent_image: agent_image.to_owned(),
-            ..valid
-        },
+    let resolved = match existing.resolve(&observed.cluster, None) {
+        Ok(resolved) => resolved,
         Err(invalid) => return told(&Outcome::invalid(&invalid)),
     };
-    let Some(certificates) = valid.noted_certificates(observed.set.as_ref(), now) else {
+    if certificates::check_is_due(&resolved.spec, observed.set.as_ref(), now) {
         return false;
+    }
+    let prerequisites = Prerequisites {
+        certificates: observed.set.as_ref().and_then(CertificateState::on),
+        ..Prerequisites::default()
     };
-    let valid = valid.with_certificates(certificates, &observed, &published);
-    let plan = plan(&observed, &published, &written, &valid);
+    let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);
+    let plan = plan(&observed, &published, &desired);
     // The watches do not show how large volumes are.
     let Some(plan) = plan.ok().filter(|plan| !plan.growth.is_open) else {
         return false;
     };
-    if valid.paused {
-        let health = HealthInput::new(&valid, &observed, &published, &plan, observed.set.as_ref());
-        return next_look(&observed, plan.size.size, now).is_none() && told(&Outcome::Paused(health));
+    if desired.spec.paused {
+        let health = HealthInput::new(&desired, &observed, &published, &plan, observed.set.as_ref());
+        return while_unready(&observed, plan.size.size, now).is_none() && told(&Outcome::Paused(health));
     }
     let owners = observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default();
-    if next_look(&observed, plan.size.size, now).is_some()
-        || (valid.awaits_auth(&published) && plan.size.size > 0)
+    if while_unready(&observed, plan.size.size, now).is_some()
+        || (desired.spec.awaits_auth(&published) && plan.size.size > 0)
         || managed_fields::given_up(owners).is_some()
         || !changes_nothing(&plan)
-        || !knows_claims(&observed, &valid)
+        || !knows_claims(&observed, &desired)
     {
         return false;
     }
-    let Some(applied) = unchanged(&observed, &valid, &plan, seen.dependents) else {
+    let Some(applied) = unchanged(&observed, &desired, &plan, seen.dependents) else {
         return false;
     };
-    let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
+    let health = HealthInput::new(&desired, &observed, &published, &plan, Some(applied.set()));
     told(&Outcome::Applied(&applied, health))
 }
 
@@ -98,16 +98,16 @@ fn changes_nothing(plan: &Plan) -> bool {
 }
 
 /// True if the claim of every ready pod is known: the watch does not show one that has no labels yet.
-fn knows_claims(observed: &ObservedCluster, valid: &ValidatedCluster) -> bool {
+fn knows_claims(observed: &ObservedCluster, desired: &DesiredCluster) -> bool {
     let known = |seat| observed.claims.iter().any(|claim| claim.seat == seat);
-    valid.claim.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))
+    desired.spec.claim.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))
 }
 
 fn unchanged(
     observed: &ObservedCluster,
-    valid: &ValidatedCluster,
+    desired: &DesiredCluster,
     plan: &Plan,
     dependents: Versions,
 ) -> Option<Applied> {
-    Applied::unchanged(prepare(valid, observed, plan, Some(dependents)))
+    Applied::unchanged(prepare(desired, observed, plan, Some(dependents)))
 }

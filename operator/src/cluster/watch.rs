@@ -30,10 +30,10 @@ use tokio::task::{JoinSet, yield_now};
 use crate::cluster::cache::ClusterKey;
 use crate::cluster::cache::feed::{Feed, key};
 use crate::cluster::cache::part::Part;
+use crate::cluster::state::ControllerState;
 use crate::k8s::error::named;
 use crate::k8s::lenient::{self, Readable};
 use crate::k8s::watch::{Kind, events};
-use crate::runtime::context::Context;
 
 mod new_specs;
 
@@ -45,7 +45,7 @@ pub(crate) struct Sources {
     client: Client,
     /// The only namespace, if not all.
     namespace: Option<String>,
-    context: Arc<Context>,
+    state: Arc<ControllerState>,
     /// True once the first list of EtcdClusters is complete.
     listed: watch::Sender<bool>,
     /// The turn of the other first lists.
@@ -53,11 +53,11 @@ pub(crate) struct Sources {
 }
 
 impl Sources {
-    pub(crate) fn new(client: Client, namespace: Option<&str>, context: Arc<Context>) -> Self {
+    pub(crate) fn new(client: Client, namespace: Option<&str>, state: Arc<ControllerState>) -> Self {
         Self {
             client,
             namespace: namespace.map(str::to_owned),
-            context,
+            state,
             listed: watch::Sender::new(false),
             listing: Arc::default(),
         }
@@ -77,7 +77,7 @@ impl Sources {
         let meanwhile = stream::iter([meanwhile]).flatten();
         let meanwhile = meanwhile.map(|cluster| (Event::Apply(key(&cluster)), true));
         let all = self.names(api).map(|event| (event, false));
-        let watched = self.context.watched.clone();
+        let watched = self.state.cache.clone();
         stream::select(all, meanwhile).filter_map(move |(event, changed)| {
             queue.apply_watcher_event(&event);
             // All clusters are looked at when the watches have brought everything. Until then only who waits for the operator is.
@@ -91,10 +91,10 @@ impl Sources {
 
     /// Watches the EtcdClusters for the store; returns what that says of their names.
     fn names(&self, api: Api<Readable<DynamicObject>>) -> impl Stream<Item = Event<ClusterKey>> + Send + use<> {
-        let mut feed = Feed::new(&self.context.watched);
-        let (context, listed) = (self.context.clone(), self.listed.clone());
+        let mut feed = Feed::new(&self.state.cache);
+        let (state, listed) = (self.state.clone(), self.listed.clone());
         let names = events(api, watcher::Config::default()).flat_map(move |event| {
-            let event = event.map_err(|error| note_failure(&context, &error)).ok();
+            let event = event.map_err(|error| note_failure(&state, &error)).ok();
             let complete = matches!(event, Some(Event::InitDone));
             let names = event.map(|event| feed.names(lenient::event(event)));
             if complete {
@@ -132,8 +132,8 @@ impl Sources {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
             None => Api::all(self.client.clone()),
         };
-        let (context, mut listed) = (self.context.clone(), self.listed.subscribe());
-        let mut feed = Feed::new(&context.watched);
+        let (state, mut listed) = (self.state.clone(), self.listed.subscribe());
+        let mut feed = Feed::new(&state.cache);
         let listing = self.listing.clone();
         async move {
             // An error means that nobody lists the EtcdClusters any more.
@@ -148,7 +148,7 @@ impl Sources {
                             let _ = changes.unbounded_send(cluster);
                         }
                     }
-                    Err(error) => note_failure(&context, &error),
+                    Err(error) => note_failure(&state, &error),
                 }
                 // A list of many thousands lets others run.
                 yield_now().await;
@@ -172,8 +172,8 @@ where
 }
 
 /// Notes that a watch has failed. If that lasts, the clusters are looked after without it.
-fn note_failure(context: &Context, error: &watcher::Error) {
-    let (watched, now) = (&context.watched, Instant::now());
+fn note_failure(state: &ControllerState, error: &watcher::Error) {
+    let (watched, now) = (&state.cache, Instant::now());
     if watched.watches.failed(error.to_string(), now) {
         tracing::warn!(%error, "a watch failed and starts again");
     }
@@ -210,7 +210,7 @@ mod tests {
     async fn a_spec_that_changes_does_not_wait_for_the_first_list() {
         let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
         let client = Client::new(service, "ns");
-        let context = Arc::new(crate::cluster::reconcile::tests::context(client.clone()));
+        let state = Arc::new(crate::cluster::reconcile::tests::context(client.clone()));
         let modified = |name: &str, generation: i64| {
             let metadata = json!({ "name": name, "namespace": "ns", "generation": generation });
             let object = json!({ "metadata": metadata, "status": { "observedGeneration": 1 } });
@@ -232,7 +232,7 @@ mod tests {
             }
         });
         let (queue, writer) = kube::runtime::reflector::store();
-        let clusters = Sources::new(client, None, context).clusters(writer);
+        let clusters = Sources::new(client, None, state).clusters(writer);
         let due = clusters
             .take_until(tokio::time::sleep(Duration::from_millis(500)))
             .map(|cluster| named(&cluster));

@@ -3,7 +3,7 @@
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::cluster::EtcdClusterSpec;
+use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::names::Certificate;
 use muster_api::tls::Tls;
 
@@ -26,8 +26,9 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
         }),
         ..EtcdClusterSpec::of_size(1)
     };
-    let mut cluster = spec::spec(&wanted.name, &spec)?;
-    cluster.namespace = Some(wanted.namespace.clone());
+    let mut object = EtcdCluster::new(&wanted.name, spec);
+    object.metadata.namespace = Some(wanted.namespace.clone());
+    let cluster = spec::validate(&object, &object.spec)?;
     let plan = cluster.tls.as_ref().ok_or_else(|| anyhow::anyhow!("no TLS"))?;
     let request = Request::new(&cluster.names, &wanted.namespace, &wanted.cluster_domain, plan);
     let made = advance(&Secrets::default(), &request, &Running::Nothing, None, Timestamp::now())?.secrets;

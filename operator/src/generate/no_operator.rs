@@ -12,9 +12,9 @@ use muster_api::tls::Tls;
 use super::{manifest, yaml};
 use crate::cli::AGENT_IMAGE;
 use crate::cluster::build::{self, birth_record};
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
-use crate::cluster::spec;
 
 /// The cluster's name.
 const NAME: &str = "etcd";
@@ -51,10 +51,9 @@ fn cluster(comment: &str, tls: Option<Tls>) -> anyhow::Result<String> {
         tls,
         ..EtcdClusterSpec::of_size(1)
     };
-    let mut cluster = spec::spec(NAME, &spec)?;
-    cluster.pods.trust = cluster.transport.has_tls().then(String::new);
+    let cluster = DesiredCluster::standalone(NAME, &spec, AGENT_IMAGE)?;
     let plan = size::plan(&SizeInput {
-        size: cluster.size,
+        size: cluster.spec.size,
         ..SizeInput::default()
     });
     let objects = build::dependents(&cluster);
@@ -65,7 +64,7 @@ fn cluster(comment: &str, tls: Option<Tls>) -> anyhow::Result<String> {
         spec.replicas = None;
     }
     let reached =
-        transport_text(cluster.transport).map(|text| BTreeMap::from([(key::TLS.to_owned(), text.to_owned())]));
+        transport_text(cluster.spec.transport).map(|text| BTreeMap::from([(key::TLS.to_owned(), text.to_owned())]));
     let record = ConfigMap {
         data: reached,
         ..birth_record::empty(&cluster)

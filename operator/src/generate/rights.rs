@@ -117,8 +117,9 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
-    use crate::cluster::build;
-    use crate::cluster::spec::{self, ValidatedCluster};
+    use crate::cluster::desired::DesiredCluster;
+    use crate::cluster::desired::tests::desired;
+    use crate::cluster::{build, spec};
 
     /// Each group, resource and verb of a rule.
     fn single(rules: &[PolicyRule]) -> Vec<(String, String, String)> {
@@ -137,10 +138,9 @@ mod tests {
     /// Kubernetes refuses a Role with rights that its author lacks, unless the author may `escalate`.
     #[test]
     fn the_operator_has_what_it_gives_to_agents() {
-        let cluster = ValidatedCluster {
-            owner: Some(OwnerReference::default()),
-            ..spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
-        };
+        let cluster = desired("db", &EtcdClusterSpec::of_size(3))
+            .unwrap()
+            .owned_by(Some(OwnerReference::default()));
         let given = build::dependents(&cluster).role.rules.unwrap();
         let own = single(&of_clusters());
         for right in single(&given) {

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Each cluster has an authority of its own, or has its certificates from somebody else ([`sources`]). The authority's Secret
-//! is mounted by no pod: the kubelet brings the others, and agents need no right to read any. The StatefulSet notes when the next step may be due ([`Noted`]), so that a cluster at rest
+//! is mounted by no pod: the kubelet brings the others, and agents need no right to read any. The StatefulSet notes when the next step may be due ([`CertificateState`]), so that a cluster at rest
 //! costs no request.
 
 use std::collections::BTreeMap;
@@ -28,10 +28,6 @@ pub(crate) use self::request::{Request, domain_of_members};
 pub(crate) use self::rotation::later;
 use self::rotation::{Change, Inventory, Life, Pods, Step};
 use self::verify::{Maker, Trusted};
-use crate::cluster::desired::tls::Reached;
-use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::stateful_set::{revision, written_last};
-use crate::k8s::template;
 
 mod external;
 mod external_secrets;
@@ -79,7 +75,7 @@ pub(crate) struct Secrets {
 
 /// The state of a cluster's certificates, as its StatefulSet notes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Noted {
+pub(crate) struct CertificateState {
     /// The digest of the request that they were made for.
     pub(crate) request: String,
     /// The digest of the authorities that pods are to trust.
@@ -120,7 +116,7 @@ impl FirstEnd {
     }
 }
 
-impl fmt::Display for Noted {
+impl fmt::Display for CertificateState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             request, trust, look, ..
@@ -137,7 +133,7 @@ impl fmt::Display for Noted {
     }
 }
 
-impl FromStr for Noted {
+impl FromStr for CertificateState {
     type Err = ();
 
     fn from_str(text: &str) -> Result<Self, ()> {
@@ -165,7 +161,7 @@ impl FromStr for Noted {
     }
 }
 
-impl Noted {
+impl CertificateState {
     /// The digest in a note of pods that run without TLS, and whose certificates are not all there yet.
     pub(crate) const AWAITED: &str = "awaited";
 
@@ -220,25 +216,6 @@ pub(crate) enum Running {
     With(String),
     /// They differ, or nobody knows.
     Unknown,
-}
-
-impl Running {
-    pub(crate) fn of(observed: &ObservedCluster, reached: Reached) -> Self {
-        let (pods, set) = (&observed.pods, observed.set.as_ref());
-        if reached.knows_no_tls() {
-            return Self::WithoutTls;
-        }
-        if pods.iter().all(|pod| pod.terminating) {
-            return Self::Nothing;
-        }
-        let trust = set.and_then(|set| {
-            let revision = revision(set)?;
-            let current = pods.iter().all(|pod| pod.revision.as_deref() == Some(revision));
-            let template = written_last(set, observed.revision.as_ref()).filter(|_| current)?;
-            template::trust(&template).map(str::to_owned)
-        });
-        trust.map_or(Self::Unknown, Self::With)
-    }
 }
 
 impl Pods {

@@ -196,7 +196,7 @@ fn certificates_of_a_clock_that_was_ahead_are_made_again() {
 
 #[test]
 fn a_note_that_says_nothing_new_keeps_its_next_look() {
-    let noted = |trust: &str, minutes: u64| Noted {
+    let noted = |trust: &str, minutes: u64| CertificateState {
         request: "a".into(),
         trust: trust.into(),
         look: later(now(), Duration::from_secs(60 * minutes)),
@@ -213,7 +213,7 @@ fn a_note_that_says_nothing_new_keeps_its_next_look() {
 
 #[test]
 fn a_note_is_read_as_it_was_written() {
-    let noted = Noted {
+    let noted = CertificateState {
         request: "a".into(),
         trust: "b".into(),
         look: now(),
@@ -237,7 +237,7 @@ fn a_note_is_read_as_it_was_written() {
         "a b 2027-01-15T08:00:00Z",
         "a b 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z moon",
     ] {
-        assert_eq!(text.parse::<Noted>(), Err(()), "{text}");
+        assert_eq!(text.parse::<CertificateState>(), Err(()), "{text}");
     }
 }
 
@@ -489,7 +489,7 @@ fn who_returns_to_the_operators_certificates_in_the_middle_of_a_change_leaves_no
 
 #[test]
 fn the_next_moment_is_a_look_or_a_warning_that_lies_ahead() {
-    let noted: Noted = "a b 1970-01-01T00:00:02Z 1970-01-01T00:00:05Z 1970-01-01T00:00:06Z"
+    let noted: CertificateState = "a b 1970-01-01T00:00:02Z 1970-01-01T00:00:05Z 1970-01-01T00:00:06Z"
         .parse()
         .unwrap();
     let at = |second| Timestamp::from_second(second).unwrap();

@@ -1,6 +1,7 @@
 //! Health and metrics over HTTP.
 
 use std::convert::Infallible;
+use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -9,8 +10,16 @@ use std::time::Instant;
 use muster_http::{Answer, METRICS, StatusCode};
 use tokio::net::TcpListener;
 
-use crate::cluster::cache::Watched;
 use crate::runtime::metrics::{ClusterNumbers, Metrics};
+
+/// A controller's cache, as the endpoints see it.
+pub(crate) trait ClusterSource: Debug + Send + Sync {
+    /// Adds the figures of the cached clusters.
+    fn add_numbers(&self, numbers: &mut ClusterNumbers);
+
+    /// Why the watches that fill the cache do not work, if they do not.
+    fn watch_problem(&self, now: Instant) -> Option<String>;
+}
 
 /// The state that the endpoints show.
 #[derive(Debug, Default)]
@@ -20,16 +29,17 @@ pub(crate) struct Vitals {
     pub(crate) ready: AtomicBool,
     /// The clusters of the present term and the state of their watches, by namespaces that are watched apart; of an
     /// earlier term nothing is left.
-    clusters: Mutex<Vec<Weak<Watched>>>,
+    clusters: Mutex<Vec<Weak<dyn ClusterSource>>>,
 }
 
 impl Vitals {
     /// Notes that the operator leads, and where it has the clusters from now on.
-    pub(crate) fn begin_term<'a>(&self, clusters: impl Iterator<Item = &'a Arc<Watched>>) {
-        *self.clusters.lock().unwrap_or_else(PoisonError::into_inner) = clusters.map(Arc::downgrade).collect();
+    pub(crate) fn begin_term<'a, S: ClusterSource + 'static>(&self, caches: impl Iterator<Item = &'a Arc<S>>) {
+        let caches = caches.map(|cache| Arc::downgrade(cache) as Weak<dyn ClusterSource>);
+        *self.clusters.lock().unwrap_or_else(PoisonError::into_inner) = caches.collect();
     }
 
-    fn clusters(&self) -> Vec<Arc<Watched>> {
+    fn clusters(&self) -> Vec<Arc<dyn ClusterSource>> {
         let clusters = self.clusters.lock().unwrap_or_else(PoisonError::into_inner);
         clusters.iter().filter_map(Weak::upgrade).collect()
     }
@@ -37,13 +47,8 @@ impl Vitals {
     fn metrics(&self) -> String {
         let (now, mut numbers) = (Instant::now(), ClusterNumbers::default());
         for clusters in self.clusters() {
-            for (told, number) in clusters.conditions() {
-                *numbers.conditions.entry(told).or_default() += number;
-            }
-            numbers.certificates.extend(clusters.certificates());
-            numbers.ca_rotations.extend(clusters.ca_rotations());
-            numbers.backups.extend(clusters.backups());
-            numbers.unwatched += i64::from(clusters.watches.problem(now).is_some());
+            clusters.add_numbers(&mut numbers);
+            numbers.unwatched += i64::from(clusters.watch_problem(now).is_some());
         }
         self.metrics.text(numbers)
     }
@@ -81,7 +86,7 @@ fn not_ready(vitals: &Vitals) -> Option<String> {
     }
     // One namespace that is gone, or that the operator has lost its rights in, does not keep it from the others.
     let (now, clusters) = (Instant::now(), vitals.clusters());
-    let problems: Option<Vec<String>> = clusters.iter().map(|one| one.watches.problem(now)).collect();
+    let problems: Option<Vec<String>> = clusters.iter().map(|one| one.watch_problem(now)).collect();
     problems?.into_iter().next()
 }
 
@@ -90,6 +95,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::cluster::cache::Cache;
 
     #[test]
     fn readiness_follows_the_api_server_and_liveness_does_not() {
@@ -102,11 +108,11 @@ mod tests {
 
     #[test]
     fn an_operator_is_not_ready_and_says_why_when_the_watches_of_every_namespace_fail() {
-        let (vitals, namespaces) = (Vitals::default(), [Arc::default(), Arc::default()]);
+        let (vitals, namespaces) = (Vitals::default(), [Arc::<Cache>::default(), Arc::default()]);
         vitals.ready.store(true, Ordering::Relaxed);
         vitals.begin_term(namespaces.iter());
         let answer = |path| answer(path, &vitals);
-        let fail = |clusters: &Watched| {
+        let fail = |clusters: &Cache| {
             for seconds in 0..=30 {
                 let now = Instant::now() + Duration::from_secs(seconds);
                 clusters.watches.failed("forbidden".into(), now);

@@ -6,4 +6,5 @@ pub(crate) mod http;
 pub(crate) mod lease;
 pub mod logs;
 pub(crate) mod metrics;
+pub(crate) mod per_object;
 pub(crate) mod retry;

@@ -13,13 +13,13 @@ use muster_api::names::{Certificate, OPERATOR_MANAGER};
 
 use super::Target;
 use crate::cluster::build;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::as_operator;
 use crate::pki::settings::TlsPlan;
-use crate::pki::{Data, FirstEnd, Noted, Request, Running, Secrets, advance, later, longest_pause, take};
+use crate::pki::{CertificateState, Data, FirstEnd, Request, Running, Secrets, advance, later, longest_pause, take};
 
 impl Target<'_> {
     /// Looks at the Secrets, makes the steps that are due, and returns the state to note.
@@ -28,11 +28,11 @@ impl Target<'_> {
     /// A Secret of one of the names belongs to somebody else, or a request failed.
     pub(crate) async fn certificates(
         &self,
-        cluster: &ValidatedCluster,
+        cluster: &ValidSpec,
         plan: &TlsPlan,
         running: &Running,
         domain: &str,
-    ) -> Result<Noted, ReconcileError> {
+    ) -> Result<CertificateState, ReconcileError> {
         let (secrets, names) = (self.secrets(), cluster.names.secrets());
         let found = self.read_secrets(cluster, &names).await?;
         let mut before = found.iter().map(|secret| secret.as_ref().map(data));
@@ -71,9 +71,13 @@ impl Target<'_> {
             return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
         }
         let awaited = *running == Running::WithoutTls && incomplete;
-        Ok(Noted {
+        Ok(CertificateState {
             request: cluster.certificate_request(plan),
-            trust: if awaited { Noted::AWAITED.to_owned() } else { next.trust },
+            trust: if awaited {
+                CertificateState::AWAITED.to_owned()
+            } else {
+                next.trust
+            },
             look: next.look.min(later(now, longest_pause(plan.life))),
             end: if awaited { FirstEnd::NONE } else { next.end },
             stuck: next.stuck,
@@ -83,11 +87,7 @@ impl Target<'_> {
     }
 
     /// Reads the Secrets of these names, and gives them and the root password the owner that the retention policy asks for.
-    async fn read_secrets(
-        &self,
-        cluster: &ValidatedCluster,
-        names: &[String],
-    ) -> Result<Vec<Option<Secret>>, ReconcileError> {
+    async fn read_secrets(&self, cluster: &ValidSpec, names: &[String]) -> Result<Vec<Option<Secret>>, ReconcileError> {
         let secrets = self.secrets();
         let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
         let read = read.map_err(ReconcileError::reading("certificates")).await?;
@@ -111,7 +111,7 @@ impl Target<'_> {
     ///
     /// # Errors
     /// A Secret of the name has no password or is about to go, or a request failed.
-    pub(crate) async fn root_password(&self, cluster: &ValidatedCluster) -> Result<(), ReconcileError> {
+    pub(crate) async fn root_password(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
         let secrets = self.secrets();
         let name = cluster.names.root_password();
         let found = secrets
@@ -141,7 +141,7 @@ impl Target<'_> {
     async fn write_secret(
         &self,
         secrets: &Api<Readable<Secret>>,
-        cluster: &ValidatedCluster,
+        cluster: &ValidSpec,
         name: &str,
         read: Option<&Secret>,
         data: &Data,

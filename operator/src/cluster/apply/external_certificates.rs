@@ -13,7 +13,7 @@ use muster_api::tls::IssuerRef;
 use super::Target;
 use super::certificates::data;
 use crate::cluster::build::certificate;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
 use crate::k8s::ownership;
@@ -27,7 +27,7 @@ impl Target<'_> {
     /// A Secret could not be read.
     pub(super) async fn sources(
         &self,
-        cluster: &ValidatedCluster,
+        cluster: &ValidSpec,
         maker: &CertificateMaker,
         request: &Request,
         secrets: &Api<Readable<Secret>>,
@@ -65,7 +65,7 @@ impl Target<'_> {
     /// cert-manager's answer.
     async fn ask(
         &self,
-        cluster: &ValidatedCluster,
+        cluster: &ValidSpec,
         request: &Request,
         issuer: &IssuerRef,
         certificate: Certificate,

@@ -14,6 +14,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{PartialObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::birth::key;
+use muster_api::cluster::EtcdCluster;
 use muster_api::names::OPERATOR_MANAGER;
 use muster_api::workload::{DEPENDENTS, POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
 use serde::Serialize;
@@ -35,12 +36,13 @@ mod cleanup;
 pub(crate) mod evict;
 mod external_certificates;
 mod network_policy;
+pub(crate) mod prerequisites;
 mod pvcs;
 pub(crate) mod restore;
 mod secret_owners;
 #[cfg(test)]
 mod tests;
-pub(crate) mod upgrade_backup;
+mod upgrade_backup;
 
 /// The objects as they are now.
 #[derive(Debug)]
@@ -83,6 +85,21 @@ pub(crate) struct Target<'a> {
     pub(crate) client: &'a Client,
     pub(crate) namespace: &'a str,
     pub(crate) cluster: Claimant<'a>,
+}
+
+impl<'a> Target<'a> {
+    /// The target for the objects of `cluster`.
+    pub(crate) fn new(client: &'a Client, cluster: &'a EtcdCluster) -> Self {
+        let metadata = &cluster.metadata;
+        Self {
+            client,
+            namespace: metadata.namespace.as_deref().unwrap_or_default(),
+            cluster: Claimant {
+                name: metadata.name.as_deref().unwrap_or_default(),
+                uid: metadata.uid.as_deref().unwrap_or_default(),
+            },
+        }
+    }
 }
 
 /// The StatefulSet with the fingerprint of the dependents that were just written, if they were.

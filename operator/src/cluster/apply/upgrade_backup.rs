@@ -25,9 +25,9 @@ use crate::backup::access::Reach;
 use crate::backup::job::Setting;
 use crate::backup::report::is_doubtful;
 use crate::backup::{active, cron_job, revive};
-use crate::cluster::desired::version::Written;
+use crate::cluster::desired::{DesiredCluster, ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::spec::{self, ValidatedCluster};
+use crate::cluster::spec;
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Readable;
@@ -39,26 +39,25 @@ const RETRY: SignedDuration = SignedDuration::from_mins(15);
 /// Time after which another backup is asked for: something else may have held the upgrade back for weeks.
 const FRESH: SignedDuration = SignedDuration::from_hours(24);
 
-/// Has a minor upgrade that could begin now wait for a fresh backup, if a schedule makes backups of the cluster. Returns the
-/// cluster as it is to be until then.
+/// Requests a fresh backup before a minor upgrade, if a schedule backs the cluster up. Until the backup is complete, the
+/// returned spec keeps the present version.
 ///
 /// # Errors
 /// A request failed.
-pub(crate) async fn save_first(
+pub(super) async fn ensure(
     context: &Context,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
-    written: &Written,
-    mut valid: ValidatedCluster,
-) -> Result<ValidatedCluster, ReconcileError> {
-    let (cluster, version) = (&observed.cluster, valid.version);
-    let begins = written.is_minor_upgrade(version) && !valid.paused && !is_waived(cluster, version);
+    existing: &ExistingData,
+    resolved: ResolvedSpec,
+) -> Result<(ResolvedSpec, UpgradeBackup), ReconcileError> {
+    let (cluster, version) = (&observed.cluster, resolved.spec.version);
+    let begins = existing.version.is_minor_upgrade(version) && !resolved.spec.paused && !is_waived(cluster, version);
     let Some(set) = observed.set.as_ref().filter(|_| begins) else {
-        return Ok(valid);
+        return Ok((resolved, UpgradeBackup::NotNeeded));
     };
     let Some(schedule) = schedule_of(context, cluster).await? else {
-        valid.versions.unsaved = Some(unsaved(version, published));
-        return Ok(valid);
+        return Ok((resolved, UpgradeBackup::Skipped(unsaved(version, published))));
     };
     let now = Timestamp::now();
     let asked = asked_at(set).filter(|asked| is_recent(*asked, now));
@@ -67,12 +66,10 @@ pub(crate) async fn save_first(
         Some(asked) => look(context, cluster, set, &schedule, asked).await?,
         None => SafetyCopy::Awaited("It is about to begin.".to_owned()),
     };
+    let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(seconds(at.unwrap_or(now)));
     let (asked, state) = match (state, asked) {
-        (SafetyCopy::Complete, asked) => {
-            // It stays noted until the template changes, which a change of the size may delay.
-            valid.versions.backup_asked = asked.map(seconds);
-            return Ok(valid);
-        }
+        // The time stays recorded until the template changes, which a change of the size may delay.
+        (SafetyCopy::Complete, asked) => return Ok((resolved, requested(asked))),
         (SafetyCopy::Failed { at, why }, _) if now.duration_since(at) < RETRY => (asked, why),
         (SafetyCopy::Failed { why, .. }, _) => (None, why),
         (SafetyCopy::Awaited(why), asked) => (asked, why),
@@ -83,20 +80,14 @@ pub(crate) async fn save_first(
         cluster.name_any()
     );
     // Without the template of before, nothing could stay as it is.
-    let mut kept = match spec::stored(cluster, &written.clone().without_backup(until)) {
-        Ok(kept) => kept,
+    Ok(match existing.resolve(cluster, Some(&until)) {
+        Ok(held) => (held, requested(asked)),
         Err(error) => {
-            valid.versions.unsaved = Some(format!(
+            let warning = format!(
                 "The upgrade to etcd {version} begins without a backup, as the pods cannot be kept as they are: {error}"
-            ));
-            return Ok(valid);
+            );
+            (resolved, UpgradeBackup::Skipped(warning))
         }
-    };
-    kept.versions.backup_asked = Some(seconds(asked.unwrap_or(now)));
-    Ok(ValidatedCluster {
-        agent_image: valid.agent_image,
-        users: valid.users,
-        ..kept
     })
 }
 

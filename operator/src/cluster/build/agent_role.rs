@@ -6,19 +6,19 @@ use muster_api::bounds::MAX_SIZE;
 use muster_api::names::GROUP;
 
 use super::metadata;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
-pub(super) fn role(cluster: &ValidatedCluster) -> Role {
+pub(super) fn role(cluster: &DesiredCluster) -> Role {
     Role {
-        metadata: metadata(cluster, &cluster.names.agent_account()),
+        metadata: metadata(&cluster.spec, &cluster.spec.names.agent_account()),
         rules: Some(rules(cluster)),
     }
 }
 
-pub(super) fn binding(cluster: &ValidatedCluster) -> RoleBinding {
-    let account = cluster.names.agent_account();
+pub(super) fn binding(cluster: &DesiredCluster) -> RoleBinding {
+    let account = cluster.spec.names.agent_account();
     RoleBinding {
-        metadata: metadata(cluster, &account),
+        metadata: metadata(&cluster.spec, &account),
         role_ref: RoleRef {
             api_group: "rbac.authorization.k8s.io".into(),
             kind: "Role".into(),
@@ -27,15 +27,15 @@ pub(super) fn binding(cluster: &ValidatedCluster) -> RoleBinding {
         subjects: Some(vec![Subject {
             kind: "ServiceAccount".into(),
             name: account,
-            namespace: cluster.namespace.clone(),
+            namespace: cluster.spec.namespace.clone(),
             ..Subject::default()
         }]),
     }
 }
 
-fn rules(cluster: &ValidatedCluster) -> Vec<PolicyRule> {
-    let name = cluster.names.cluster();
-    let pods: Vec<_> = (0..MAX_SIZE as u32).map(|seat| cluster.names.pod(seat)).collect();
+fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
+    let name = cluster.spec.names.cluster();
+    let pods: Vec<_> = (0..MAX_SIZE as u32).map(|seat| cluster.spec.names.pod(seat)).collect();
     let pods: Vec<_> = pods.iter().map(String::as_str).collect();
     let mut rules = vec![
         rule("apps", &["statefulsets"], &["get", "list", "watch"], &[name]),
@@ -46,12 +46,12 @@ fn rules(cluster: &ValidatedCluster) -> Vec<PolicyRule> {
             "",
             &["configmaps"],
             &["get", "create", "update", "patch"],
-            &[&cluster.names.birth_record()],
+            &[&cluster.spec.names.birth_record()],
         ),
         // Only new ones: an Event of somebody else is not the agent's to change.
         rule("events.k8s.io", &["events"], &["create"], &[]),
     ];
-    if cluster.owner.is_some() {
+    if cluster.spec.owner.is_some() {
         rules.push(rule(GROUP, &["etcdclusters"], &["get"], &[name]));
         rules.push(rule(GROUP, &["etcdclusters/status"], &["patch"], &[name]));
     }
@@ -75,17 +75,15 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
+    use crate::cluster::desired::tests::desired;
 
-    fn both() -> [ValidatedCluster; 2] {
-        let plain = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
-        let owned = ValidatedCluster {
-            owner: Some(OwnerReference::default()),
-            ..plain.clone()
-        };
+    fn both() -> [DesiredCluster; 2] {
+        let plain = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
+        let owned = plain.clone().owned_by(Some(OwnerReference::default()));
         [plain, owned]
     }
 
-    fn rule_of(cluster: &ValidatedCluster, resource: &str) -> PolicyRule {
+    fn rule_of(cluster: &DesiredCluster, resource: &str) -> PolicyRule {
         let has = |rule: &PolicyRule| rule.resources.iter().flatten().any(|name| name == resource);
         rules(cluster).into_iter().find(has).unwrap()
     }

@@ -4,11 +4,11 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::BirthRecord;
 
 use super::data_metadata;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
 /// Builds the ConfigMap. It ends with the EtcdCluster only if the data does:
 /// retained volumes keep their record.
-pub(crate) fn build(cluster: &ValidatedCluster, record: &BirthRecord) -> ConfigMap {
+pub(crate) fn build(cluster: &DesiredCluster, record: &BirthRecord) -> ConfigMap {
     ConfigMap {
         data: Some(record.to_data()),
         ..empty(cluster)
@@ -17,9 +17,9 @@ pub(crate) fn build(cluster: &ValidatedCluster, record: &BirthRecord) -> ConfigM
 
 /// The record of a plain manifest: without data, so that applying the manifest
 /// again never takes a cluster's birth back.
-pub(crate) fn empty(cluster: &ValidatedCluster) -> ConfigMap {
+pub(crate) fn empty(cluster: &DesiredCluster) -> ConfigMap {
     ConfigMap {
-        metadata: data_metadata(cluster, &cluster.names.birth_record()),
+        metadata: data_metadata(&cluster.spec, &cluster.spec.names.birth_record()),
         ..ConfigMap::default()
     }
 }

@@ -5,7 +5,7 @@ use muster_api::names::Certificate;
 use muster_api::tls::IssuerRef;
 use serde_json::json;
 
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 use crate::pki::Request;
 
 /// The kind, which is cert-manager's.
@@ -15,7 +15,7 @@ pub(crate) fn kind() -> ApiResource {
 
 /// Builds the Certificate with the content that the operator would sign itself.
 pub(crate) fn build(
-    cluster: &ValidatedCluster,
+    cluster: &ValidSpec,
     request: &Request,
     issuer: &IssuerRef,
     certificate: Certificate,

@@ -5,13 +5,13 @@ use muster_api::names::CLIENT_PORT;
 use muster_api::template::{ServiceSettings, ServiceTemplate};
 
 use super::metadata_with;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
 /// Builds the Service, with what the spec adds to it.
-pub(super) fn build(cluster: &ValidatedCluster) -> Service {
-    let ServiceTemplate { metadata, spec } = &cluster.service;
+pub(super) fn build(cluster: &DesiredCluster) -> Service {
+    let ServiceTemplate { metadata, spec } = &cluster.spec.service;
     Service {
-        metadata: metadata_with(cluster, cluster.names.client_service(), metadata),
+        metadata: metadata_with(cluster, cluster.spec.names.client_service(), metadata),
         spec: Some(ServiceSpec {
             selector: Some(cluster.selector()),
             ports: Some(vec![ServicePort {
@@ -47,6 +47,7 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use crate::cluster::build::dependents;
+    use crate::cluster::desired::tests::desired;
 
     #[test]
     fn settings_in_kubernetes_own_form_are_the_services() {
@@ -56,7 +57,7 @@ mod tests {
         });
         let mut spec = EtcdClusterSpec::of_size(3);
         spec.service = Some(serde_json::from_value(serde_json::json!({ "spec": wanted })).unwrap());
-        let made = dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let made = dependents(&desired("db", &spec).unwrap());
         let made = serde_json::to_value(made.clients.spec).unwrap();
         for (field, value) in wanted.as_object().unwrap() {
             assert_eq!(&made[field], value, "{field}");
@@ -71,10 +72,10 @@ mod tests {
             "spec": { "type": "LoadBalancer", "nodePort": 32379, "externalTrafficPolicy": "Local", "ipFamilies": ["IPv6"] },
         });
         spec.service = Some(serde_json::from_value(wanted).unwrap());
-        let cluster = crate::cluster::spec::spec("db", &spec);
+        let cluster = desired("db", &spec);
         assert!(cluster.is_err(), "a label of Muster: {cluster:?}");
         spec.service.as_mut().unwrap().metadata.labels.clear();
-        let made = dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let made = dependents(&desired("db", &spec).unwrap());
         let (metadata, clients) = (made.clients.metadata, made.clients.spec.unwrap());
         assert_eq!(metadata.annotations.unwrap()["lb"], "internal");
         assert_eq!(metadata.labels.unwrap()["etcd.etcd.io/cluster"], "db");

@@ -4,20 +4,20 @@ use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec}
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::{metadata, selector};
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
 /// Builds the PodDisruptionBudget. A member that is not ready may always be
 /// evicted if its data stays behind on a volume; nothing is lost with it.
-pub(super) fn build(cluster: &ValidatedCluster) -> PodDisruptionBudget {
-    let unhealthy = if cluster.claim.is_some() {
+pub(super) fn build(cluster: &DesiredCluster) -> PodDisruptionBudget {
+    let unhealthy = if cluster.spec.claim.is_some() {
         "AlwaysAllow"
     } else {
         "IfHealthyBudget"
     };
     PodDisruptionBudget {
-        metadata: metadata(cluster, cluster.names.disruption_budget()),
+        metadata: metadata(&cluster.spec, cluster.spec.names.disruption_budget()),
         spec: Some(PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(cluster.max_unavailable)),
+            max_unavailable: Some(IntOrString::Int(cluster.spec.max_unavailable)),
             selector: Some(selector(cluster)),
             unhealthy_pod_eviction_policy: Some(unhealthy.into()),
             ..PodDisruptionBudgetSpec::default()

@@ -104,6 +104,7 @@ mod tests {
 
     use super::*;
     use crate::cluster::build;
+    use crate::cluster::desired::tests::desired;
 
     fn metadata(uid: &str, resource_version: &str) -> ObjectMeta {
         ObjectMeta {
@@ -122,7 +123,7 @@ mod tests {
     }
 
     fn wanted(name: &str) -> Dependents {
-        build::dependents(&crate::cluster::spec::spec(name, &EtcdClusterSpec::of_size(3)).unwrap())
+        build::dependents(&desired(name, &EtcdClusterSpec::of_size(3)).unwrap())
     }
 
     #[test]
@@ -147,7 +148,7 @@ mod tests {
     fn a_policy_that_nobody_wants_is_seen_and_none_is_missed() {
         let mut spec = EtcdClusterSpec::of_size(3);
         spec.network.get_or_insert_default().policy = PolicyMode::Disabled;
-        let unwanted = build::dependents(&crate::cluster::spec::spec("db", &spec).unwrap());
+        let unwanted = build::dependents(&desired("db", &spec).unwrap());
         let mut without = there();
         without.note(Dependent::Policy, None);
         assert!(without.fingerprint(&unwanted).is_some());

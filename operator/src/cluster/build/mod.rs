@@ -7,12 +7,12 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
-
 use muster_api::template::AddedMetadata;
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::SizePlan;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 
 mod agent_role;
 pub(crate) mod birth_record;
@@ -42,7 +42,7 @@ pub(crate) struct Dependents {
     pub(crate) policy: Option<NetworkPolicy>,
 }
 
-pub(crate) fn dependents(cluster: &ValidatedCluster) -> Dependents {
+pub(crate) fn dependents(cluster: &DesiredCluster) -> Dependents {
     Dependents {
         account: service_account::build(cluster),
         role: agent_role::role(cluster),
@@ -55,22 +55,22 @@ pub(crate) fn dependents(cluster: &ValidatedCluster) -> Dependents {
 }
 
 /// Builds the pod template of this release.
-pub(crate) fn template(cluster: &ValidatedCluster, agent_image: &str) -> Template {
+pub(crate) fn template(cluster: &DesiredCluster, agent_image: &str) -> Template {
     Template {
         pod: pod::template(cluster, agent_image),
-        fingerprint: cluster.pods.fingerprint(),
-        version: cluster.version.to_string(),
+        fingerprint: cluster.pod_fingerprint(),
+        version: cluster.spec.version.to_string(),
         agent: Some(agent_image.to_owned()),
     }
 }
 
 /// Builds the StatefulSet that a plan asks for.
-pub(crate) fn stateful_set(cluster: &ValidatedCluster, plan: &SizePlan, template: Template) -> StatefulSet {
+pub(crate) fn stateful_set(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
     stateful_set::build(cluster, plan, template)
 }
 
 /// The metadata of an object of the cluster.
-pub(crate) fn metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
+pub(crate) fn metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     ObjectMeta {
         name: Some(name.to_owned()),
         namespace: cluster.namespace.clone(),
@@ -81,7 +81,7 @@ pub(crate) fn metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
 }
 
 /// The metadata of an object that stays as long as the cluster's data does.
-pub(crate) fn data_metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMeta {
+pub(crate) fn data_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     ObjectMeta {
         owner_references: cluster.data_owner().map(|owner| vec![owner.clone()]),
         ..metadata(cluster, name)
@@ -89,8 +89,8 @@ pub(crate) fn data_metadata(cluster: &ValidatedCluster, name: &str) -> ObjectMet
 }
 
 /// The metadata of an object to which the spec adds something.
-fn metadata_with(cluster: &ValidatedCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
-    let own = metadata(cluster, name);
+fn metadata_with(cluster: &DesiredCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
+    let own = metadata(&cluster.spec, name);
     let mut labels = additions.labels.clone();
     labels.extend(own.labels.unwrap_or_default());
     ObjectMeta {
@@ -100,7 +100,7 @@ fn metadata_with(cluster: &ValidatedCluster, name: &str, additions: &AddedMetada
     }
 }
 
-fn selector(cluster: &ValidatedCluster) -> LabelSelector {
+fn selector(cluster: &DesiredCluster) -> LabelSelector {
     LabelSelector {
         match_labels: Some(cluster.selector()),
         ..LabelSelector::default()

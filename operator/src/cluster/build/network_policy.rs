@@ -13,7 +13,7 @@ use muster_api::names::{
 use muster_api::network::PolicyMode;
 
 use super::{metadata, selector};
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
 /// The ports of etcd and the agent: a container that declares them opens them to nobody.
 const OWN: [u16; 8] = [
@@ -28,8 +28,8 @@ const OWN: [u16; 8] = [
 ];
 
 /// Builds the NetworkPolicy, if there is to be one. The kubelet reaches the pods of its node whatever it says.
-pub(super) fn build(cluster: &ValidatedCluster) -> Option<NetworkPolicy> {
-    let network = &cluster.network;
+pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
+    let network = &cluster.spec.network;
     if network.policy == PolicyMode::Disabled {
         return None;
     }
@@ -47,11 +47,11 @@ pub(super) fn build(cluster: &ValidatedCluster) -> Option<NetworkPolicy> {
         rule(&network.metrics_from, ports(&[METRICS_PORT, AGENT_PORT])),
         rule(&[backups(cluster)], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
     ];
-    if cluster.moving {
+    if cluster.migrating {
         // Nothing says where its members run.
         ingress.push(rule(&[], ports(&[PEER_PORT])));
     }
-    let containers = cluster.pods.settings.containers.iter();
+    let containers = cluster.spec.pods.settings.containers.iter();
     let own = ports(&OWN);
     let added: Vec<_> = containers
         .flat_map(|container| container.ports.iter().flatten())
@@ -62,7 +62,7 @@ pub(super) fn build(cluster: &ValidatedCluster) -> Option<NetworkPolicy> {
         ingress.push(rule(&[], added));
     }
     Some(NetworkPolicy {
-        metadata: metadata(cluster, &cluster.names.network_policy()),
+        metadata: metadata(&cluster.spec, &cluster.spec.names.network_policy()),
         spec: Some(NetworkPolicySpec {
             ingress: Some(ingress),
             pod_selector: Some(selector(cluster)),
@@ -73,8 +73,8 @@ pub(super) fn build(cluster: &ValidatedCluster) -> Option<NetworkPolicy> {
 }
 
 /// The pods of the Jobs that back the cluster up and restore it.
-fn backups(cluster: &ValidatedCluster) -> NetworkPolicyPeer {
-    let label = (BACKUP_OF.to_owned(), cluster.names.cluster().to_owned());
+fn backups(cluster: &DesiredCluster) -> NetworkPolicyPeer {
+    let label = (BACKUP_OF.to_owned(), cluster.spec.names.cluster().to_owned());
     NetworkPolicyPeer {
         pod_selector: Some(LabelSelector {
             match_labels: Some([label].into()),
@@ -116,6 +116,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use crate::cluster::build::dependents;
+    use crate::cluster::desired::tests::desired;
 
     /// The ports that each source may reach, as `[from, [port, …]]`.
     fn allowed(change: &Value) -> Vec<Value> {
@@ -124,7 +125,7 @@ mod tests {
             spec[field] = value.clone();
         }
         let spec: EtcdClusterSpec = serde_json::from_value(spec).unwrap();
-        let policy = dependents(&crate::cluster::spec::spec("db", &spec).unwrap()).policy;
+        let policy = dependents(&desired("db", &spec).unwrap()).policy;
         let policy = serde_json::to_value(policy).unwrap();
         let rules = policy["spec"]["ingress"].as_array().cloned().unwrap_or_default();
         let said = |rule: Value| {

@@ -16,7 +16,7 @@ use muster_api::names::{
 use muster_api::template::PodSettings;
 
 use super::selector;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};
 use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, OPTIONAL, SERVER_NAME, TRUST};
 
@@ -35,8 +35,8 @@ const GRACE_SECONDS: i64 = 120;
 const START_ATTEMPTS: i32 = 30 * 24 * 3600;
 
 /// Builds the pod template.
-pub(crate) fn template(cluster: &ValidatedCluster, agent_image: &str) -> PodTemplateSpec {
-    let annotations = &cluster.pods.metadata.annotations;
+pub(crate) fn template(cluster: &DesiredCluster, agent_image: &str) -> PodTemplateSpec {
+    let annotations = &cluster.spec.pods.metadata.annotations;
     PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(cluster.pod_labels()),
@@ -47,20 +47,20 @@ pub(crate) fn template(cluster: &ValidatedCluster, agent_image: &str) -> PodTemp
     }
 }
 
-fn spec(cluster: &ValidatedCluster, agent_image: &str) -> PodSpec {
+fn spec(cluster: &DesiredCluster, agent_image: &str) -> PodSpec {
     let mut pod = PodSpec {
         init_containers: Some(vec![agent(cluster, agent_image)]),
         containers: vec![etcd(cluster)],
         volumes: Some(volumes::volumes(cluster)),
-        service_account_name: Some(cluster.names.agent_account()),
+        service_account_name: Some(cluster.spec.names.agent_account()),
         automount_service_account_token: Some(false),
         enable_service_links: Some(false),
         termination_grace_period_seconds: Some(GRACE_SECONDS),
         security_context: Some(unprivileged(cluster.users)),
-        image_pull_secrets: some(cluster.pods.image_pull_secrets.clone()),
+        image_pull_secrets: some(cluster.spec.pods.image_pull_secrets.clone()),
         ..PodSpec::default()
     };
-    pod.merge_from(additions(cluster.pods.settings.clone()));
+    pod.merge_from(additions(cluster.spec.pods.settings.clone()));
     for container in &mut pod.containers {
         let security = container.security_context.get_or_insert_with(|| SecurityContext {
             read_only_root_filesystem: None,
@@ -99,7 +99,7 @@ fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
     (!list.is_empty()).then_some(list)
 }
 
-fn agent(cluster: &ValidatedCluster, image: &str) -> Container {
+fn agent(cluster: &DesiredCluster, image: &str) -> Container {
     let mut env = vec![
         field("POD_NAME", "metadata.name"),
         field("POD_NAMESPACE", "metadata.namespace"),
@@ -107,19 +107,19 @@ fn agent(cluster: &ValidatedCluster, image: &str) -> Container {
         field("POD_IP", "status.podIP"),
         // A Service may publish the pod in another family than its first one.
         field("POD_IPS", "status.podIPs"),
-        value("MUSTER_CLUSTER", cluster.names.cluster()),
-        value(ETCD_IMAGE, &cluster.pods.image),
+        value("MUSTER_CLUSTER", cluster.spec.names.cluster()),
+        value(ETCD_IMAGE, &cluster.spec.pods.image),
     ];
-    if !cluster.pods.options.is_empty() {
+    if !cluster.spec.pods.options.is_empty() {
         env.push(value(
             ETCD_OPTIONS,
-            &serde_json::json!(cluster.pods.options).to_string(),
+            &serde_json::json!(cluster.spec.pods.options).to_string(),
         ));
     }
-    if let Some(level) = cluster.pods.agent_log {
+    if let Some(level) = cluster.spec.pods.agent_log {
         env.push(value("MUSTER_LOG", level.filter()));
     }
-    if let Some(domain) = &cluster.pods.domain {
+    if let Some(domain) = &cluster.spec.pods.domain {
         env.push(value("MUSTER_DOMAIN", domain));
     }
     let mut mounts = vec![
@@ -127,7 +127,7 @@ fn agent(cluster: &ValidatedCluster, image: &str) -> Container {
         mount(CLAIM_TEMPLATE, DATA_DIR, None),
         mount("token", TOKEN_DIR, Some(true)),
     ];
-    if let Some(trust) = &cluster.pods.trust {
+    if let Some(trust) = &cluster.trust {
         env.push(server_name(cluster));
         // Without an operator nobody writes another one.
         env.extend((!trust.is_empty()).then(|| value(TRUST, trust)));
@@ -148,6 +148,7 @@ fn agent(cluster: &ValidatedCluster, image: &str) -> Container {
         liveness_probe: Some(probe("/livez", AGENT_PORT, 10, 5, 6)),
         resources: Some(
             cluster
+                .spec
                 .pods
                 .agent_resources
                 .clone()
@@ -177,7 +178,7 @@ fn default_etcd_resources() -> ResourceRequirements {
     }
 }
 
-fn etcd(cluster: &ValidatedCluster) -> Container {
+fn etcd(cluster: &DesiredCluster) -> Container {
     let mut mounts = vec![mount("run", RUN_DIR, None), mount(CLAIM_TEMPLATE, DATA_DIR, None)];
     let mut ports = vec![
         port("client", CLIENT_PORT),
@@ -186,7 +187,7 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
         port("readiness", READINESS_PORT),
     ];
     let mut env = Vec::new();
-    if cluster.pods.trust.is_some() {
+    if cluster.trust.is_some() {
         mounts.push(mount(TLS_VOLUME, TLS_DIR, Some(true)));
         let file = |name: &str| format!("{TLS_DIR}/{}/{name}", Certificate::Agent.folder());
         env = vec![
@@ -204,7 +205,7 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
     }
     Container {
         name: "etcd".into(),
-        image: Some(cluster.pods.image.clone()),
+        image: Some(cluster.spec.pods.image.clone()),
         command: Some(vec![LAUNCHER.into(), "launch".into()]),
         ports: Some(ports),
         lifecycle: Some(Lifecycle {
@@ -216,7 +217,14 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
         startup_probe: startup_probe(cluster),
         liveness_probe: Some(probe("/livez", READINESS_PORT, 10, 5, 6)),
         readiness_probe: Some(probe("/readyz", READINESS_PORT, 1, 5, 1)),
-        resources: Some(cluster.pods.resources.clone().unwrap_or_else(default_etcd_resources)),
+        resources: Some(
+            cluster
+                .spec
+                .pods
+                .resources
+                .clone()
+                .unwrap_or_else(default_etcd_resources),
+        ),
         security_context: Some(confined()),
         env: some(env),
         volume_mounts: Some(mounts),
@@ -226,24 +234,24 @@ fn etcd(cluster: &ValidatedCluster) -> Container {
 
 /// The startup probe, for a user who sets its times. It makes a pod ready a second later, and liveness holds without it until etcd
 /// has started.
-fn startup_probe(cluster: &ValidatedCluster) -> Option<Probe> {
-    let mut added = cluster.pods.settings.containers.iter();
+fn startup_probe(cluster: &DesiredCluster) -> Option<Probe> {
+    let mut added = cluster.spec.pods.settings.containers.iter();
     let wanted = added.any(|container| container.name == "etcd" && container.startup_probe.is_some());
     wanted.then(|| probe("/startz", READINESS_PORT, 1, 5, START_ATTEMPTS))
 }
 
 /// The variable with the name that the certificate of every server has. `POD_NAMESPACE` comes before it.
-fn server_name(cluster: &ValidatedCluster) -> EnvVar {
-    value(SERVER_NAME, &cluster.names.server_name("$(POD_NAMESPACE)"))
+fn server_name(cluster: &DesiredCluster) -> EnvVar {
+    value(SERVER_NAME, &cluster.spec.names.server_name("$(POD_NAMESPACE)"))
 }
 
 /// The variable that says that plain text is understood, too.
-fn optional(cluster: &ValidatedCluster) -> Option<EnvVar> {
-    cluster.pods.tls_optional.then(|| value(OPTIONAL, "true"))
+fn optional(cluster: &DesiredCluster) -> Option<EnvVar> {
+    cluster.tls_is_optional().then(|| value(OPTIONAL, "true"))
 }
 
 /// Over nodes, where there are enough of them.
-fn default_spread(cluster: &ValidatedCluster) -> TopologySpreadConstraint {
+fn default_spread(cluster: &DesiredCluster) -> TopologySpreadConstraint {
     TopologySpreadConstraint {
         max_skew: 1,
         topology_key: "kubernetes.io/hostname".into(),
@@ -255,7 +263,7 @@ fn default_spread(cluster: &ValidatedCluster) -> TopologySpreadConstraint {
 
 /// Over zones, where nodes name one. A spread constraint would not do: it does
 /// not count nodes that lack any of its labels, and then spreads over nothing.
-fn default_affinity(cluster: &ValidatedCluster) -> Affinity {
+fn default_affinity(cluster: &DesiredCluster) -> Affinity {
     let other_zone = WeightedPodAffinityTerm {
         weight: 100,
         pod_affinity_term: PodAffinityTerm {

@@ -7,15 +7,14 @@ use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
 use muster_api::birth::{BirthRecord, key, transport_text};
-use muster_api::workload::DIFFERING;
-use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
+use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
 
 use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
 use crate::cluster::build::fingerprint::Versions;
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::Plan;
 use crate::cluster::plan::birth_record::RecordStep;
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::{managed_fields, template_digest};
 
 /// The objects of a cluster as they are to be. Applying them is the only way to an `Applied`.
@@ -72,7 +71,7 @@ pub(crate) enum SetWrite {
 
 /// Builds what a plan asks for. `versions` are those of the dependents, if the watches have brought them.
 pub(crate) fn prepare(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     plan: &Plan,
     versions: Option<Versions>,
@@ -92,9 +91,11 @@ pub(crate) fn prepare(
     }
 }
 
-fn record_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &Plan) -> RecordWrite {
+fn record_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) -> RecordWrite {
     let read = observed.record.as_ref().and_then(ResourceExt::resource_version);
-    let version = plan.written.map(|version| (key::VERSION, Some(version.to_string())));
+    let version = cluster
+        .version_to_record
+        .map(|version| (key::VERSION, Some(version.to_string())));
     let transport = cluster.switch.to_note.map(|transport| {
         let text = transport_text(transport);
         (key::TLS, text.map(str::to_owned))
@@ -106,7 +107,7 @@ fn record_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &P
         RecordStep::Keep if notes.is_empty() => RecordWrite::None,
         RecordStep::Create(record) => {
             let record = BirthRecord {
-                version: plan.written.map(|version| version.to_string()),
+                version: cluster.version_to_record.map(|version| version.to_string()),
                 ..(**record).clone()
             };
             RecordWrite::Create(birth_record::build(cluster, &record))
@@ -118,13 +119,13 @@ fn record_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &P
         },
         RecordStep::Keep => RecordWrite::Note {
             read,
-            name: cluster.names.birth_record(),
+            name: cluster.spec.names.birth_record(),
             notes,
         },
     }
 }
 
-fn set_write(cluster: &ValidatedCluster, observed: &ObservedCluster, plan: &Plan) -> SetWrite {
+fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) -> SetWrite {
     let template = plan.template.clone();
     let template = template.unwrap_or_else(|| super::template(cluster, &cluster.agent_image));
     let mut wanted = super::stateful_set(cluster, &plan.size, template);
@@ -185,6 +186,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::PodView;
     use crate::cluster::plan::cleanup::CleanupPlan;
     use crate::cluster::plan::pod_template;
@@ -204,7 +206,6 @@ mod tests {
             },
             record: RecordStep::Keep,
             origin: vec![],
-            written: None,
             template: None,
             put_back: None,
             rollout: RolloutPlan::default(),
@@ -216,11 +217,8 @@ mod tests {
 
     /// The write for a StatefulSet that is as it was built, but for a change.
     fn write_after(change: impl FnOnce(&mut StatefulSet)) -> SetWrite {
-        let valid = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
-        let cluster = ValidatedCluster {
-            owner: Some(OwnerReference::default()),
-            ..valid
-        };
+        let valid = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
+        let cluster = valid.owned_by(Some(OwnerReference::default()));
         let mut plan = plan();
         plan.size = SizePlan {
             step: SizeStep::Keep,
@@ -286,7 +284,7 @@ mod tests {
     fn the_budget_lets_a_broken_pod_without_data_go_and_is_strict_again_afterwards() {
         let mut spec = EtcdClusterSpec::of_size(3);
         spec.storage.ephemeral = Some(Default::default());
-        let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+        let cluster = desired("db", &spec).unwrap();
         let observed = ObservedCluster {
             cluster: EtcdCluster::new("db", spec),
             set: None,

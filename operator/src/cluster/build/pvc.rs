@@ -8,18 +8,18 @@ use muster_api::names::CLAIM_TEMPLATE;
 use muster_api::quantity;
 use muster_api::workload::replicas;
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::stateful_set::template_size;
 use crate::cluster::plan::size::SizePlan;
-use crate::cluster::spec::ValidatedCluster;
 
 /// The claims to make before the StatefulSet gets its replicas.
 pub(super) fn of_new_seats(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     plan: &SizePlan,
 ) -> Vec<PersistentVolumeClaim> {
-    let (Some(set), Some(claim)) = (&observed.set, &cluster.claim) else {
+    let (Some(set), Some(claim)) = (&observed.set, &cluster.spec.claim) else {
         return Vec::new();
     };
     let smaller = template_size(set)
@@ -40,20 +40,15 @@ pub(super) fn of_new_seats(
         .collect()
 }
 
-fn of_seat(
-    cluster: &ValidatedCluster,
-    template: &PersistentVolumeClaim,
-    seat: u32,
-    size: &str,
-) -> PersistentVolumeClaim {
+fn of_seat(cluster: &DesiredCluster, template: &PersistentVolumeClaim, seat: u32, size: &str) -> PersistentVolumeClaim {
     let mut labels = template.metadata.labels.clone().unwrap_or_default();
-    labels.extend(cluster.names.selector());
+    labels.extend(cluster.spec.names.selector());
     let mut spec = template.spec.clone().unwrap_or_default();
     let requests = spec.resources.get_or_insert_default().requests.get_or_insert_default();
     requests.insert("storage".to_owned(), Quantity(size.to_owned()));
     PersistentVolumeClaim {
         metadata: ObjectMeta {
-            name: Some(cluster.names.claim(seat)),
+            name: Some(cluster.spec.names.claim(seat)),
             labels: Some(labels),
             annotations: template.metadata.annotations.clone(),
             ..ObjectMeta::default()
@@ -70,16 +65,17 @@ mod tests {
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::ClaimView;
     use crate::cluster::plan::size::SizeStep;
     use crate::cluster::{build, spec};
 
-    fn cluster(size: &str) -> ValidatedCluster {
+    fn cluster(size: &str) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);
         let labels = serde_json::json!({ "labels": { "team": "shop" }, "annotations": { "a": "b" } });
         spec.storage.size = Some(size.into());
         spec.storage.metadata = Some(serde_json::from_value(labels).unwrap());
-        spec::spec("db", &spec).unwrap()
+        desired("db", &spec).unwrap()
     }
 
     fn plan(replicas: u32) -> SizePlan {

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::Secret;
 use rand::distr::{Alphanumeric, SampleString};
 
 use super::data_metadata;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 
 /// The keys of a Secret of the type `kubernetes.io/basic-auth`.
 pub(super) const KEY: &str = "password";
@@ -22,7 +22,7 @@ pub(crate) fn is_in(secret: &Secret) -> bool {
 }
 
 /// Builds it with a password that nobody has had. People may write another one into it.
-pub(crate) fn build(cluster: &ValidatedCluster) -> Secret {
+pub(crate) fn build(cluster: &ValidSpec) -> Secret {
     let password = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
     let data = [(USER, "root".to_owned()), (KEY, password)];
     Secret {

@@ -3,12 +3,16 @@
 use k8s_openapi::api::core::v1::ServiceAccount;
 
 use super::metadata_with;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 
 /// Builds the ServiceAccount. Its token is mounted into the agent alone.
-pub(super) fn build(cluster: &ValidatedCluster) -> ServiceAccount {
+pub(super) fn build(cluster: &DesiredCluster) -> ServiceAccount {
     ServiceAccount {
-        metadata: metadata_with(cluster, &cluster.names.agent_account(), &cluster.account_metadata),
+        metadata: metadata_with(
+            cluster,
+            &cluster.spec.names.agent_account(),
+            &cluster.spec.account_metadata,
+        ),
         automount_service_account_token: Some(false),
         ..ServiceAccount::default()
     }

@@ -17,9 +17,10 @@ use muster_api::workload::{
 };
 
 use super::{metadata, selector};
+use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::SizePlan;
-use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
+use crate::cluster::spec::ClaimPlan;
 
 /// True if a StatefulSet already says what another one would, its owner included. Its template is compared by what it
 /// was built from, and with [`crate::k8s::template_digest`]; the fields that are not compared cannot change, or change no pod.
@@ -51,9 +52,9 @@ pub(super) fn same_strategy(live: &StatefulSet, wanted: &StatefulSet) -> bool {
     strategy(live) == strategy(wanted)
 }
 
-pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Template) -> StatefulSet {
-    let mut metadata = metadata(cluster, cluster.names.stateful_set());
-    if cluster.owner.is_some() {
+pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
+    let mut metadata = metadata(&cluster.spec, cluster.spec.names.stateful_set());
+    if cluster.spec.owner.is_some() {
         let mut annotations = annotations(plan, &template);
         let noted = cluster.certificates.as_ref().map(ToString::to_string);
         annotations.extend(noted.map(|noted| (CERTIFICATES.to_owned(), noted)));
@@ -63,13 +64,14 @@ pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Templ
         annotations.extend(wish.map(|wish| (AUTH.to_owned(), wish.to_owned())));
         let back = cluster.versions.asked.map(|version| version.to_string());
         annotations.extend(back.map(|version| (DOWNGRADE.to_owned(), version)));
-        let backup = cluster.versions.backup_asked.clone();
-        annotations.extend(backup.map(|asked| (BACKUP_ASKED.to_owned(), asked)));
-        let retires = cluster.moving && cluster.joins.as_ref().is_some_and(|join| join.retire);
+        if let UpgradeBackup::Requested(at) = &cluster.upgrade_backup {
+            annotations.insert(BACKUP_ASKED.to_owned(), at.clone());
+        }
+        let retires = cluster.migrating && cluster.spec.joins.as_ref().is_some_and(|join| join.retire);
         annotations.extend(retires.then(|| (RETIRE.to_owned(), true.to_string())));
         let before: Vec<_> = cluster.predecessors.iter().map(ToString::to_string).collect();
         annotations.extend((!before.is_empty()).then(|| (PREDECESSORS.to_owned(), before.join(","))));
-        let settings = cluster.defragmentation.text();
+        let settings = cluster.spec.defragmentation.text();
         annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
         metadata.annotations = Some(annotations);
     }
@@ -78,7 +80,7 @@ pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Templ
         spec: Some(StatefulSetSpec {
             replicas: Some(plan.replicas as i32),
             selector: selector(cluster),
-            service_name: Some(cluster.names.peer_service()),
+            service_name: Some(cluster.spec.names.peer_service()),
             // Members join in an order of their own.
             pod_management_policy: Some("Parallel".into()),
             // The built-in rolling update replaces a pod even while another is down.
@@ -88,9 +90,10 @@ pub(super) fn build(cluster: &ValidatedCluster, plan: &SizePlan, template: Templ
             }),
             persistent_volume_claim_retention_policy: Some(retention()),
             volume_claim_templates: cluster
+                .spec
                 .claim
                 .as_ref()
-                .map(|claim| vec![claim_template(claim, &cluster.claim_metadata)]),
+                .map(|claim| vec![claim_template(claim, &cluster.spec.claim_metadata)]),
             template: template.pod,
             ..StatefulSetSpec::default()
         }),
@@ -154,6 +157,7 @@ mod tests {
 
     use super::*;
     use crate::cluster::build;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::plan::size::SizeStep;
 
     fn plan(replicas: u32, shrink: Option<Shrink>) -> SizePlan {
@@ -170,11 +174,8 @@ mod tests {
     fn set(plan: &SizePlan, change: impl FnOnce(&mut EtcdClusterSpec)) -> StatefulSet {
         let mut spec = EtcdClusterSpec::of_size(3);
         change(&mut spec);
-        let valid = crate::cluster::spec::spec("db", &spec).unwrap();
-        let cluster = ValidatedCluster {
-            owner: Some(OwnerReference::default()),
-            ..valid
-        };
+        let valid = desired("db", &spec).unwrap();
+        let cluster = valid.owned_by(Some(OwnerReference::default()));
         build::stateful_set(&cluster, plan, build::template(&cluster, "agent:1"))
     }
 

@@ -9,13 +9,13 @@ use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher::Event;
 use muster_api::names::CLAIM_TEMPLATE;
 
-use super::Watched;
+use super::Cache;
 use super::part::Part;
 use crate::cluster::cache::ClusterKey;
 
 /// Passes the events of a watch on to the store.
 pub(crate) struct Feed<K> {
-    watched: Arc<Watched>,
+    watched: Arc<Cache>,
     /// During a list: the objects that were here before and have not come again.
     left: BTreeSet<(String, String)>,
     listed: bool,
@@ -24,7 +24,7 @@ pub(crate) struct Feed<K> {
 
 impl<K: Part> Feed<K> {
     /// A feed whose first list the store waits for.
-    pub(crate) fn new(watched: &Arc<Watched>) -> Self {
+    pub(crate) fn new(watched: &Arc<Cache>) -> Self {
         watched.expect_list();
         Self {
             watched: watched.clone(),

@@ -1,7 +1,7 @@
 //! The clusters as the watches have brought them, small enough for ten thousand. No client.
 //!
 //! ```text
-//!   watches ─▶ feed ─▶ Watched ─▶ SeenCluster ─▶ at_rest      nothing to do: no request
+//!   watches ─▶ feed ─▶ Cache ─▶ SeenCluster ─▶ at_rest      nothing to do: no request
 //!                 └──▶ clusters to look at  └─▶ dereference …   read freshly, and act on that alone
 //! ```
 //!
@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -24,6 +25,8 @@ use crate::cluster::build::fingerprint::Versions;
 use crate::cluster::observe::{ClaimView, PodView};
 use crate::k8s::conditions::Told;
 use crate::k8s::watch_health::Watches;
+use crate::runtime::http::ClusterSource;
+use crate::runtime::metrics::ClusterNumbers;
 
 pub(crate) mod feed;
 mod packed;
@@ -33,7 +36,7 @@ mod tests;
 
 /// Everything that the watches have brought.
 #[derive(Debug, Default)]
-pub(crate) struct Watched {
+pub(crate) struct Cache {
     /// By `namespace/name` of the EtcdCluster.
     clusters: Mutex<HashMap<String, ClusterEntry>>,
     /// Number of watches whose first list is not complete.
@@ -77,7 +80,7 @@ pub(crate) struct SeenCluster {
     pub(crate) dependents: Versions,
 }
 
-impl Watched {
+impl Cache {
     /// Returns a cluster; none before every watch has brought its first list, or if one of its objects is missing.
     pub(crate) fn seen(&self, cluster: &str) -> Option<SeenCluster> {
         if !self.is_complete() {
@@ -135,42 +138,6 @@ impl Watched {
         self.incomplete.load(Ordering::Relaxed) == 0
     }
 
-    /// The conditions of all clusters, and the number of clusters that have each.
-    pub(crate) fn conditions(&self) -> BTreeMap<Told, i64> {
-        let mut numbers = BTreeMap::new();
-        for told in self.lock().values().flat_map(|entry| &entry.conditions) {
-            *numbers.entry(*told).or_default() += 1;
-        }
-        numbers
-    }
-
-    /// The clusters with TLS, and the end of the first certificate of each in seconds since 1970.
-    pub(crate) fn certificates(&self) -> Vec<(String, i64)> {
-        let clusters = self.lock();
-        let ends = clusters
-            .iter()
-            .filter_map(|(name, entry)| Some((name.clone(), entry.certificates_end?)));
-        ends.collect()
-    }
-
-    /// The clusters whose CA is being rotated, and the time of the next step in seconds since 1970.
-    pub(crate) fn ca_rotations(&self) -> Vec<(String, i64)> {
-        let clusters = self.lock();
-        let times = clusters
-            .iter()
-            .filter_map(|(name, entry)| Some((name.clone(), entry.ca_rotation?)));
-        times.collect()
-    }
-
-    /// The clusters with a good backup, and the time of the last one in seconds since 1970.
-    pub(crate) fn backups(&self) -> Vec<(String, i64)> {
-        let clusters = self.lock();
-        let times = clusters
-            .iter()
-            .filter_map(|(name, entry)| Some((name.clone(), entry.backed_up?)));
-        times.collect()
-    }
-
     /// Puts an object into its place, or takes it out; returns true if that says something new.
     fn put<K: Part>(&self, cluster: &str, name: &str, object: Option<K>) -> bool {
         let Some((_, cluster_name)) = cluster.split_once('/') else {
@@ -213,5 +180,23 @@ impl Watched {
     }
 }
 
-/// An EtcdCluster in the queue: its name. [`Watched`](crate::cluster::cache::Watched) has the rest.
+/// An EtcdCluster in the queue: its name. [`Cache`](crate::cluster::cache::Cache) has the rest.
 pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;
+
+impl ClusterSource for Cache {
+    fn add_numbers(&self, numbers: &mut ClusterNumbers) {
+        for (name, entry) in self.lock().iter() {
+            for condition in &entry.conditions {
+                *numbers.conditions.entry(*condition).or_default() += 1;
+            }
+            let named = |time: Option<i64>| time.map(|time| (name.clone(), time));
+            numbers.certificates.extend(named(entry.certificates_end));
+            numbers.ca_rotations.extend(named(entry.ca_rotation));
+            numbers.backups.extend(named(entry.backed_up));
+        }
+    }
+
+    fn watch_problem(&self, now: Instant) -> Option<String> {
+        self.watches.problem(now)
+    }
+}

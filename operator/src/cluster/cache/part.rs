@@ -18,7 +18,7 @@ use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::observe::{ClaimView, PodView};
 use crate::k8s::conditions::told;
 use crate::k8s::managed_fields;
-use crate::pki::Noted;
+use crate::pki::CertificateState;
 
 /// A kind of object that is watched.
 pub(crate) trait Part: ResourceExt + Sized {
@@ -95,7 +95,7 @@ impl Part for StatefulSet {
         if name != names.stateful_set() {
             return false;
         }
-        let noted = object.as_ref().and_then(Noted::on);
+        let noted = object.as_ref().and_then(CertificateState::on);
         let noted = noted.filter(|noted| !noted.awaits_certificates());
         entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
         entry.certificates_end = noted.map(|noted| noted.end.at.as_second());

@@ -51,7 +51,7 @@ fn list<K: Part>(feed: &mut Feed<K>, objects: Vec<K>) -> Vec<String> {
 
 #[test]
 fn nothing_is_known_before_every_first_list_is_complete() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let (mut services, mut pods) = (Feed::new(&watched), Feed::new(&watched));
     assert!(list(&mut services, vec![service("db", "1")]).is_empty());
     assert_eq!(watched.dependents("ns/db"), None);
@@ -63,7 +63,7 @@ fn nothing_is_known_before_every_first_list_is_complete() {
 
 #[test]
 fn a_list_that_never_comes_is_not_waited_for_and_nothing_is_taken_for_known() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let (mut services, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
     list(&mut services, vec![service("db", "1")]);
     watched.begin();
@@ -74,7 +74,7 @@ fn a_list_that_never_comes_is_not_waited_for_and_nothing_is_taken_for_known() {
 
 #[test]
 fn only_an_event_that_says_something_new_leads_to_a_look() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut services = Feed::new(&watched);
     list(&mut services, vec![service("db", "1")]);
     assert!(take(&mut services, Event::Apply(service("db", "1"))).is_empty());
@@ -86,7 +86,7 @@ fn only_an_event_that_says_something_new_leads_to_a_look() {
 
 #[test]
 fn a_deletion_that_was_missed_is_seen_in_the_next_list() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut services = Feed::new(&watched);
     list(&mut services, vec![service("db", "1"), service("db-peer", "1")]);
     assert_eq!(list(&mut services, vec![service("db", "1")]), ["db"]);
@@ -95,7 +95,7 @@ fn a_deletion_that_was_missed_is_seen_in_the_next_list() {
 
 #[test]
 fn the_names_of_a_list_are_there_before_its_end_and_those_that_went_are_gone() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let (mut clusters, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
     let mut names = |event| -> Vec<String> { clusters.names(event).iter().map(ToString::to_string).collect() };
     assert!(names(Event::Init).is_empty());
@@ -107,7 +107,7 @@ fn the_names_of_a_list_are_there_before_its_end_and_those_that_went_are_gone() {
 
 #[test]
 fn an_object_that_gets_another_clusters_label_is_gone_from_the_one_that_it_is_named_after() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut pods = Feed::new(&watched);
     list(&mut pods, vec![pod(0, "True")]);
     let mut relabelled = pod(0, "True");
@@ -128,7 +128,7 @@ fn an_object_that_gets_another_clusters_label_is_gone_from_the_one_that_it_is_na
 
 #[test]
 fn an_object_that_wears_one_label_after_another_takes_no_memory() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut services = Feed::new(&watched);
     for label in ["a", "b", "c"] {
         let mut strange = service("strange", "1");
@@ -140,7 +140,7 @@ fn an_object_that_wears_one_label_after_another_takes_no_memory() {
 
 #[test]
 fn a_pod_that_is_not_ready_is_looked_at_whenever_it_changes() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut pods = Feed::new(&watched);
     list(&mut pods, vec![pod(1, "True"), pod(0, "False")]);
     assert!(take(&mut pods, Event::Apply(pod(1, "True"))).is_empty());
@@ -151,7 +151,7 @@ fn a_pod_that_is_not_ready_is_looked_at_whenever_it_changes() {
 
 #[test]
 fn a_spec_that_the_operator_has_not_acted_on_is_known_at_once() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let (mut clusters, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
     take(
         &mut clusters,
@@ -169,12 +169,16 @@ fn a_spec_that_the_operator_has_not_acted_on_is_known_at_once() {
 
 #[test]
 fn conditions_are_counted_over_all_clusters() {
-    let watched = Arc::new(Watched::default());
+    let watched = Arc::new(Cache::default());
     let mut clusters = Feed::new(&watched);
     let ready =
         |status: &str| json!({ "conditions": [{ "type": "Ready", "status": status, "reason": "MembersReady" }] });
     list(&mut clusters, vec![cluster(1, ready("True"))]);
-    let counted = |watched: &Watched| -> Vec<_> { watched.conditions().keys().map(|told| told.status).collect() };
+    let counted = |watched: &Cache| -> Vec<_> {
+        let mut numbers = ClusterNumbers::default();
+        watched.add_numbers(&mut numbers);
+        numbers.conditions.keys().map(|told| told.status).collect()
+    };
     assert_eq!(counted(&watched), ["True"]);
     take(&mut clusters, Event::Apply(cluster(1, ready("False"))));
     assert_eq!(counted(&watched), ["False"]);

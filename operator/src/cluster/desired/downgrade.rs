@@ -86,8 +86,6 @@ impl MinorVersions {
         let kept = self.oldest.is_some_and(|oldest| oldest <= to);
         VersionPlan {
             next: None,
-            backup_asked: None,
-            unsaved: None,
             // Nobody can join meanwhile: who is to does so first.
             asked: newest
                 .filter(|newest| *newest > wanted.minor_version() && (self.vote || has_begun))
@@ -121,10 +119,6 @@ impl MinorVersions {
 pub(crate) struct VersionPlan {
     /// The sentence about a version that follows the template's, if the spec wants it already.
     pub(crate) next: Option<String>,
-    /// The time at which the backup was asked for that this version waits for.
-    pub(crate) backup_asked: Option<String>,
-    /// The warning about a minor upgrade that begins without a backup.
-    pub(crate) unsaved: Option<String>,
     /// The earlier minor version that agents are to ask etcd for.
     pub(crate) asked: Option<MinorVersion>,
     /// True while no member runs the earlier version yet, so that etcd lets nobody join.

@@ -1,37 +1,124 @@
-//! The cluster that the seats join, or have joined, as the birth record and the published members tell it. No client.
+//! The migration from an external etcd cluster (`spec.bootstrap.join`): how far it is, and what it forbids.
+//!
+//! While the old members are there, they and the seats form one etcd cluster, so a change to the seats can harm them.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::birth::key;
+use muster_api::limits::QUOTA;
+use muster_api::migration::Migration;
 use muster_api::names::Names;
 use muster_api::status::EtcdClusterStatus;
+use muster_api::transport::Transport;
 
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::members::without_seat;
+use crate::cluster::spec::{Invalid, ValidSpec};
 
-/// The name of the record if its cluster has joined another one than the spec says, and whether members elsewhere are there or are
-/// to come. `formed` is the record of a cluster that may exist.
-pub(super) fn state(
-    observed: &ObservedCluster,
-    published: &EtcdClusterStatus,
-    formed: Option<&ConfigMap>,
-    record: Option<&ConfigMap>,
-) -> (Option<String>, bool) {
-    let bootstrap = observed.cluster.spec.bootstrap.as_ref();
-    let asked = bootstrap.and_then(|bootstrap| Some(bootstrap.join.as_ref()?.endpoints.join(",")));
-    let joins = |record: &ConfigMap| {
-        let joins = record.data.as_ref()?.get(key::JOINS)?;
-        Some(joins.clone()).filter(|joins| !joins.is_empty())
-    };
-    let is_another = |record: &&ConfigMap| joins(record).is_some_and(|joins| Some(joins) != asked);
-    let joined = formed.filter(is_another).map(|record| record.name_any());
-    let moves_in = match record {
-        Some(record) => joins(record).is_some(),
-        // Without a record the published members tell whether all that is over.
-        None => {
-            let names = Names::new(observed.cluster.name_any());
-            asked.is_some() && (published.cluster_id.is_none() || without_seat(&names, published) > 0)
+/// The progress of a migration, according to the birth record and the published members.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct MigrationState {
+    /// Whether the old members have yet to leave.
+    pub(super) in_progress: bool,
+    /// Whether the etcd cluster may exist already, which in a migration means that a seat may have joined.
+    formed: bool,
+    /// The name of the birth record, if it shows a migration from other endpoints than the spec names.
+    conflicting_record: Option<String>,
+}
+
+impl MigrationState {
+    /// Reads the state. `record` is the birth record if it belongs to the cluster.
+    pub(super) fn of(
+        observed: &ObservedCluster,
+        published: &EtcdClusterStatus,
+        record: Option<&ConfigMap>,
+        formed: bool,
+    ) -> Self {
+        let bootstrap = observed.cluster.spec.bootstrap.as_ref();
+        let asked = bootstrap.and_then(|bootstrap| Some(bootstrap.join.as_ref()?.endpoints.join(",")));
+        let joins = |record: &ConfigMap| {
+            let joins = record.data.as_ref()?.get(key::JOINS)?;
+            Some(joins.clone()).filter(|joins| !joins.is_empty())
+        };
+        let conflicts = |record: &&ConfigMap| formed && joins(record).is_some_and(|joins| Some(joins) != asked);
+        let in_progress = match record {
+            Some(record) => joins(record).is_some(),
+            None => {
+                let names = Names::new(observed.cluster.name_any());
+                asked.is_some() && (published.cluster_id.is_none() || without_seat(&names, published) > 0)
+            }
+        };
+        Self {
+            in_progress,
+            formed,
+            conflicting_record: record.filter(conflicts).map(ResourceExt::name_any),
         }
+    }
+
+    /// Whether the first seat has yet to join. Until then the version may be corrected to that of the old cluster.
+    pub(super) fn is_pending(&self) -> bool {
+        self.in_progress && !self.formed
+    }
+
+    /// Rejects a spec that would harm the old cluster. `present` are the etcd options of the running pods.
+    ///
+    /// # Errors
+    /// The spec names other endpoints than were joined, cuts the old members off, or lowers the quota.
+    pub(super) fn check(&self, spec: &ValidSpec, present: Option<&[String]>) -> Result<(), Invalid> {
+        if let Some(record) = &self.conflicting_record {
+            return Err(Invalid::Joined(record.clone()));
+        }
+        let Some(join) = spec.joins.as_ref().filter(|_| self.in_progress) else {
+            return Ok(());
+        };
+        check(join, spec.transport, spec.size)?;
+        match present.filter(|_| self.formed) {
+            Some(present) if QUOTA.of(&spec.pods.options) < QUOTA.of(present) => Err(Invalid::QuotaLowered),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Rejects a transport that the old members cannot reach, and a size that would cost them their quorum.
+fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invalid> {
+    let secure = |url: &&String| url.starts_with("https://");
+    let (advice, unlike) = match transport {
+        Transport::Both => (
+            "members elsewhere do not reach pods that take both: leave out plaintextClients until the other members are gone",
+            join.endpoints.first(),
+        ),
+        Transport::Plain => (
+            "bring certificates of the other cluster's authority, with the mode Secrets",
+            join.endpoints.iter().find(secure),
+        ),
+        Transport::Tls => (
+            "set the mode Disabled, and turn TLS on when the other members are gone",
+            join.endpoints.iter().find(|url| !secure(url)),
+        ),
     };
-    (joined, moves_in)
+    if let Some(url) = unlike {
+        return Err(Invalid::Elsewhere(url.clone(), advice));
+    }
+    match size {
+        0 => Err(Invalid::Counted),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seats_and_members_elsewhere_speak_alike_and_the_seats_do_not_all_end() {
+        let join = |url: &str| Migration {
+            endpoints: vec![url.to_owned()],
+            retire: false,
+        };
+        let (plain, secure) = (join("http://old:2379"), join("https://old:2379"));
+        assert!(check(&plain, Transport::Plain, 3).is_ok() && check(&secure, Transport::Tls, 3).is_ok());
+        assert!(check(&plain, Transport::Both, 3).is_err() && check(&secure, Transport::Both, 3).is_err());
+        assert!(check(&plain, Transport::Tls, 3).is_err() && check(&secure, Transport::Plain, 3).is_err());
+        assert!(matches!(check(&plain, Transport::Plain, 0), Err(Invalid::Counted)));
+    }
 }

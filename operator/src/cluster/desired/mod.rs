@@ -1,6 +1,220 @@
-//! The desired state of a cluster.
+//! The state that a cluster is to have after this reconciliation. Pure.
+//!
+//! ```text
+//!   EtcdCluster + ExistingData ─▶ ResolvedSpec ─▶ apply::prerequisites ─▶ Prerequisites ─▶ DesiredCluster
+//! ```
+//!
+//! It differs from the spec where a change needs several steps: a version change, a switch to or from TLS, or enabling
+//! authentication.
 
-pub(crate) mod downgrade;
-pub(crate) mod migration;
-pub(crate) mod tls;
+use std::collections::BTreeMap;
+
+use muster_api::HexId;
+use muster_api::auth::AuthWish;
+use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::status::EtcdClusterStatus;
+use muster_api::transport::Transport;
+use muster_api::version::Version;
+use serde::Serialize;
+
+use self::downgrade::VersionPlan;
+pub(crate) use self::existing::{ExistingData, ResolvedSpec};
+use self::tls::{SwitchInput, TransportPlan};
+use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::spec::{Invalid, PodOptions, ValidSpec, validate};
+use crate::k8s::platform::Users;
+use crate::k8s::template_digest::digest;
+use crate::pki::CertificateState;
+
+mod auth;
+pub(crate) mod certificates;
+mod downgrade;
+pub(crate) mod existing;
+mod migration;
+#[cfg(test)]
+pub(crate) mod tests;
+mod tls;
 pub(crate) mod version;
+
+/// Everything that a cluster's objects are built from. It is complete when it is created, and is never changed.
+#[derive(Debug, Clone)]
+pub(crate) struct DesiredCluster {
+    pub(crate) spec: ValidSpec,
+    /// The agent image of new pods.
+    pub(crate) agent_image: String,
+    /// Who chooses the UID of new pods. It is not part of the pod fingerprint, so running pods keep theirs.
+    pub(crate) users: Users,
+    /// Whether the pods are selected by the labels of format version 1.
+    pub(crate) legacy_selector: bool,
+    /// Whether the old members of a migration have yet to leave.
+    pub(crate) migrating: bool,
+    /// The IDs of the etcd clusters that this one has replaced in a recovery.
+    pub(crate) predecessors: Vec<HexId>,
+    /// The progress of a version change.
+    pub(crate) versions: VersionPlan,
+    /// The version to write to the birth record, if that has another one.
+    pub(crate) version_to_record: Option<Version>,
+    pub(crate) upgrade_backup: UpgradeBackup,
+    /// The progress of a switch to or from TLS.
+    pub(crate) switch: TransportPlan,
+    /// `None` if neither the spec nor the pods use TLS.
+    pub(crate) certificates: Option<CertificateState>,
+    /// The digest of the CAs that new pods trust; `None` if they use no TLS.
+    pub(crate) trust: Option<String>,
+    /// What the agents are asked to do about authentication.
+    pub(crate) auth_wish: AuthWish,
+    /// Why there is no password for etcd's root user.
+    pub(crate) root_problem: Option<String>,
+}
+
+/// The results of the writes that come before the plan.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Prerequisites {
+    pub(crate) upgrade_backup: UpgradeBackup,
+    pub(crate) certificates: Option<CertificateState>,
+    /// Why there is no password for etcd's root user.
+    pub(crate) root_problem: Option<String>,
+}
+
+/// The backup before a minor upgrade.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) enum UpgradeBackup {
+    /// No minor upgrade begins, or the user has waived the backup.
+    #[default]
+    NotNeeded,
+    /// It was requested at this time, which the StatefulSet records until its template changes.
+    Requested(String),
+    /// The upgrade begins without one, and with this warning.
+    Skipped(String),
+}
+
+/// The operator's own settings for new pods.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PodDefaults<'a> {
+    pub(crate) agent_image: &'a str,
+    pub(crate) users: Users,
+}
+
+/// The input of the pod fingerprint. Renaming or reordering a field would replace every pod.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct PodPlan<'a> {
+    #[serde(flatten)]
+    options: &'a PodOptions,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trust: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    tls_optional: bool,
+}
+
+impl DesiredCluster {
+    /// Combines the spec, the observed objects and the results of the prerequisites.
+    pub(crate) fn new(
+        observed: &ObservedCluster,
+        published: &EtcdClusterStatus,
+        existing: &ExistingData,
+        ResolvedSpec { spec, versions }: ResolvedSpec,
+        prerequisites: Prerequisites,
+        defaults: PodDefaults<'_>,
+    ) -> Self {
+        let Prerequisites {
+            upgrade_backup,
+            certificates,
+            root_problem,
+        } = prerequisites;
+        let input = SwitchInput {
+            spec: &spec,
+            reached: existing.reached,
+            certificates: certificates.as_ref(),
+        };
+        let switch = tls::plan(&input, observed, published);
+        let trust = certificates.as_ref().map(|state| state.trust.clone());
+        let trust = trust.or_else(|| certificates::trusted_by_template(observed));
+        Self {
+            agent_image: defaults.agent_image.to_owned(),
+            users: defaults.users,
+            legacy_selector: observed.legacy_selector,
+            migrating: existing.migration.in_progress,
+            predecessors: existing.predecessors.clone(),
+            versions,
+            version_to_record: existing.version.to_note(spec.version),
+            upgrade_backup,
+            certificates: certificates.filter(|_| spec.tls.is_some() || switch.pods.has_tls()),
+            trust: trust.filter(|_| switch.pods.has_tls()),
+            auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
+            root_problem,
+            switch,
+            spec,
+        }
+    }
+
+    /// A new cluster without an EtcdCluster object, as in the manifests that work without the operator.
+    ///
+    /// # Errors
+    /// The spec is invalid.
+    pub(crate) fn standalone(name: &str, spec: &EtcdClusterSpec, agent_image: &str) -> Result<Self, Invalid> {
+        let spec = validate(&EtcdCluster::new(name, spec.clone()), spec)?;
+        Ok(Self {
+            agent_image: agent_image.to_owned(),
+            users: Users::default(),
+            legacy_selector: false,
+            migrating: false,
+            predecessors: Vec::new(),
+            versions: VersionPlan::default(),
+            version_to_record: None,
+            upgrade_backup: UpgradeBackup::NotNeeded,
+            switch: TransportPlan {
+                pods: spec.transport,
+                ..TransportPlan::default()
+            },
+            certificates: None,
+            // Nothing rotates the CA, so the pods need no digest of it.
+            trust: spec.transport.has_tls().then(String::new),
+            auth_wish: AuthWish::Nothing,
+            root_problem: None,
+            spec,
+        })
+    }
+
+    /// Whether new pods accept plain text besides TLS.
+    pub(crate) fn tls_is_optional(&self) -> bool {
+        self.switch.pods == Transport::Both
+    }
+
+    /// Whether pods lack a certificate that no CA which they trust can sign.
+    pub(crate) fn lacks_certificates(&self) -> bool {
+        self.certificates.as_ref().is_some_and(|state| !state.stuck.is_empty())
+    }
+
+    /// The labels that select the pods.
+    pub(crate) fn selector(&self) -> BTreeMap<String, String> {
+        format_v1::selector(&self.spec.names, self.legacy_selector)
+    }
+
+    /// The labels of the pods: the user's and Muster's.
+    pub(crate) fn pod_labels(&self) -> BTreeMap<String, String> {
+        let mut labels = self.spec.pods.metadata.labels.clone();
+        labels.extend(self.spec.names.pod_labels());
+        labels.extend(self.selector());
+        labels
+    }
+
+    /// A digest that changes exactly when the pods have to be replaced. An upgrade of the operator does not change it.
+    pub(crate) fn pod_fingerprint(&self) -> String {
+        digest(&self.pod_plan())
+    }
+
+    /// Whether a pod template with this fingerprint needs no replacement.
+    pub(crate) fn has_pod_plan(&self, fingerprint: &str) -> bool {
+        let of_v1 = || format_v1::fingerprint(&serde_json::to_string(&self.pod_plan()).unwrap_or_default());
+        fingerprint == self.pod_fingerprint() || self.legacy_selector && fingerprint == of_v1()
+    }
+
+    fn pod_plan(&self) -> PodPlan<'_> {
+        PodPlan {
+            options: &self.spec.pods,
+            trust: self.trust.as_deref(),
+            tls_optional: self.tls_is_optional(),
+        }
+    }
+}

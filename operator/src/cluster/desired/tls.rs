@@ -22,10 +22,10 @@ use muster_api::workload::{self, PEER_LISTENER};
 
 use crate::cluster::observe::stateful_set::{revision, written_last};
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::spec::ValidSpec;
 use crate::cluster::spec::invalid::{TransportSkip, UnknownTransport};
 use crate::k8s::template;
-use crate::pki::Noted;
+use crate::pki::CertificateState;
 
 #[cfg(test)]
 mod tests;
@@ -147,54 +147,28 @@ pub(crate) struct TransportPlan {
     pub(crate) to_note: Option<Transport>,
 }
 
-impl ValidatedCluster {
-    /// The cluster with the state of its certificates, and with pods of the kind that a switch between plain text and TLS is
-    /// at.
-    pub(crate) fn with_certificates(
-        mut self,
-        noted: Option<Noted>,
-        observed: &ObservedCluster,
-        published: &EtcdClusterStatus,
-    ) -> Self {
-        let present = || {
-            let template = written_last(observed.set.as_ref()?, observed.revision.as_ref())?;
-            template::trust(&template).map(str::to_owned)
-        };
-        let trust = noted.as_ref().map(|noted| noted.trust.clone()).or_else(present);
-        self.certificates = noted;
-        self.switch = plan(&self, observed, published);
-        self.auth_wish = match self.auth {
-            // Agents without a certificate would be locked out.
-            Some(true) if self.switch.pods != Transport::Tls => AuthWish::Nothing,
-            Some(true) => AuthWish::On,
-            Some(false) => AuthWish::Off,
-            None if published.auth.is_some() || self.loses_tls() => AuthWish::Tell,
-            None => AuthWish::Nothing,
-        };
-        if self.tls.is_none() && !self.switch.pods.has_tls() {
-            self.certificates = None;
-        }
-        self.pods.trust = trust.filter(|_| self.switch.pods.has_tls());
-        self.pods.tls_optional = self.switch.pods == Transport::Both;
-        self
-    }
-
-    /// True if pods are to lose the certificates that they have.
-    fn loses_tls(&self) -> bool {
-        !self.transport.has_tls() && matches!(self.reached, Reached::ByPods(from) if from.has_tls())
-    }
+/// The facts that a switch depends on, besides the observed objects.
+pub(super) struct SwitchInput<'a> {
+    pub(super) spec: &'a ValidSpec,
+    pub(super) reached: Reached,
+    pub(super) certificates: Option<&'a CertificateState>,
 }
 
-fn plan(cluster: &ValidatedCluster, observed: &ObservedCluster, published: &EtcdClusterStatus) -> TransportPlan {
-    let (before, set) = match (cluster.reached, &observed.set) {
-        (Reached::NoData(_) | Reached::Unknown, _) => return without_pods(cluster, observed, cluster.transport),
+/// Plans the next step of a switch.
+pub(super) fn plan(
+    input: &SwitchInput<'_>,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+) -> TransportPlan {
+    let (before, set) = match (input.reached, &observed.set) {
+        (Reached::NoData(_) | Reached::Unknown, _) => return without_pods(input, observed, input.spec.transport),
         (Reached::ByPods(before), Some(set)) => (before, set),
-        (Reached::ByPods(from) | Reached::ByRecord(from), _) => return without_pods(cluster, observed, from),
+        (Reached::ByPods(from) | Reached::ByRecord(from), _) => return without_pods(input, observed, from),
     };
     let scene = Scene {
-        cluster,
+        input,
         before,
-        wanted: cluster.transport,
+        wanted: input.spec.transport,
         annotation: set.annotations().get(PEER_LISTENER),
         members: &published.members,
         asks_for_users: published.auth.as_ref().map(|auth| auth.enabled),
@@ -217,13 +191,13 @@ fn plan(cluster: &ValidatedCluster, observed: &ObservedCluster, published: &Etcd
 }
 
 /// The plan where no pod template says how members are reached: they may be as pods of the kind `from` are.
-fn without_pods(cluster: &ValidatedCluster, observed: &ObservedCluster, from: Transport) -> TransportPlan {
-    let wanted = cluster.transport;
-    let waits = awaits_certificates(cluster).filter(|_| !from.has_tls());
+fn without_pods(input: &SwitchInput<'_>, observed: &ObservedCluster, from: Transport) -> TransportPlan {
+    let wanted = input.spec.transport;
+    let waits = awaits_certificates(input).filter(|_| !from.has_tls());
     let listens = |listener| wanted.listeners().contains(listener);
     let follows = waits.is_none() && from.listeners().iter().all(listens);
     let pods = if follows { wanted } else { from };
-    let data = !matches!(cluster.reached, Reached::NoData(_));
+    let data = !matches!(input.reached, Reached::NoData(_));
     TransportPlan {
         pods,
         listener: (data && from.has_tls()).then(|| UNKNOWN.to_owned()),
@@ -234,14 +208,14 @@ fn without_pods(cluster: &ValidatedCluster, observed: &ObservedCluster, from: Tr
 }
 
 /// The sentence about certificates that pods cannot be made without.
-fn awaits_certificates(cluster: &ValidatedCluster) -> Option<String> {
-    let awaits = cluster.certificates.as_ref().is_some_and(Noted::awaits_certificates);
+fn awaits_certificates(input: &SwitchInput<'_>) -> Option<String> {
+    let awaits = input.certificates.is_some_and(CertificateState::awaits_certificates);
     awaits.then(|| "The pods go on without TLS until there are certificates for them.".into())
 }
 
 /// A cluster whose pods are of one kind, or are becoming so, and the kind that is wanted.
 struct Scene<'a> {
-    cluster: &'a ValidatedCluster,
+    input: &'a SwitchInput<'a>,
     before: Transport,
     wanted: Transport,
     /// The StatefulSet's text with the listener that agents have their members moved to.
@@ -259,7 +233,7 @@ impl Scene<'_> {
 
     /// A member that is not reached at `listener` yet.
     fn behind(&self, listener: PeerListener) -> Option<&MemberStatus> {
-        let of_seat = |member: &&MemberStatus| self.cluster.names.seat_of_peer_url(&member.peer_url).is_some();
+        let of_seat = |member: &&MemberStatus| self.input.spec.names.seat_of_peer_url(&member.peer_url).is_some();
         let mut members = self.members.iter().filter(of_seat);
         members.find(|member| PeerListener::of_url(&member.peer_url) != Some(listener))
     }
@@ -270,14 +244,14 @@ impl Scene<'_> {
         let way = self.before.on_the_way_to(self.wanted);
         let way = way.filter(|_| self.before != self.wanted)?;
         if !self.before.has_tls() {
-            return awaits_certificates(self.cluster);
+            return awaits_certificates(self.input);
         }
         // Nobody was moved since the cluster used plain text alone: the first step can be taken back, quorum or not.
         if self.annotation.is_none() && way == PeerListener::Plain {
             return None;
         }
         if !self.wanted.has_tls() && self.asks_for_users != Some(false) {
-            let next = match (self.asks_for_users, self.cluster.auth) {
+            let next = match (self.asks_for_users, self.input.spec.auth) {
                 (Some(_), None) => "set spec.auth to {enabled: false}, or turn it off with etcdctl",
                 _ => "an agent is to say that it is",
             };

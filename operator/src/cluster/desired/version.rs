@@ -18,15 +18,12 @@ use muster_api::status::EtcdClusterStatus;
 use muster_api::version::{Version, VersionError};
 use muster_api::workload::{PREDECESSORS, replicas};
 
-use super::downgrade::MinorVersions;
-pub(crate) use super::downgrade::VersionPlan;
-use crate::cluster::desired::migration;
-use crate::cluster::desired::tls::Reached;
+use super::downgrade::{MinorVersions, VersionPlan};
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::{may_be_member, reported_version};
 use crate::cluster::observe::stateful_set::{revision, template_version, written_last};
 use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
-use crate::cluster::spec::{Invalid, ValidatedCluster};
+use crate::cluster::spec::{Invalid, ValidSpec};
 use crate::k8s::ownership::{self, Claimant};
 use crate::k8s::template::{self, image};
 
@@ -35,7 +32,7 @@ mod tests;
 
 /// Knowledge of the versions of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Written {
+pub(crate) struct DataVersion {
     /// The version and the image of the StatefulSet's template.
     template: Option<(Version, Option<String>)>,
     /// The version, image and options of the template as the operator wrote it last, whatever somebody has made of it.
@@ -45,19 +42,7 @@ pub(crate) struct Written {
     /// The value in the birth record.
     recorded: Option<String>,
     /// The version that wrote the data; none if there is none, or nobody knows.
-    data: Option<Version>,
-    /// The ways in which members of the data may be reached.
-    pub(crate) reached: Reached,
-    /// True if the seats join a cluster that runs elsewhere, whose own members are there or are to come.
-    pub(crate) moves_in: bool,
-    /// True if none of them has joined yet: the version may be corrected to that of the cluster there.
-    joins_later: bool,
-    /// The birth record of a cluster that has joined another one, if the spec names none, or a third one.
-    pub(crate) joined: Option<String>,
-    /// The etcd clusters whose place this one has taken.
-    pub(crate) predecessors: Vec<HexId>,
-    /// True if the pods are selected by the labels of format version 1.
-    pub(crate) legacy_selector: bool,
+    pub(super) data: Option<Version>,
     /// The birth record whose version cannot be read although it is needed.
     unreadable: Option<String>,
     /// The pods whose etcd has written of release 3.5 in its log, or does not say that it has not.
@@ -66,8 +51,6 @@ pub(crate) struct Written {
     minors: MinorVersions,
     /// The StatefulSet that is to be taken over, if nothing says which version its pods run.
     silent: Option<String>,
-    /// The end of the sentence about a minor upgrade that waits for its backup.
-    awaited_backup: Option<String>,
 }
 
 /// A change of the version that another one follows.
@@ -80,15 +63,15 @@ pub(crate) struct VersionStep {
     pub(crate) next: String,
 }
 
-impl Written {
-    pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Self {
-        let (name, uid) = (observed.cluster.name_any(), observed.cluster.uid().unwrap_or_default());
-        let cluster = Claimant { name: &name, uid: &uid };
-        let ours = |set: &&StatefulSet| ownership::check("StatefulSet", &set.metadata, cluster).is_ok();
-        let set = observed.set.as_ref().filter(ours);
-        // One that is going takes its data's claims with it.
-        let stays = |record: &&ConfigMap| ownership::check("ConfigMap", &record.metadata, cluster).is_ok();
-        let record = observed.record.as_ref().filter(stays);
+impl DataVersion {
+    /// Reads the versions. `set` and `record` are those of `observed` if they belong to the cluster.
+    pub(super) fn of(
+        observed: &ObservedCluster,
+        published: &EtcdClusterStatus,
+        set: Option<&StatefulSet>,
+        record: Option<&ConfigMap>,
+    ) -> Self {
+        let name = observed.cluster.name_any();
         let recorded = record
             .and_then(|record| record.data.as_ref()?.get(key::VERSION))
             .filter(|text| !text.is_empty());
@@ -106,13 +89,7 @@ impl Written {
             let (image, options) = template::etcd_of(written_last(set, observed.revision.as_ref())?.as_ref())?;
             Some((template_version(set)?, image, options))
         });
-        let (joined, moves_in) = migration::state(observed, published, record.filter(|_| formed), record);
         Self {
-            joined,
-            predecessors: predecessors(set, record),
-            legacy_selector: observed.legacy_selector,
-            moves_in,
-            joins_later: moves_in && !formed,
             planned,
             silent: taken_over
                 .filter(|_| formed && present.is_none() && data.is_none())
@@ -120,14 +97,6 @@ impl Written {
             template: present,
             runs,
             data,
-            reached: Reached::of(
-                set,
-                observed.revision.as_ref(),
-                record.filter(|_| formed),
-                &published.members,
-                formed,
-                holds_data(observed, published, cluster),
-            ),
             old_logs: match (formed, seats) {
                 (false, _) => Vec::new(),
                 // A cluster that hibernates has nobody who says it.
@@ -135,7 +104,6 @@ impl Written {
                 (true, _) => old_logs(published, &name, seats),
             },
             minors: MinorVersions::of(observed, published, &name, seats),
-            awaited_backup: None,
             unreadable: record
                 .filter(|_| formed && set.is_none() && recorded.is_some() && known.is_none())
                 .map(|record| record.name_any()),
@@ -149,16 +117,30 @@ impl Written {
         self.template.as_ref().map(|(version, _)| *version).or(self.data)
     }
 
-    /// Refuses a version that cannot follow the one of the template, or the one that wrote the data.
+    /// Rejects every spec while the version in the birth record is needed and cannot be parsed.
     ///
     /// # Errors
-    /// The version skips one, goes back, or is compared with a version that cannot be read.
-    pub(crate) fn check(&self, wanted: &ValidatedCluster) -> Result<(), Invalid> {
-        if let (Some(name), Some(text)) = (&self.unreadable, &self.recorded) {
-            let (name, text) = (name.clone(), text.clone());
-            return Err(Invalid::Recorded { name, text });
+    /// The record has to be corrected.
+    pub(super) fn check_readable(&self) -> Result<(), Invalid> {
+        match (self.unreadable.clone(), self.recorded.clone()) {
+            (Some(name), Some(text)) => Err(Invalid::Recorded { name, text }),
+            _ => Ok(()),
         }
-        self.reached.check(wanted.transport).map_err(Invalid::Transport)?;
+    }
+
+    /// Rejects a version that cannot follow that of the pod template, or the one that wrote the data.
+    ///
+    /// With `replaces_template`, no pod of the template has data. `awaited_backup` completes "begins when …" if a minor upgrade
+    /// has to wait for a backup.
+    ///
+    /// # Errors
+    /// The version skips a minor version, is a downgrade that is not prepared, or has to wait.
+    pub(super) fn check(
+        &self,
+        wanted: &ValidSpec,
+        replaces_template: bool,
+        awaited_backup: Option<&str>,
+    ) -> Result<(), Invalid> {
         if let Some(name) = &self.silent {
             return Err(Invalid::Silent(name.clone()));
         }
@@ -175,7 +157,7 @@ impl Written {
         if self.template.as_ref().is_some_and(same) || self.runs == Some((wanted.version, wanted.version)) {
             return Ok(());
         }
-        if let Some((template, _)) = self.template.as_ref().filter(|_| !self.joins_later) {
+        if let Some((template, _)) = self.template.as_ref().filter(|_| !replaces_template) {
             self.minors.check(wanted.version, *template)?;
         }
         if let Some(written) = self.data {
@@ -188,40 +170,21 @@ impl Written {
         if loses && !self.old_logs.is_empty() {
             return Err(Invalid::OldLogs(wanted.version, self.old_logs.join(", ")));
         }
-        match self
-            .awaited_backup
-            .clone()
-            .filter(|_| self.is_minor_upgrade(wanted.version))
-        {
-            Some(until) => Err(Invalid::Unsaved(wanted.version, until)),
+        match awaited_backup.filter(|_| self.is_minor_upgrade(wanted.version)) {
+            Some(until) => Err(Invalid::Unsaved(wanted.version, until.to_owned())),
             None => Ok(()),
         }
     }
 
-    /// Refuses a lower quota than the pods have, while they are members of another's cluster.
-    ///
-    /// # Errors
-    /// The quota in `options` is lower.
-    pub(crate) fn check_quota(&self, options: &[String]) -> Result<(), Invalid> {
-        let planned = self.planned.as_ref().filter(|_| self.moves_in && !self.joins_later);
-        match planned.map(|(.., before)| QUOTA.of(before)) {
-            Some(before) if QUOTA.of(options) < before => Err(Invalid::QuotaLowered),
-            _ => Ok(()),
-        }
+    /// The etcd options of the pod template that the operator wrote last.
+    pub(super) fn present_options(&self) -> Option<&[String]> {
+        self.planned.as_ref().map(|(.., options)| options.as_slice())
     }
 
     /// True if the pods are to get a later minor version than the one of their template, and there is data.
     pub(crate) fn is_minor_upgrade(&self, wanted: Version) -> bool {
         let present = self.template.as_ref().filter(|_| self.data.is_some());
         present.is_some_and(|(version, _)| version.minor_version() < wanted.minor_version())
-    }
-
-    /// The same knowledge, while a minor upgrade has to wait for its backup; `until` completes "begins when …".
-    pub(crate) fn without_backup(self, until: String) -> Self {
-        Self {
-            awaited_backup: Some(until),
-            ..self
-        }
     }
 
     /// The way to `wanted`, so far as it leads back.
@@ -264,21 +227,6 @@ impl Written {
     }
 }
 
-/// The clusters whose place this one has taken, as the record has them; or the StatefulSet, if there is no record.
-fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<HexId> {
-    match record.and_then(|record| record.data.as_ref()) {
-        Some(data) => BirthRecord::from_data(data).map_or_else(|_| Vec::new(), |record| record.predecessors),
-        None => {
-            let noted = set.and_then(|set| set.annotations().get(PREDECESSORS));
-            noted
-                .iter()
-                .flat_map(|ids| ids.split(','))
-                .flat_map(str::parse)
-                .collect()
-        }
-    }
-}
-
 /// The pods that do not say that their logs are without entries of etcd 3.5.
 fn old_logs(published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Vec<String> {
     let renewed = |name: &String| {
@@ -288,22 +236,6 @@ fn old_logs(published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Vec<Str
     let pods = (0..seats).map(|seat| format!("{cluster}-{seat}"));
     pods.filter(|name| may_be_member(published, name) && !renewed(name))
         .collect()
-}
-
-/// True if there are signs of a cluster's data, in volumes or in pods that nobody made anew. What an earlier EtcdCluster of
-/// the name takes with it is none.
-fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: Claimant<'_>) -> bool {
-    let keeps = observed.cluster.spec.storage.ephemeral.is_none();
-    let used =
-        |claim: &ClaimView| (claim.used_by.is_some() || claim.labelled && claim.bound) && !claim.is_going(cluster);
-    let orphaned = |pod: &PodView| pod.orphaned && !pod.terminating;
-    published.cluster_id.is_some() || keeps && observed.claims.iter().any(used) || observed.pods.iter().any(orphaned)
-}
-
-/// The version that the members run: the lowest one while they are being replaced, and without any that of the data.
-pub(crate) fn of_members(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Option<Version> {
-    let versions = observed.pods.iter().filter_map(|pod| reported_version(pod, published));
-    versions.min().or_else(|| Written::of(observed, published).data)
 }
 
 /// The sentence about pods of the present template that run another version than the template's.

@@ -11,8 +11,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::Names;
 use muster_api::names::CLUSTER_LABEL;
 
-use crate::cluster::spec::PodPlan;
-
 /// True if a StatefulSet of format version 1 made this PVC: it has the labels of the selector, and no others.
 pub(crate) fn is_claim(metadata: &ObjectMeta, names: &Names) -> bool {
     metadata.labels.as_ref() == Some(&names.legacy_selector())
@@ -40,10 +38,9 @@ pub(crate) fn selector(names: &Names, is_legacy: bool) -> BTreeMap<String, Strin
     }
 }
 
-/// The fingerprint that format version 1 noted for the same plan. Its fields are the same, but for the name of one.
-pub(crate) fn fingerprint(plan: &PodPlan) -> String {
-    let json = serde_json::to_string(plan).unwrap_or_default();
-    muster_api::digest(json.replacen(r#","settings":{"#, r#","scheduling":{"#, 1).as_bytes())
+/// The fingerprint that format version 1 recorded for the same pod plan, given as JSON. One field had another name.
+pub(crate) fn fingerprint(plan: &str) -> String {
+    muster_api::digest(plan.replacen(r#","settings":{"#, r#","scheduling":{"#, 1).as_bytes())
 }
 
 #[cfg(test)]
@@ -54,7 +51,6 @@ mod tests {
     use serde::de::DeserializeOwned;
 
     use super::*;
-    use crate::cluster::desired::version::Written;
     use crate::cluster::observe::ObservedCluster;
     use crate::cluster::plan::size::{SizePlan, SizeStep};
     use crate::cluster::plan::{pod_template, takeover};
@@ -78,18 +74,20 @@ mod tests {
                 revision: None,
                 obstacles: Default::default(),
             };
-            let published = observed.published();
-            let valid = spec::stored(&observed.cluster, &Written::of(&observed, &published)).unwrap();
-            let valid = valid.with_certificates(None, &observed, &published);
+            let valid = crate::cluster::desired::tests::of_observed(&observed).unwrap();
             let size = SizePlan {
                 step: SizeStep::Keep,
                 adopt: None,
-                size: valid.size,
-                replicas: valid.size,
+                size: valid.spec.size,
+                replicas: valid.spec.size,
                 shrink: None,
                 why: String::new(),
             };
-            assert!(takeover::check(&observed, &valid).is_ok(), "{}", directory.display());
+            assert!(
+                takeover::check(&observed, &valid.spec).is_ok(),
+                "{}",
+                directory.display()
+            );
             let kept = pod_template::kept(&observed, &valid, &size).map(|template| template.pod);
             let running = observed.set.and_then(|set| set.spec).map(|spec| spec.template);
             assert!(kept == running, "the pods of {} would be replaced", directory.display());

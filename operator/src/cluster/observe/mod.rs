@@ -85,7 +85,7 @@ impl ObservedCluster {
 ///
 /// # Errors
 /// A request failed, or this release cannot read the EtcdCluster.
-pub(crate) async fn dereference(
+pub(crate) async fn observe(
     client: &Client,
     namespace: &str,
     name: &str,

@@ -9,8 +9,8 @@ use muster_api::names::CLUSTER_LABEL;
 use muster_api::status::EtcdClusterStatus;
 
 use super::origin;
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::ownership::{self, Blocked};
 
 /// The step that the birth record needs.
@@ -46,11 +46,7 @@ pub(crate) struct RecordInput<'a> {
 }
 
 impl<'a> RecordInput<'a> {
-    pub(crate) fn new(
-        observed: &'a ObservedCluster,
-        published: &EtcdClusterStatus,
-        cluster: &ValidatedCluster,
-    ) -> Self {
+    pub(crate) fn new(observed: &'a ObservedCluster, published: &EtcdClusterStatus, cluster: &DesiredCluster) -> Self {
         Self {
             elsewhere: origin::elsewhere(cluster, published) > 0,
             record: observed.record.as_ref(),
@@ -65,15 +61,16 @@ impl<'a> RecordInput<'a> {
 ///
 /// # Errors
 /// The ConfigMap of its name is not the cluster's, or is being deleted.
-pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result<RecordStep, Blocked> {
-    let owner = cluster.owner_uid();
+pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<RecordStep, Blocked> {
+    let owner = cluster.spec.owner_uid();
     let home = cluster
+        .spec
         .namespace
         .clone()
         .map(|namespace| (key::HOME.to_owned(), namespace));
     let create = |record: BirthRecord| {
         RecordStep::create(BirthRecord {
-            restore: cluster.snapshot.clone(),
+            restore: cluster.spec.snapshot.clone(),
             unknown: home.into_iter().collect(),
             ..record
         })
@@ -81,7 +78,7 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
     let Some(record) = input.record else {
         return Ok(match input.cluster_id {
             Some(id) => create(BirthRecord {
-                namespace: cluster.namespace.clone(),
+                namespace: cluster.spec.namespace.clone(),
                 transport: cluster.switch.pods,
                 joins: if input.elsewhere {
                     origin::endpoints(cluster)
@@ -96,14 +93,14 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
             None if input.set_exists => RecordStep::Missing,
             None => create(BirthRecord {
                 transport: cluster.switch.pods,
-                snapshot: cluster.snapshot.clone(),
-                adopts: cluster.adopts,
+                snapshot: cluster.spec.snapshot.clone(),
+                adopts: cluster.spec.adopts,
                 joins: origin::endpoints(cluster),
                 ..BirthRecord::unclaimed(owner, !input.older_data)
             }),
         });
     };
-    if !ownership::is_labelled(&record.metadata, cluster.names.cluster()) {
+    if !ownership::is_labelled(&record.metadata, cluster.spec.names.cluster()) {
         let advice = "give the EtcdCluster another name";
         return Err(Blocked::Foreign {
             kind: "ConfigMap",
@@ -111,7 +108,7 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
             advice,
         });
     }
-    ownership::check("ConfigMap", &record.metadata, cluster.claimant())?;
+    ownership::check("ConfigMap", &record.metadata, cluster.spec.claimant())?;
     let recorded = record
         .data
         .as_ref()
@@ -120,7 +117,7 @@ pub(crate) fn plan(cluster: &ValidatedCluster, input: RecordInput<'_>) -> Result
     let ends_with_owner = record.owner_references().iter().any(|found| found.uid == owner);
     let has_label = record.labels().contains_key(CLUSTER_LABEL);
     Ok(
-        if has_label && recorded == owner && ends_with_owner == cluster.ends_with_owner() {
+        if has_label && recorded == owner && ends_with_owner == cluster.spec.ends_with_owner() {
             RecordStep::Keep
         } else {
             RecordStep::Claim
@@ -137,9 +134,10 @@ mod tests {
 
     use super::*;
     use crate::cluster::build::birth_record;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::birth_record::{damage, may_be_formed};
 
-    fn cluster(uid: &str, retention: Retention) -> ValidatedCluster {
+    fn cluster(uid: &str, retention: Retention) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);
         spec.storage.when_deleted = Some(retention);
         let owner = OwnerReference {
@@ -150,13 +148,10 @@ mod tests {
             controller: Some(true),
             ..Default::default()
         };
-        ValidatedCluster {
-            owner: Some(owner),
-            ..crate::cluster::spec::spec("db", &spec).unwrap()
-        }
+        desired("db", &spec).unwrap().owned_by(Some(owner))
     }
 
-    fn retained(uid: &str) -> ValidatedCluster {
+    fn retained(uid: &str) -> DesiredCluster {
         cluster(uid, Retention::Retain)
     }
 

@@ -7,8 +7,8 @@ use muster_api::workload;
 
 use super::size::{SizePlan, SizeStep};
 use super::size_input::member_seats;
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
-use crate::cluster::spec::ValidatedCluster;
 
 /// The things to remove, and the question that comes before.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -22,7 +22,7 @@ pub(crate) struct CleanupPlan {
 }
 
 pub(crate) fn plan(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     size: &SizePlan,
@@ -34,7 +34,7 @@ pub(crate) fn plan(
         size,
     };
     let (claims, question) = left.claims();
-    let seats = seat_entries(&cluster.names, &published.seats, size.replicas, &observed.pods);
+    let seats = seat_entries(&cluster.spec.names, &published.seats, size.replicas, &observed.pods);
     CleanupPlan {
         claims,
         question,
@@ -44,7 +44,7 @@ pub(crate) fn plan(
 
 /// The facts that decide about what is left behind.
 struct Leftovers<'a> {
-    cluster: &'a ValidatedCluster,
+    cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
     published: &'a EtcdClusterStatus,
     size: &'a SizePlan,
@@ -75,12 +75,12 @@ impl Leftovers<'_> {
     /// and no pod above the replicas is left. None while the cluster sleeps.
     fn claims_left(&self) -> Vec<ClaimView> {
         let (plan, pods) = (self.size, &self.observed.pods);
-        let members = member_seats(&self.cluster.names, &self.published.members);
+        let members = member_seats(&self.cluster.spec.names, &self.published.members);
         let cluster_id = self.published.cluster_id;
         let settled = plan.step == SizeStep::Keep && plan.replicas > 0;
         let pods_left = pods.iter().any(|pod| pod.seat >= plan.replicas);
-        let known = cluster_id.is_some() && !members.is_empty() && self.cluster.claim.is_some();
-        if self.cluster.when_scaled == Retention::Retain || !settled || pods_left || !known {
+        let known = cluster_id.is_some() && !members.is_empty() && self.cluster.spec.claim.is_some();
+        if self.cluster.spec.when_scaled == Retention::Retain || !settled || pods_left || !known {
             return Vec::new();
         }
         let left = |claim: &&ClaimView| {
@@ -88,7 +88,7 @@ impl Leftovers<'_> {
                 && claim.labelled
                 && claim.used_by == cluster_id
                 && !claim.deleted
-                && !claim.is_owned_by_others(self.cluster.owner_uid())
+                && !claim.is_owned_by_others(self.cluster.spec.owner_uid())
                 && !members.contains(&claim.seat)
         };
         self.observed.claims.iter().filter(left).cloned().collect()
@@ -116,6 +116,7 @@ mod tests {
     use muster_api::workload::CONFIRM_MEMBERS;
 
     use super::*;
+    use crate::cluster::desired::tests::desired;
 
     const ID: Option<HexId> = Some(HexId(7));
 
@@ -172,7 +173,7 @@ mod tests {
         fn plan(&self) -> CleanupPlan {
             let mut spec = EtcdClusterSpec::of_size(1);
             spec.storage.when_scaled = self.when_scaled;
-            let valid = crate::cluster::spec::spec("db", &spec).unwrap();
+            let valid = desired("db", &spec).unwrap();
             let mut set = StatefulSet::default();
             set.metadata.uid = Some("set".into());
             let question = |generation| {
@@ -195,8 +196,11 @@ mod tests {
             };
             let member = |seat: &u32| MemberStatus {
                 id: HexId((*seat).into()),
-                name: valid.names.pod(*seat),
-                peer_url: valid.names.peer_url(PeerListener::Plain, *seat, "ns", "cluster.local"),
+                name: valid.spec.names.pod(*seat),
+                peer_url: valid
+                    .spec
+                    .names
+                    .peer_url(PeerListener::Plain, *seat, "ns", "cluster.local"),
                 role: Role::Voter,
                 started: true,
             };

@@ -1,7 +1,7 @@
 //! The plan of a reconciliation: everything that it is going to do, decided from what was read. No client.
 //!
 //! ```text
-//!   ObservedCluster + ValidatedCluster
+//!   ObservedCluster + DesiredCluster
 //!      ├─ takeover       the StatefulSet that is there: go on with it, or refuse it
 //!      ├─ birth_record   create it, take it over, or leave it
 //!      ├─ written        the version to note in it
@@ -28,9 +28,8 @@ use self::pvc_expansion::GrowthPlan;
 use self::pvcs::ClaimUpdate;
 use self::rollout::{RolloutInput, RolloutPlan};
 use self::size::SizePlan;
-use crate::cluster::desired::version::Written;
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::ownership::Blocked;
 
 pub(crate) mod birth_record;
@@ -55,8 +54,7 @@ pub(crate) struct Plan {
     pub(crate) record: RecordStep,
     /// The notes in the birth record about where the cluster's data comes from.
     pub(crate) origin: RecordNotes,
-    /// The version to note in the birth record.
-    pub(crate) written: Option<Version>,
+
     /// The pod template that stays; none if this release builds a new one.
     pub(crate) template: Option<Template>,
     /// The sentence about a pod template that somebody has changed and that is put back.
@@ -82,10 +80,10 @@ impl Plan {
 pub(crate) fn plan(
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
-    written: &Written,
-    cluster: &ValidatedCluster,
+
+    cluster: &DesiredCluster,
 ) -> Result<Plan, Blocked> {
-    takeover::check(observed, cluster)?;
+    takeover::check(observed, &cluster.spec)?;
     let record = birth_record::plan(cluster, RecordInput::new(observed, published, cluster))?;
 
     let mut origin = origin::to_note(cluster, observed.record.as_ref(), published.cluster_id.is_some());
@@ -99,12 +97,11 @@ pub(crate) fn plan(
     let mut cleanup = cleanup::plan(cluster, observed, published, &size);
     // It is the same one.
     cleanup.question = cleanup.question.or_else(|| cluster.switch.question.clone());
-    let written = written.to_note(cluster.version);
+
     Ok(Plan {
         size,
         record,
         origin,
-        written,
         template,
         put_back: pod_template::put_back(observed),
         rollout,

@@ -4,8 +4,8 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::members::without_seat;
-use crate::cluster::spec::ValidatedCluster;
 
 /// The keys that describe one etcd cluster. A record that is opened for another one loses them.
 const OF_CLUSTER: [&str; 9] = [
@@ -22,7 +22,7 @@ const OF_CLUSTER: [&str; 9] = [
 
 /// The keys to write so that the record has the origin that the spec asks for. The record may have outlived an earlier
 /// EtcdCluster of this name. `serves` is true if a cluster ID is published.
-pub(crate) fn to_note(cluster: &ValidatedCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
+pub(crate) fn to_note(cluster: &DesiredCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
     let Some(data) = record.and_then(|record| record.data.as_ref()) else {
         return RecordNotes::new();
     };
@@ -30,29 +30,29 @@ pub(crate) fn to_note(cluster: &ValidatedCluster, record: Option<&ConfigMap>, se
         return RecordNotes::new();
     };
     let is_copy = copied_from(cluster, record).is_some() && !serves;
-    let is_new = parsed.owner != cluster.owner_uid();
+    let is_new = parsed.owner != cluster.spec.owner_uid();
     let formed = matches!(parsed.phase, Founding::Formed(_)) && !parsed.is_given_up();
-    let mut wanted: RecordNotes = vec![(key::RESTORE, cluster.snapshot.clone())];
-    let opens = may_open(cluster, &parsed, is_new) || is_copy && cluster.adopts;
+    let mut wanted: RecordNotes = vec![(key::RESTORE, cluster.spec.snapshot.clone())];
+    let opens = may_open(cluster, &parsed, is_new) || is_copy && cluster.spec.adopts;
     if opens {
         wanted.extend(OF_CLUSTER.map(|key| (key, None)));
         wanted.extend([
             (key::PHASE, Some(UNCLAIMED.to_owned())),
-            (key::SNAPSHOT, cluster.snapshot.clone()),
+            (key::SNAPSHOT, cluster.spec.snapshot.clone()),
             (
                 key::JOINS,
                 Some(endpoints(cluster).join(",")).filter(|urls| !urls.is_empty()),
             ),
-            (key::ADOPTS, cluster.adopts.then(|| true.to_string())),
+            (key::ADOPTS, cluster.spec.adopts.then(|| true.to_string())),
         ]);
     } else if awaits_first_start(&parsed) && !needs_unclaimed(cluster) {
         // If the founder is quicker, it notes what it really started from.
-        wanted.push((key::SNAPSHOT, cluster.snapshot.clone()));
+        wanted.push((key::SNAPSHOT, cluster.spec.snapshot.clone()));
     }
     if opens || !is_copy {
-        wanted.push((key::HOME, cluster.namespace.clone()));
+        wanted.push((key::HOME, cluster.spec.namespace.clone()));
     }
-    if is_new || formed || parsed.restore != cluster.snapshot {
+    if is_new || formed || parsed.restore != cluster.spec.snapshot {
         wanted.push((key::RESOLVED, None));
     }
     // A record without an owner is one that an agent has written again.
@@ -64,7 +64,7 @@ pub(crate) fn to_note(cluster: &ValidatedCluster, record: Option<&ConfigMap>, se
 }
 
 /// True if no volume can bootstrap by the record as it is, so that it may become an unclaimed one with another origin.
-fn may_open(cluster: &ValidatedCluster, record: &BirthRecord, is_new: bool) -> bool {
+fn may_open(cluster: &DesiredCluster, record: &BirthRecord, is_new: bool) -> bool {
     match &record.phase {
         Founding::Unclaimed => true,
         // A recovery that was abandoned may continue from another seat, which needs the record as it is.
@@ -81,33 +81,38 @@ fn awaits_first_start(record: &BirthRecord) -> bool {
 }
 
 /// True if the origin in the spec is one that a claim rules out.
-fn needs_unclaimed(cluster: &ValidatedCluster) -> bool {
-    cluster.adopts || cluster.joins.is_some()
+fn needs_unclaimed(cluster: &DesiredCluster) -> bool {
+    cluster.spec.adopts || cluster.spec.joins.is_some()
 }
 
 /// The namespace from which the record was copied, as a restore by Velero under another name does.
-pub(crate) fn copied_from<'a>(cluster: &ValidatedCluster, record: Option<&'a ConfigMap>) -> Option<&'a str> {
+pub(crate) fn copied_from<'a>(cluster: &DesiredCluster, record: Option<&'a ConfigMap>) -> Option<&'a str> {
     let home = record?.data.as_ref()?.get(key::HOME)?;
-    (Some(home) != cluster.namespace.as_ref()).then_some(home.as_str())
+    (Some(home) != cluster.spec.namespace.as_ref()).then_some(home.as_str())
 }
 
 /// The client URLs of the cluster that the seats join.
-pub(crate) fn endpoints(cluster: &ValidatedCluster) -> Vec<String> {
-    cluster.joins.iter().flat_map(|join| join.endpoints.clone()).collect()
+pub(crate) fn endpoints(cluster: &DesiredCluster) -> Vec<String> {
+    cluster
+        .spec
+        .joins
+        .iter()
+        .flat_map(|join| join.endpoints.clone())
+        .collect()
 }
 
 /// The notes that the cluster has what it was to have from elsewhere, once all seats vote. A member that a person adds by hand from
 /// then on is nobody's business, and a volume that belongs to another cluster is refused again.
 pub(crate) fn settled(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     record: Option<&ConfigMap>,
     published: &EtcdClusterStatus,
 ) -> RecordNotes {
     let members = &published.members;
     let is_seat = |member: &MemberStatus| {
-        cluster.names.seat_of_peer_url(&member.peer_url).is_some() && member.role == Role::Voter
+        cluster.spec.names.seat_of_peer_url(&member.peer_url).is_some() && member.role == Role::Voter
     };
-    if cluster.size == 0 || members.len() < cluster.size as usize || !members.iter().all(is_seat) {
+    if cluster.spec.size == 0 || members.len() < cluster.spec.size as usize || !members.iter().all(is_seat) {
         return RecordNotes::new();
     }
     let noted = |key: &&str| record.is_some_and(|record| record.data.iter().flatten().any(|(known, _)| known == key));
@@ -116,9 +121,9 @@ pub(crate) fn settled(
 }
 
 /// The number of published members that belong to no seat, while the cluster moves in.
-pub(crate) fn elsewhere(cluster: &ValidatedCluster, published: &EtcdClusterStatus) -> usize {
-    if cluster.moving {
-        without_seat(&cluster.names, published)
+pub(crate) fn elsewhere(cluster: &DesiredCluster, published: &EtcdClusterStatus) -> usize {
+    if cluster.migrating {
+        without_seat(&cluster.spec.names, published)
     } else {
         0
     }
@@ -136,11 +141,12 @@ mod tests {
 
     use super::*;
     use crate::cluster::build::birth_record;
+    use crate::cluster::desired::tests::desired;
 
     #[test]
     fn what_came_from_elsewhere_is_forgotten_when_only_seats_vote() {
-        let mut cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(2)).unwrap();
-        cluster.joins = Some(Migration {
+        let mut cluster = desired("db", &EtcdClusterSpec::of_size(2)).unwrap();
+        cluster.spec.joins = Some(Migration {
             endpoints: vec!["https://old-0:2379".into()],
             retire: false,
         });
@@ -163,7 +169,7 @@ mod tests {
             ..seat(1)
         };
         let old = member("https://old-0:2380".into(), Role::Voter);
-        let done = |cluster: &ValidatedCluster, members: &[&MemberStatus]| {
+        let done = |cluster: &DesiredCluster, members: &[&MemberStatus]| {
             let published = EtcdClusterStatus {
                 members: members.iter().copied().cloned().collect(),
                 ..EtcdClusterStatus::default()
@@ -180,14 +186,14 @@ mod tests {
 
     /// The notes for an EtcdCluster `new` in namespace `ns` with this `bootstrap`, beside a record of `key=value` pairs.
     fn notes(bootstrap: &str, pairs: &str, serves: bool) -> String {
-        let mut cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(1)).unwrap();
-        cluster.namespace = Some("ns".into());
-        cluster.owner = Some(OwnerReference {
+        let mut cluster = desired("db", &EtcdClusterSpec::of_size(1)).unwrap();
+        cluster.spec.namespace = Some("ns".into());
+        cluster.spec.owner = Some(OwnerReference {
             uid: "new".into(),
             ..OwnerReference::default()
         });
-        cluster.snapshot = bootstrap.strip_prefix("restore ").map(str::to_owned);
-        cluster.adopts = bootstrap == "volumes";
+        cluster.spec.snapshot = bootstrap.strip_prefix("restore ").map(str::to_owned);
+        cluster.spec.adopts = bootstrap == "volumes";
         let pairs = "owner=old home=ns".split(' ').chain(pairs.split(' '));
         let pairs = pairs.map(|pair| pair.split_once('=').unwrap());
         let record = ConfigMap {

@@ -5,18 +5,22 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::stateful_set;
-use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
+use crate::cluster::spec::ClaimPlan;
 
 /// The sentence about a StatefulSet that makes such volumes; none if it does not.
-pub(crate) fn outdated(cluster: &ValidatedCluster, set: &StatefulSet) -> Option<String> {
-    let (there, wanted) = (stateful_set::pvc_template(set.spec.as_ref()?)?, cluster.claim.as_ref()?);
+pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<String> {
+    let (there, wanted) = (
+        stateful_set::pvc_template(set.spec.as_ref()?)?,
+        cluster.spec.claim.as_ref()?,
+    );
     (!there.can_become(wanted)).then(|| {
         format!(
             "Volumes are made with {}, and spec.storage asks for {}. To change them, give one seat after the other an empty one: kubectl muster replace {} SEAT.",
             in_words(&there),
             in_words(wanted),
-            cluster.names
+            cluster.spec.names
         )
     })
 }

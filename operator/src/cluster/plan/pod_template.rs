@@ -16,9 +16,9 @@ use muster_api::status::SeatStatus;
 use muster_api::workload::{self, AGENT_IMAGE, POD_PLAN};
 
 use super::size::SizePlan;
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::stateful_set::{self, written_last};
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::managed_fields::others_in_template;
 use crate::k8s::template::AGENT;
 use crate::k8s::template_digest;
@@ -35,18 +35,18 @@ pub(crate) struct Template {
 }
 
 /// The template that stays, if one does.
-pub(crate) fn kept(observed: &ObservedCluster, valid: &ValidatedCluster, plan: &SizePlan) -> Option<Template> {
+pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &SizePlan) -> Option<Template> {
     match &observed.set {
         Some(live) => {
             // Agents that know nothing of authentication, or whose pods have no place for its password, say nothing.
             let published = observed.published();
-            let silent = valid.auth.is_some() && published.auth.is_none();
+            let silent = desired.spec.auth.is_some() && published.auth.is_none();
             // Nor do agents of an earlier release renew logs, for which the next version waits, nor say what their data is readable for.
             let keeps_log = |seat: &SeatStatus| seat.version.is_some() && seat.log_version.is_none();
-            let silent = silent || valid.versions.next.is_some() && published.seats.iter().any(keeps_log);
-            of_set(live, observed.revision.as_ref(), valid, plan, silent)
+            let silent = silent || desired.versions.next.is_some() && published.seats.iter().any(keeps_log);
+            of_set(live, observed.revision.as_ref(), desired, plan, silent)
         }
-        None => of_revision(observed.revision.as_ref()?, valid),
+        None => of_revision(observed.revision.as_ref()?, desired),
     }
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn put_back(observed: &ObservedCluster) -> Option<String> {
 fn of_set(
     live: &StatefulSet,
     former: Option<&ControllerRevision>,
-    valid: &ValidatedCluster,
+    desired: &DesiredCluster,
     plan: &SizePlan,
     lacks_agents: bool,
 ) -> Option<Template> {
@@ -79,13 +79,13 @@ fn of_set(
     let fingerprint = annotation(POD_PLAN).unwrap_or_default();
     let shrinks = plan.shrink.is_some() || workload::shrink(live).is_some();
     let resizes = shrinks || workload::replicas(live) != plan.replicas;
-    let same_plan = valid.has_pod_plan(&fingerprint);
+    let same_plan = desired.has_pod_plan(&fingerprint);
     // A switch to TLS or from it needs agents that know how.
-    let switches = valid.switch.waits.is_some() && valid.switch.pods.has_tls();
-    let newest = valid.agent_update == AgentUpdate::Rolling || switches || lacks_agents;
-    let renewed = newest && !runs_agent(live, &valid.agent_image);
+    let switches = desired.switch.waits.is_some() && desired.switch.pods.has_tls();
+    let newest = desired.spec.agent_update == AgentUpdate::Rolling || switches || lacks_agents;
+    let renewed = newest && !runs_agent(live, &desired.agent_image);
     let version = if same_plan {
-        valid.version.to_string()
+        desired.spec.version.to_string()
     } else {
         stateful_set::template_version(live)?.to_string()
     };
@@ -113,13 +113,13 @@ fn runs_agent(live: &StatefulSet, image: &str) -> bool {
 
 /// Kubernetes copies a StatefulSet's annotations to the revision of its
 /// template, and the revision outlives a StatefulSet whose pods are orphaned.
-fn of_revision(revision: &ControllerRevision, valid: &ValidatedCluster) -> Option<Template> {
+fn of_revision(revision: &ControllerRevision, desired: &DesiredCluster) -> Option<Template> {
     let noted = revision.annotations().get(POD_PLAN);
-    let fingerprint = noted.filter(|fingerprint| valid.has_pod_plan(fingerprint))?.clone();
+    let fingerprint = noted.filter(|fingerprint| desired.has_pod_plan(fingerprint))?.clone();
     Some(Template {
         pod: template_digest::template(revision)?,
         fingerprint,
-        version: valid.version.to_string(),
+        version: desired.spec.version.to_string(),
         agent: revision.annotations().get(AGENT_IMAGE).cloned(),
     })
 }
@@ -134,18 +134,16 @@ mod tests {
 
     use super::*;
     use crate::cluster::build;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::plan::size::SizeStep;
 
-    fn cluster(version: &str) -> ValidatedCluster {
+    fn cluster(version: &str) -> DesiredCluster {
         let spec = EtcdClusterSpec {
             version: Some(version.into()),
             ..EtcdClusterSpec::of_size(3)
         };
-        let valid = crate::cluster::spec::spec("db", &spec).unwrap();
-        ValidatedCluster {
-            owner: Some(OwnerReference::default()),
-            ..valid
-        }
+        let valid = desired("db", &spec).unwrap();
+        valid.owned_by(Some(OwnerReference::default()))
     }
 
     fn plan(replicas: u32) -> SizePlan {
@@ -198,7 +196,7 @@ mod tests {
     fn a_template_waits_until_the_size_has_changed() {
         let kept = kept(&observed("3.5.21"), &cluster("3.5.35"), &plan(5)).unwrap();
         assert_eq!(kept.version, "3.5.21");
-        assert_eq!(kept.fingerprint, cluster("3.5.21").pods.fingerprint());
+        assert_eq!(kept.fingerprint, cluster("3.5.21").pod_fingerprint());
     }
 
     #[test]
@@ -260,7 +258,7 @@ mod tests {
     #[test]
     fn pods_get_the_newest_agent_if_the_spec_says_so_and_not_while_the_size_changes() {
         let mut rolling = cluster("3.5.21");
-        rolling.agent_update = AgentUpdate::Rolling;
+        rolling.spec.agent_update = AgentUpdate::Rolling;
         assert!(kept(&observed("3.5.21"), &rolling, &plan(3)).is_none());
         let resized = kept(&observed("3.5.21"), &rolling, &plan(5)).unwrap();
         assert_eq!(agent(&resized), Some("agent:old"));
@@ -271,7 +269,7 @@ mod tests {
     #[test]
     fn an_agent_image_that_a_webhook_rewrites_is_not_asked_for_again() {
         let mut rolling = cluster("3.5.21");
-        rolling.agent_update = AgentUpdate::Rolling;
+        rolling.spec.agent_update = AgentUpdate::Rolling;
         rolling.agent_image = "agent:old".into();
         let mut observed = observed("3.5.21");
         let spec = &mut observed.set.as_mut().unwrap().spec.as_mut().unwrap().template.spec;

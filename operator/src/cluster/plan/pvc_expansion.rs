@@ -15,9 +15,9 @@ use muster_api::{Reason, quantity};
 
 use super::size::SizePlan;
 use super::{pvcs, size_input};
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::volumes::may_be_small;
 use crate::cluster::observe::{ClaimView, ObservedCluster, VolumeView};
-use crate::cluster::spec::ValidatedCluster;
 
 /// The volumes that are smaller than the spec says.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -68,18 +68,18 @@ impl SmallVolumes {
 
 /// Plans the growth of the volumes whose seats are wanted; of a hibernating cluster those of its members.
 pub(crate) fn plan(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     size: &SizePlan,
 ) -> GrowthPlan {
-    let Some(claim) = &cluster.claim else {
+    let Some(claim) = &cluster.spec.claim else {
         return GrowthPlan::default();
     };
     let Some(bytes) = quantity(&claim.size) else {
         return GrowthPlan::default();
     };
-    let members = size_input::member_seats(&cluster.names, &published.members);
+    let members = size_input::member_seats(&cluster.spec.names, &published.members);
     let wanted = |seat| seat < size.replicas || (size.replicas == 0 && members.contains(&seat));
     let used = |claim: &ClaimView| claim.used_by.is_some() && claim.used_by == published.cluster_id;
     let unsure = observed.claims.iter().filter(|claim| {
@@ -93,7 +93,7 @@ pub(crate) fn plan(
     let mut small: Vec<_> = small.filter(|(_, volume)| volume.has < bytes).collect();
     // The leader's comes last.
     small.sort_by_key(|(claim, _)| {
-        let leads = published.leader == Some(cluster.names.pod(claim.seat));
+        let leads = published.leader == Some(cluster.spec.names.pod(claim.seat));
         (leads, std::cmp::Reverse(claim.seat))
     });
     let growth = Growth {
@@ -104,7 +104,7 @@ pub(crate) fn plan(
         bytes,
         small,
     };
-    let next = growth.next().filter(|_| !cluster.paused);
+    let next = growth.next().filter(|_| !cluster.spec.paused);
     GrowthPlan {
         is_open: !unsure.is_empty(),
         small: growth.told(next),
@@ -117,7 +117,7 @@ pub(crate) fn plan(
 }
 
 struct Growth<'a> {
-    cluster: &'a ValidatedCluster,
+    cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
     size: &'a SizePlan,
     /// The size in the spec.
@@ -155,7 +155,7 @@ impl<'a> Growth<'a> {
         let failed = growing().find_map(|(claim, volume)| Some((claim, volume.failure.as_deref()?)));
         let (wanted, count) = (self.wanted, self.small.len());
         let (reason, message) = match (failed, next, growing().next()) {
-            _ if self.cluster.paused => {
+            _ if self.cluster.spec.paused => {
                 let message = format!("Volumes are to grow to {wanted}. This waits, as spec.paused is true.");
                 (Reason::VolumesGrowing, message)
             }
@@ -187,7 +187,7 @@ impl<'a> Growth<'a> {
 
     /// The sentence about the volume that grows now.
     fn progress(&self, claim: &ClaimView, volume: Option<&VolumeView>) -> String {
-        let (name, wanted, pod) = (&claim.name, self.wanted, self.cluster.names.pod(claim.seat));
+        let (name, wanted, pod) = (&claim.name, self.wanted, self.cluster.spec.names.pod(claim.seat));
         let follow = match self.small.len() {
             0 | 1 => String::new(),
             count => format!(" {} more follow, one at a time.", count - 1),

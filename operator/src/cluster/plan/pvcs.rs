@@ -16,9 +16,9 @@ use muster_api::id::HexId;
 use muster_api::quantity;
 use muster_api::status::EtcdClusterStatus;
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::pvcs::was_made_by;
 use crate::cluster::observe::{ClaimView, ObservedCluster};
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::ownership;
 
 /// A change of a claim's metadata.
@@ -39,12 +39,12 @@ pub(crate) struct ClaimUpdate {
 
 /// Plans the changes of the claims' metadata.
 pub(crate) fn plan(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
 ) -> Vec<ClaimUpdate> {
     // Claims of that name are of an earlier cluster then.
-    if cluster.claim.is_none() {
+    if cluster.spec.claim.is_none() {
         return Vec::new();
     }
     let marks = Marks {
@@ -59,13 +59,13 @@ pub(crate) fn plan(
 }
 
 /// True if the claim was not made by hand.
-pub(super) fn is_known(claim: &ClaimView, cluster: &ValidatedCluster) -> bool {
-    let owned = |owner: &OwnerReference| owner.uid == cluster.owner_uid();
+pub(super) fn is_known(claim: &ClaimView, cluster: &DesiredCluster) -> bool {
+    let owned = |owner: &OwnerReference| owner.uid == cluster.spec.owner_uid();
     claim.labelled || claim.owners.iter().any(owned)
 }
 
 struct Marks<'a> {
-    cluster: &'a ValidatedCluster,
+    cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
     /// The etcd cluster's ID, once agents have published it.
     cluster_id: Option<HexId>,
@@ -83,7 +83,7 @@ impl Marks<'_> {
         let owners = self.owners(claim, ours);
         let mark = self.cluster_id.filter(|id| used && claim.used_by != Some(*id));
         let size = self.grown(claim).filter(|_| ours);
-        let label = claim.legacy.then(|| self.cluster.names.to_string());
+        let label = claim.legacy.then(|| self.cluster.spec.names.to_string());
         let changed = label.is_some() || owners != claim.owners || mark.is_some() || size.is_some();
         changed.then(|| ClaimUpdate {
             name: claim.name.clone(),
@@ -97,7 +97,7 @@ impl Marks<'_> {
 
     /// The wanted size, if the volume has it and only the whole claim says so.
     fn grown(&self, claim: &ClaimView) -> Option<String> {
-        let size = &self.cluster.claim.as_ref()?.size;
+        let size = &self.cluster.spec.claim.as_ref()?.size;
         let (bytes, volume) = (quantity(size)?, claim.volume.as_ref()?);
         (volume.has >= bytes).then(|| size.clone())
     }
@@ -112,11 +112,11 @@ impl Marks<'_> {
     /// The owners that a claim is to have. Those of others stay.
     fn owners(&self, claim: &ClaimView, ours: bool) -> Vec<OwnerReference> {
         let owned = claim.owners.iter().any(|owner| self.is_cluster(owner));
-        let ends_with_cluster = self.cluster.when_deleted == Retention::Delete && ours && (self.told || owned);
+        let ends_with_cluster = self.cluster.spec.when_deleted == Retention::Delete && ours && (self.told || owned);
         let kept = |owner: &&OwnerReference| !self.is_set(owner) && (ends_with_cluster || !self.is_cluster(owner));
         let mut owners: Vec<OwnerReference> = claim.owners.iter().filter(kept).cloned().collect();
         if ends_with_cluster && !owned {
-            owners.extend(self.cluster.owner.clone().map(|owner| OwnerReference {
+            owners.extend(self.cluster.spec.owner.clone().map(|owner| OwnerReference {
                 controller: None,
                 ..owner
             }));
@@ -125,12 +125,12 @@ impl Marks<'_> {
     }
 
     fn is_cluster(&self, owner: &OwnerReference) -> bool {
-        owner.uid == self.cluster.owner_uid()
+        owner.uid == self.cluster.spec.owner_uid()
     }
 
     /// True of the StatefulSet, or an earlier one of its name: releases that let it own the claims left its reference.
     fn is_set(&self, owner: &OwnerReference) -> bool {
-        ownership::is_stateful_set(owner, self.cluster.names.stateful_set())
+        ownership::is_stateful_set(owner, self.cluster.spec.names.stateful_set())
     }
 }
 
@@ -142,6 +142,7 @@ mod tests {
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::PodView;
 
     const ID: Option<HexId> = Some(HexId(7));
@@ -161,13 +162,12 @@ mod tests {
         }
     }
 
-    fn valid(retention: Retention) -> ValidatedCluster {
+    fn valid(retention: Retention) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(1);
         spec.storage.when_deleted = Some(retention);
-        ValidatedCluster {
-            owner: Some(reference("EtcdCluster", "cluster")),
-            ..crate::cluster::spec::spec("db", &spec).unwrap()
-        }
+        desired("db", &spec)
+            .unwrap()
+            .owned_by(Some(reference("EtcdCluster", "cluster")))
     }
 
     /// The claim of seat 0, bound, as the StatefulSet made it at second 10.

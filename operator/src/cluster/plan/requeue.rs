@@ -1,21 +1,69 @@
-//! The next look at a cluster whose pods do not all run. No client.
+//! When to reconcile a cluster again although no watch reports a change.
 //!
-//! Events are not watched, and an obstacle counts only once it lasts. So a cluster with pods that are not ready is
-//! looked at again without a cause, less and less often.
+//! Events, Secrets, backups and the capacity of PVCs are not watched, and an obstacle counts only once it persists. A cluster
+//! that depends on one of these is polled.
 
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 
+use super::Plan;
+use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::conditions::{READY, previous};
+use crate::pki::CertificateState;
 
-/// Shortest and longest pause. Between them it is half the time for which the cluster has not been ready.
+/// The bounds of the interval while pods are unready. Between them it is half the time that the cluster has been unready.
 const SHORTEST: Duration = Duration::from_secs(3);
 const LONGEST: Duration = Duration::from_secs(30);
+/// The interval while certificates are awaited, and that of a cluster which has been unready for 30 s.
+const SLOW: Duration = Duration::from_secs(15);
+/// The interval while the root password or the backup before an upgrade is awaited.
+const UNWATCHED: Duration = Duration::from_secs(60);
+/// The interval while PVCs fail to expand.
+const STUCK: Duration = Duration::from_secs(300);
 
-/// Returns the pause until the next look; none if the pods of all `size` seats are ready.
-pub(crate) fn next_look(observed: &ObservedCluster, size: u32, now: Timestamp) -> Option<Duration> {
+/// The delay before the next reconciliation of a cluster that needs no further write; `None` to wait for a change.
+pub(crate) fn when_settled(
+    observed: &ObservedCluster,
+    desired: &DesiredCluster,
+    plan: &Plan,
+    now: Timestamp,
+) -> Option<Duration> {
+    let (spec, certificates) = (&desired.spec, desired.certificates.as_ref());
+    // Without TLS in the spec, nothing is renewed for pods that are still to lose it.
+    let renewal = certificates.and_then(|state| match spec.paused || spec.tls.is_none() {
+        true => state.next(now),
+        false => Some(state.next(now).map_or(state.look, |next| next.min(state.look))),
+    });
+    let awaits_certificates = certificates.is_some_and(CertificateState::awaits_certificates);
+    // The Secret with the root password may have been deleted.
+    let awaits_auth = plan.size.size > 0 && !spec.paused && spec.awaits_auth(&observed.published());
+    let awaits_backup = matches!(desired.upgrade_backup, UpgradeBackup::Requested(_));
+    let delays = [
+        while_unready(observed, plan.size.size, now),
+        renewal.map(|at| until(at, now)),
+        awaits_certificates.then_some(SLOW),
+        (awaits_auth || awaits_backup).then_some(UNWATCHED),
+        (plan.growth.small.is_some() && !spec.paused).then_some(STUCK),
+    ];
+    delays.into_iter().flatten().min()
+}
+
+/// The time until `at`, but at least 1 s, because clocks differ.
+pub(crate) fn until(at: Timestamp, now: Timestamp) -> Duration {
+    Duration::try_from(at.duration_since(now))
+        .unwrap_or_default()
+        .max(Duration::from_secs(1))
+}
+
+/// Whether one of the first `size` pods is unready, and the cluster has been unready for 30 s.
+pub(crate) fn has_long_been_unready(observed: &ObservedCluster, size: u32, now: Timestamp) -> bool {
+    while_unready(observed, size, now).is_some_and(|delay| delay >= SLOW)
+}
+
+/// The polling interval while one of the first `size` pods is unready.
+pub(crate) fn while_unready(observed: &ObservedCluster, size: u32, now: Timestamp) -> Option<Duration> {
     let runs = |seat: u32| {
         let mut pods = observed.pods.iter();
         pods.any(|pod| pod.seat == seat && pod.ready && !pod.terminating)
@@ -73,7 +121,7 @@ mod tests {
     #[test]
     fn a_cluster_is_looked_at_less_and_less_often_while_pods_are_not_ready() {
         let observed = observed();
-        let pause = |second: i64| next_look(&observed, 3, at(second)).unwrap();
+        let pause = |second: i64| while_unready(&observed, 3, at(second)).unwrap();
         assert_eq!(pause(1), SHORTEST);
         assert_eq!(pause(20), Duration::from_secs(10));
         assert_eq!(pause(86_400), LONGEST);
@@ -83,9 +131,9 @@ mod tests {
     #[test]
     fn a_cluster_whose_pods_are_ready_is_left_alone() {
         let mut observed = observed();
-        assert_eq!(next_look(&observed, 1, at(20)), None);
-        assert_eq!(next_look(&observed, 0, at(20)), None);
+        assert_eq!(while_unready(&observed, 1, at(20)), None);
+        assert_eq!(while_unready(&observed, 0, at(20)), None);
         observed.pods[0].terminating = true;
-        assert!(next_look(&observed, 1, at(20)).is_some());
+        assert!(while_unready(&observed, 1, at(20)).is_some());
     }
 }

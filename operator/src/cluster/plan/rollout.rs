@@ -22,10 +22,10 @@ use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhas
 
 use super::origin;
 use super::size::{SizePlan, SizeStep};
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::birth_record::{founder, may_be_formed};
 use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::spec::ValidatedCluster;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -78,8 +78,8 @@ pub(crate) enum DataInPods {
 }
 
 impl DataInPods {
-    fn of(record: Option<&ConfigMap>, published: &EtcdClusterStatus, cluster: &ValidatedCluster) -> Self {
-        if cluster.claim.is_some() || !may_be_formed(record, published.cluster_id) {
+    fn of(record: Option<&ConfigMap>, published: &EtcdClusterStatus, cluster: &DesiredCluster) -> Self {
+        if cluster.spec.claim.is_some() || !may_be_formed(record, published.cluster_id) {
             return Self::None;
         }
         let given_up = crate::cluster::observe::birth_record::given_up(record);
@@ -90,7 +90,7 @@ impl DataInPods {
             return Self::Any;
         };
         // An etcd that never served has founded nothing yet, and its agent gives the claim back before the pod ends.
-        let pod = cluster.names.pod(founder);
+        let pod = cluster.spec.names.pod(founder);
         let mut seats = published.seats.iter().filter(|seat| seat.name == pod);
         if seats.any(|seat| seat.reason == Reason::EtcdDoesNotStart.name()) {
             Self::None
@@ -167,11 +167,11 @@ impl<'a> RolloutInput<'a> {
     pub(crate) fn new(
         observed: &'a ObservedCluster,
         published: &'a EtcdClusterStatus,
-        cluster: &ValidatedCluster,
+        cluster: &DesiredCluster,
         size: &SizePlan,
     ) -> Self {
         let set = observed.set.as_ref();
-        let of_seat = |name: &str| cluster.names.seat_of_pod(name);
+        let of_seat = |name: &str| cluster.spec.names.seat_of_pod(name);
         let reported = || published.seats.iter().filter_map(|it| Some((of_seat(&it.name)?, it)));
         let without_start = reported().filter(|(_, it)| it.reason == Reason::EtcdDoesNotStart.name());
         let without_start = without_start.map(|(seat, _)| seat);

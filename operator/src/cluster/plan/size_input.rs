@@ -9,9 +9,9 @@ use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
 use muster_api::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrink};
 
+use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::birth_record::may_be_formed;
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::{managed_fields, ownership};
 
 /// The facts that sizing depends on.
@@ -69,11 +69,11 @@ pub(crate) struct SeatView {
 
 /// Gathers the input of sizing.
 pub(crate) fn size_input(
-    cluster: &ValidatedCluster,
+    cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
 ) -> SizeInput {
-    let names = &cluster.names;
+    let names = &cluster.spec.names;
     let pods: BTreeSet<u32> = observed.pods.iter().map(|pod| pod.seat).collect();
     let seats = published.seats.iter().filter_map(|entry| {
         let view = SeatView {
@@ -82,18 +82,21 @@ pub(crate) fn size_input(
         };
         Some((names.seat_of_pod(&entry.name)?, view))
     });
-    let set = observed.set.as_ref().map(|set| set_state(set, cluster.owner_uid()));
+    let set = observed
+        .set
+        .as_ref()
+        .map(|set| set_state(set, cluster.spec.owner_uid()));
     let applied = set.and_then(|set| set.applied).map(|applied| applied.size);
     SizeInput {
         size: match applied {
-            Some(applied) if cluster.versions.holds_growth => cluster.size.min(applied),
-            _ => cluster.size,
+            Some(applied) if cluster.versions.holds_growth => cluster.spec.size.min(applied),
+            _ => cluster.spec.size,
         },
         adopted: managed_fields::given_up(observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default())
             .is_some(),
-        reverts: cluster.scale_policy == StatefulSetScalePolicy::Revert,
+        reverts: cluster.spec.scale_policy == StatefulSetScalePolicy::Revert,
         set,
-        moving: cluster.moving,
+        moving: cluster.migrating,
         formed: may_be_formed(observed.record.as_ref(), published.cluster_id),
         members: member_seats(names, &published.members),
         voters: voter_seats(names, &published.members),

@@ -9,19 +9,19 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 
-use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::stateful_set::pvc_template;
-use crate::cluster::spec::{ClaimPlan, ValidatedCluster};
+use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::spec::{ClaimPlan, ValidSpec};
 use crate::k8s::ownership::{self, Blocked};
 
 /// Refuses the StatefulSet of somebody else, and waits for volume claims of an earlier cluster to go.
 ///
 /// # Errors
 /// The StatefulSet is not the cluster's or does not fit its spec, or something is still being deleted.
-pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidatedCluster) -> Result<(), Blocked> {
+pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(), Blocked> {
     if let Some(set) = &observed.set {
         ownership::check("StatefulSet", &set.metadata, cluster.claimant())?;
-        let problem = problem(set, observed.record.as_ref(), cluster);
+        let problem = problem(set, observed.record.as_ref(), cluster, observed.legacy_selector);
         return problem.map_or(Ok(()), |problem| {
             let name = set.name_any();
             Err(Blocked::Unfit { name, problem })
@@ -37,7 +37,12 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidatedCluster) -> R
 }
 
 /// The cause why a StatefulSet cannot be the cluster's, with the way out.
-fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedCluster) -> Option<String> {
+fn problem(
+    set: &StatefulSet,
+    record: Option<&ConfigMap>,
+    cluster: &ValidSpec,
+    legacy_selector: bool,
+) -> Option<String> {
     let (names, spec) = (&cluster.names, set.spec.as_ref()?);
     let selector = spec.selector.match_labels.clone().unwrap_or_default();
     let remedy = match pvc_template(spec) {
@@ -46,7 +51,7 @@ fn problem(set: &StatefulSet, record: Option<&ConfigMap>, cluster: &ValidatedClu
             "Its data is in its pods, so do not delete it: back it up, and restore it into an EtcdCluster with another name"
         }
     };
-    if selector != cluster.selector() {
+    if selector != format_v1::selector(names, legacy_selector) {
         return Some(format!(
             "it selects its pods by other labels than {}, and Kubernetes changes no selector. {remedy}",
             names.selector_text()
@@ -104,6 +109,8 @@ mod tests {
 
     use super::*;
     use crate::cluster::build::{self, birth_record};
+    use crate::cluster::desired::DesiredCluster;
+    use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::ClaimView;
     use crate::cluster::plan::size;
     use crate::cluster::plan::size_input::SizeInput;
@@ -121,18 +128,15 @@ mod tests {
     }
 
     /// The cluster as the EtcdCluster `new` asks for it.
-    fn cluster(change: impl FnOnce(&mut EtcdClusterSpec)) -> ValidatedCluster {
+    fn cluster(change: impl FnOnce(&mut EtcdClusterSpec)) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);
         change(&mut spec);
-        ValidatedCluster {
-            owner: Some(owner("new")),
-            ..spec::spec("db", &spec).unwrap()
-        }
+        desired("db", &spec).unwrap().owned_by(Some(owner("new")))
     }
 
     /// The objects of a cluster that runs without an EtcdCluster.
     fn left() -> ObservedCluster {
-        let plain = spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
+        let plain = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
         let size = size::plan(&SizeInput::default());
         ObservedCluster {
             cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(3)),
@@ -146,13 +150,13 @@ mod tests {
         }
     }
 
-    fn refusal(observed: &ObservedCluster, cluster: &ValidatedCluster) -> String {
-        check(observed, cluster).unwrap_err().to_string()
+    fn refusal(observed: &ObservedCluster, cluster: &DesiredCluster) -> String {
+        check(observed, &cluster.spec).unwrap_err().to_string()
     }
 
     #[test]
     fn a_stateful_set_without_owner_is_taken_over_with_its_birth_record() {
-        assert_eq!(check(&left(), &cluster(|_| ())), Ok(()));
+        assert_eq!(check(&left(), &cluster(|_| ()).spec), Ok(()));
         let unrecorded = ObservedCluster { record: None, ..left() };
         let said = refusal(&unrecorded, &cluster(|_| ()));
         assert!(said.contains("db-birth"), "{said}");
@@ -164,7 +168,7 @@ mod tests {
         let labels = [("app.kubernetes.io/name", "etcd"), ("app.kubernetes.io/instance", "db")];
         let labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
         foreign.set.as_mut().unwrap().metadata.labels = Some(labels.into());
-        let blocked = check(&foreign, &cluster(|_| ()));
+        let blocked = check(&foreign, &cluster(|_| ()).spec);
         assert!(matches!(blocked, Err(Blocked::Foreign { .. })), "{blocked:?}");
     }
 
@@ -216,7 +220,7 @@ mod tests {
                 claims: vec![claim],
                 ..left()
             };
-            check(&observed, &cluster(|_| ()))
+            check(&observed, &cluster(|_| ()).spec)
         };
         assert!(matches!(beside(owner("old")), Err(Blocked::Predecessor { .. })));
         assert_eq!(beside(owner("new")), Ok(()));

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::k8s::events::EventRecorder;
+use crate::runtime::context::Context;
 
 const CLUSTER: &str = "/apis/etcd.etcd.io/v1alpha1/namespaces/ns/etcdclusters/db";
 
@@ -40,7 +41,7 @@ async fn writes(spec: Value) -> Vec<Write> {
 }
 
 /// An operator that has begun.
-pub(crate) fn context(client: Client) -> Context {
+pub(crate) fn context(client: Client) -> ControllerState {
     let context = Context {
         events: EventRecorder::new(client.clone(), "me"),
         client,
@@ -49,17 +50,10 @@ pub(crate) fn context(client: Client) -> Context {
         users: Default::default(),
         domain: None,
         vitals: Default::default(),
-        failures: Default::default(),
-        backup_failures: Default::default(),
-        missed_pods: Default::default(),
-        waits: Default::default(),
-        refusals: Default::default(),
-        put_backs: Default::default(),
-        watched: Default::default(),
-        turns: Default::default(),
     };
-    context.watched.begin();
-    context
+    let state = ControllerState::new(context.into());
+    state.cache.begin();
+    state
 }
 
 /// Reconciles a cluster with these volume claims once, which the API server refuses to change.

@@ -1,8 +1,6 @@
-//! Turns a spec into something that can be built, or into the reason why it cannot. No client.
+//! Validates an EtcdCluster on its own, without looking at any other object.
 //!
-//! The API server checks most of this as well; these checks hold for objects
-//! that were stored under an older definition, and for what only a comparison
-//! with the running cluster shows.
+//! The API server checks most of this too. These checks also cover objects that were stored under an older CRD.
 
 use std::collections::BTreeMap;
 
@@ -28,104 +26,75 @@ use muster_api::version::{self, Version, VersionError};
 use muster_api::{HexId, options, quantity};
 use serde::Serialize;
 
-use crate::cli::AGENT_IMAGE;
-use crate::cluster::desired::tls::{Reached, TransportPlan};
-use crate::cluster::desired::version::{VersionPlan, Written};
-use crate::cluster::observe::format_v1;
 use crate::k8s::ownership::{Claimant, controller};
 use crate::k8s::platform::Users;
 use crate::k8s::template_digest::digest;
 use crate::pki::settings::TlsPlan;
-use crate::pki::{CLOCKS, Noted, later, longest_pause};
+use crate::pki::{CLOCKS, CertificateState, later, longest_pause};
 
 pub(crate) use invalid::Invalid;
 
 mod additions;
 pub(crate) mod invalid;
-mod migration;
 mod network;
 #[cfg(test)]
 mod tests;
 mod tls;
 
-/// A cluster whose spec makes sense. The only thing that objects are built
-/// from.
+/// What an EtcdCluster asks for, validated and with defaults filled in.
 #[derive(Debug, Clone)]
-pub(crate) struct ValidatedCluster {
+pub(crate) struct ValidSpec {
     pub(crate) names: Names,
-    /// The namespace; none in a manifest that leaves it to kubectl.
+    /// `None` in a manifest that leaves the namespace to kubectl.
     pub(crate) namespace: Option<String>,
-    /// The EtcdCluster, as its objects refer to it; none in a manifest that
-    /// works without one.
+    /// The owner reference to the EtcdCluster; `None` in a manifest that works without the operator.
     pub(crate) owner: Option<OwnerReference>,
-    /// The snapshot that it is to be formed from, as people call it.
+    /// The snapshot to bootstrap from, as messages name it.
     pub(crate) snapshot: Option<String>,
-    /// The cluster that runs elsewhere and that it joins.
+    /// The external etcd cluster to migrate from.
     pub(crate) joins: Option<Migration>,
-    /// True as long as that cluster's own members are there, or are to come.
-    pub(crate) moving: bool,
-    /// The etcd clusters whose place it has taken.
-    pub(crate) predecessors: Vec<HexId>,
-    /// True if it begins with the data of volumes that came from elsewhere.
+    /// Whether to bootstrap from volumes that another tool wrote.
     pub(crate) adopts: bool,
-    /// True if its pods are selected by the labels of format version 1.
-    pub(crate) legacy_selector: bool,
-    /// True if nothing of it is to be changed.
     pub(crate) paused: bool,
-    /// Policy for a StatefulSet that somebody scales directly.
+    /// What to do when the StatefulSet is scaled directly.
     pub(crate) scale_policy: StatefulSetScalePolicy,
-    /// Number of members that it is to have.
+    /// The desired number of members.
     pub(crate) size: u32,
     pub(crate) version: Version,
-    pub(crate) pods: PodPlan,
-    /// Image of the agent in new pods.
-    pub(crate) agent_image: String,
-    /// Time at which pods that run get this agent.
+    pub(crate) pods: PodOptions,
+    /// When running pods get a new agent image.
     pub(crate) agent_update: AgentUpdate,
-    /// The one who chooses the pods' user. Not part of the plan for pods: pods that run keep theirs.
-    pub(crate) users: Users,
-    /// The volume claims of its seats; none if storage is ephemeral.
+    /// The PVC of each seat; `None` with ephemeral storage.
     pub(crate) claim: Option<ClaimPlan>,
-    /// Labels and annotations of these claims.
+    /// Additional labels and annotations of the PVCs.
     pub(crate) claim_metadata: AddedMetadata,
-    /// Additions to the Service that clients use.
+    /// Additions to the client Service.
     pub(crate) service: ServiceTemplate,
-    /// Labels and annotations of the agents' ServiceAccount.
+    /// Additional labels and annotations of the agents' ServiceAccount.
     pub(crate) account_metadata: AddedMetadata,
-    /// Number of pods that may be evicted at a time.
+    /// `maxUnavailable` of the PodDisruptionBudget.
     pub(crate) max_unavailable: i32,
-    /// Sources that may reach the pods.
+    /// The sources that the NetworkPolicy admits.
     pub(crate) network: Network,
-    /// The certificates; none if all traffic is plain text.
+    /// The certificate settings; `None` without TLS.
     pub(crate) tls: Option<TlsPlan>,
-    /// True if etcd is to ask clients for their users, false if it is not to; none to leave it as it is.
+    /// Whether etcd's authentication is to be enabled; `None` leaves it unchanged.
     pub(crate) auth: Option<bool>,
-    /// The wish for it that agents are to hear of.
-    pub(crate) auth_wish: AuthWish,
-    /// The cause for which there is no password for etcd's user root.
-    pub(crate) root_problem: Option<String>,
-    /// The ways in which the members of its data may be reached.
-    pub(crate) reached: Reached,
-    /// The ways in which its pods are to be reached in the end.
+    /// The transport that the pods use once any switch to or from TLS is complete.
     pub(crate) transport: Transport,
-    /// The way to another version of etcd.
-    pub(crate) versions: VersionPlan,
-    /// The switch to that, once the cluster was looked at.
-    pub(crate) switch: TransportPlan,
-    /// The state of the certificates, once they were looked at.
-    pub(crate) certificates: Option<Noted>,
-    /// Side that has databases defragmented, and the times.
     pub(crate) defragmentation: Defragmentation,
-    /// Retention of volumes when the EtcdCluster is deleted.
+    /// The retention of PVCs when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
-    /// Retention of the volume of a seat that was scaled away.
+    /// The retention of a PVC when its seat is scaled away.
     pub(crate) when_scaled: Retention,
 }
 
-/// Everything that a pod is made from. When it changes, pods are replaced.
+/// The parts of the spec that go into a pod.
+///
+/// The StatefulSet stores a digest of this as JSON. Renaming or reordering a field would replace every pod.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct PodPlan {
+pub(crate) struct PodOptions {
     pub(crate) image: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) image_pull_secrets: Vec<LocalObjectReference>,
@@ -148,12 +117,6 @@ pub(crate) struct PodPlan {
     /// Storage in the pod itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) ephemeral: Option<Ephemeral>,
-    /// The digest of the certificate authorities to trust; none without TLS.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) trust: Option<String>,
-    /// True if the pods understand plain text besides TLS.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) tls_optional: bool,
 }
 
 /// A seat's volume claim.
@@ -172,60 +135,12 @@ impl ClaimPlan {
     }
 }
 
-/// Checks a stored EtcdCluster, beside the version that its data is of.
+/// Validates `spec`, which is the spec of `cluster` or a copy with further defaults.
 ///
 /// # Errors
-/// The spec cannot be built, or the version does not follow the one that wrote the data.
-pub(crate) fn stored(cluster: &EtcdCluster, written: &Written) -> Result<ValidatedCluster, Invalid> {
-    let owner = cluster.controller_owner_ref(&()).ok_or(Invalid::Unstored)?;
-    let namespace = cluster.namespace().ok_or(Invalid::Unstored)?;
-    let mut wanted = cluster.spec.clone();
-    if wanted.version.is_none() {
-        wanted.version = written.unnamed().map(|version| version.to_string());
-    }
-    let transport = wanted.tls.as_ref().map(Tls::transport);
-    if transport.is_none_or(|transport| written.reached.comes_before(transport)) {
-        wanted.tls = written.reached.unnamed().map_err(Invalid::UnknownTransport)?;
-    }
-    let valid = spec(&cluster.name_any(), &wanted)?;
-    let mut versions = written.plan(valid.version);
-    let valid = match written.check(&valid) {
-        Ok(()) => valid,
-        Err(refusal) => {
-            let present = written.to_complete(valid.version, &refusal).ok_or(refusal)?;
-            wanted.version = Some(present.version.to_string());
-            (wanted.image, wanted.repository) = (Some(present.image), None);
-            wanted.etcd_options = present.options;
-            versions.next = Some(present.next);
-            spec(&cluster.name_any(), &wanted)?
-        }
-    };
-    if let Some(record) = &written.joined {
-        return Err(Invalid::Joined(record.clone()));
-    }
-    if let Some(join) = valid.joins.as_ref().filter(|_| written.moves_in) {
-        migration::check(join, valid.transport, valid.size)?;
-        written.check_quota(&valid.pods.options)?;
-    }
-    let renewal = cluster.annotations().get(RENEW_AUTHORITY).cloned();
-    Ok(ValidatedCluster {
-        owner: Some(owner),
-        namespace: Some(namespace),
-        reached: written.reached,
-        moving: written.moves_in,
-        legacy_selector: written.legacy_selector,
-        predecessors: written.predecessors.clone(),
-        versions,
-        tls: valid.tls.map(|tls| TlsPlan { renewal, ..tls }),
-        ..valid
-    })
-}
-
-/// Checks a spec on its own.
-///
-/// # Errors
-/// The spec cannot be built.
-pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluster, Invalid> {
+/// The first field that is invalid.
+pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<ValidSpec, Invalid> {
+    let name = &cluster.name_any();
     if !usable_name(name) {
         return Err(Invalid::Name(name.to_owned()));
     }
@@ -241,21 +156,18 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
     let agent = spec.agent.clone().unwrap_or_default();
     let budget = spec.pod_disruption_budget.as_ref();
     let transport = spec.tls.as_ref().map(Tls::transport).unwrap_or_default();
-    Ok(ValidatedCluster {
+    Ok(ValidSpec {
         names: Names::new(name),
-        namespace: None,
-        owner: None,
+        namespace: cluster.namespace(),
+        owner: cluster.controller_owner_ref(&()),
         snapshot: bootstrap.snapshot(),
         joins: bootstrap.join,
-        moving: false,
-        legacy_selector: false,
-        predecessors: vec![],
         adopts: bootstrap.volumes.is_some(),
         paused: spec.paused,
         scale_policy: spec.stateful_set_scale_policy,
         size,
         version,
-        pods: PodPlan {
+        pods: PodOptions {
             image: image(spec, version)?,
             image_pull_secrets: spec.image_pull_secrets.clone(),
             options: spec.etcd_options.clone(),
@@ -266,30 +178,17 @@ pub(crate) fn spec(name: &str, spec: &EtcdClusterSpec) -> Result<ValidatedCluste
             settings: spec.pod_settings(),
             metadata: template.metadata,
             ephemeral: spec.storage.ephemeral.clone(),
-            trust: None,
-            tls_optional: transport == Transport::Both,
         },
-        agent_image: AGENT_IMAGE.to_owned(),
         agent_update: agent.update,
-        users: Users::default(),
         claim: claim(&spec.storage)?,
         claim_metadata: spec.storage.metadata.clone().unwrap_or_default(),
         service: spec.service.clone().unwrap_or_default(),
         account_metadata: spec.service_account.clone().unwrap_or_default().metadata,
         max_unavailable: budget.and_then(|budget| budget.max_unavailable).unwrap_or(1),
         network,
-        tls: tls::plan(name, spec)?,
+        tls: tls::plan(cluster, spec)?,
         auth: tls::auth(spec, transport)?,
-        auth_wish: AuthWish::Nothing,
-        root_problem: None,
-        reached: Reached::default(),
         transport,
-        versions: VersionPlan::default(),
-        switch: TransportPlan {
-            pods: transport,
-            ..TransportPlan::default()
-        },
-        certificates: None,
         defragmentation: defragmentation(spec)?,
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,
@@ -319,58 +218,26 @@ fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
     })
 }
 
-impl ValidatedCluster {
-    /// The digest of what the certificates are to say, and of the owner of their Secrets.
+impl ValidSpec {
+    /// The digest of everything that determines the certificates and the owner of their Secrets.
     pub(crate) fn certificate_request(&self, tls: &TlsPlan) -> String {
         digest(&(tls, &self.pods.domain, &self.namespace, self.ends_with_owner()))
     }
 
-    /// The state of the certificates as the StatefulSet notes it. `None` if they are to be looked at: another request was
-    /// noted, or it is time. A cluster without TLS has none to look at, and a paused one is left as it is.
-    pub(crate) fn noted_certificates(&self, set: Option<&StatefulSet>, now: Timestamp) -> Option<Option<Noted>> {
-        let noted = set.and_then(Noted::on);
-        // Pods that are still to lose their TLS keep their certificates.
-        let Some(tls) = &self.tls else { return Some(noted) };
-        let current = |noted: &Noted| {
-            let ahead = now < noted.look && noted.look <= later(now, longest_pause(tls.life) + CLOCKS);
-            let complete = noted.stuck.is_empty() && !noted.awaits_certificates();
-            // The Secrets of a StatefulSet that was restored or orphaned have lost their owner, too.
-            let owned = set.is_some_and(|set| controller(&set.metadata).is_some());
-            owned && ahead && complete && noted.request == self.certificate_request(tls)
-        };
-        (self.paused || noted.as_ref().is_some_and(current)).then_some(noted)
-    }
-
-    /// True if pods lack a certificate that nobody can make whom they trust.
-    pub(crate) fn lacks_certificates(&self) -> bool {
-        self.certificates.as_ref().is_some_and(|noted| !noted.stuck.is_empty())
-    }
-
-    /// True if agents have yet to bring etcd's authentication where the spec wants it.
+    /// Whether the agents have yet to enable or disable etcd's authentication as the spec asks.
     pub(crate) fn awaits_auth(&self, published: &EtcdClusterStatus) -> bool {
         let settled = |wanted| published.auth.as_ref().is_some_and(|auth| auth.is_settled(wanted));
         self.auth.is_some_and(|wanted| !settled(wanted))
     }
 
-    /// True if what is stored ends with the EtcdCluster.
+    /// Whether the data is deleted with the EtcdCluster.
     pub(crate) fn ends_with_owner(&self) -> bool {
         self.claim.is_none() || self.when_deleted == Retention::Delete
     }
 
-    /// The owner of what stays as long as the data does: none if the data outlives the EtcdCluster.
+    /// The owner of objects that live as long as the data; `None` if the data outlives the EtcdCluster.
     pub(crate) fn data_owner(&self) -> Option<&OwnerReference> {
         self.owner.as_ref().filter(|_| self.ends_with_owner())
-    }
-
-    /// The labels that select the pods.
-    pub(crate) fn selector(&self) -> BTreeMap<String, String> {
-        format_v1::selector(&self.names, self.legacy_selector)
-    }
-
-    /// True if a pod template with this fingerprint was built from the same plan.
-    pub(crate) fn has_pod_plan(&self, fingerprint: &str) -> bool {
-        fingerprint == self.pods.fingerprint()
-            || self.legacy_selector && fingerprint == format_v1::fingerprint(&self.pods)
     }
 
     /// The EtcdCluster's UID; empty where there is none.
@@ -378,28 +245,12 @@ impl ValidatedCluster {
         self.owner.as_ref().map_or("", |owner| owner.uid.as_str())
     }
 
-    /// The EtcdCluster as its objects are compared with it.
+    /// The identity of the EtcdCluster for ownership checks.
     pub(crate) fn claimant(&self) -> Claimant<'_> {
         Claimant {
             name: self.names.cluster(),
             uid: self.owner_uid(),
         }
-    }
-
-    /// Labels of the pods: the user's, and Muster's own.
-    pub(crate) fn pod_labels(&self) -> BTreeMap<String, String> {
-        let mut labels = self.pods.metadata.labels.clone();
-        labels.extend(self.names.pod_labels());
-        labels.extend(self.selector());
-        labels
-    }
-}
-
-impl PodPlan {
-    /// A short text that changes when the plan does, and not otherwise: a new
-    /// release of the operator must not restart a single pod.
-    pub(crate) fn fingerprint(&self) -> String {
-        digest(self)
     }
 }
 

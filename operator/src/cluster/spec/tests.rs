@@ -4,33 +4,34 @@ use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
 use muster_api::auth::Auth;
 use muster_api::defragmentation::DefragmentationMode;
 use muster_api::tls::{Tls, TlsError};
-
 use serde_json::json;
 
 use super::*;
+use crate::cluster::desired::DesiredCluster;
+use crate::cluster::desired::tests::desired;
 
-fn check(change: impl FnOnce(&mut EtcdClusterSpec)) -> Result<ValidatedCluster, Invalid> {
+fn check(change: impl FnOnce(&mut EtcdClusterSpec)) -> Result<DesiredCluster, Invalid> {
     let mut wanted = EtcdClusterSpec::of_size(3);
     change(&mut wanted);
-    spec("db", &wanted)
+    desired("db", &wanted)
 }
 
 #[test]
 fn a_spec_that_names_only_a_size_is_complete() {
     let valid = check(|_| ()).unwrap();
-    assert_eq!(valid.size, 3);
+    assert_eq!(valid.spec.size, 3);
     assert_eq!(
-        valid.pods.image,
+        valid.spec.pods.image,
         format!("gcr.io/etcd-development/etcd:v{}", version::DEFAULT)
     );
     assert_eq!(
-        valid.claim,
+        valid.spec.claim,
         Some(ClaimPlan {
             size: "8Gi".into(),
             class: None
         })
     );
-    assert!(!valid.ends_with_owner());
+    assert!(!valid.spec.ends_with_owner());
 }
 
 #[test]
@@ -40,14 +41,14 @@ fn the_image_follows_repository_and_version() {
             spec.version = Some(version.into());
             spec.repository = Some("registry.example/etcd".into());
         });
-        assert_eq!(valid.unwrap().pods.image, "registry.example/etcd:v3.5.21");
+        assert_eq!(valid.unwrap().spec.pods.image, "registry.example/etcd:v3.5.21");
     }
 }
 
 #[test]
 fn a_complete_image_stands_alone() {
     let valid = check(|spec| spec.image = Some("registry.example/etcd@sha256:00".into()));
-    assert_eq!(valid.unwrap().pods.image, "registry.example/etcd@sha256:00");
+    assert_eq!(valid.unwrap().spec.pods.image, "registry.example/etcd@sha256:00");
     let tagged = |version: Option<&str>| {
         check(|spec| {
             spec.image = Some("registry.example:5000/etcd:v3.5.35@sha256:00".into());
@@ -55,7 +56,7 @@ fn a_complete_image_stands_alone() {
         })
     };
     for version in [None, Some("3.5.35")] {
-        assert_eq!(tagged(version).unwrap().version, Version::new(3, 5, 35));
+        assert_eq!(tagged(version).unwrap().spec.version, Version::new(3, 5, 35));
     }
     let both = check(|spec| {
         spec.image = Some("a".into());
@@ -68,9 +69,9 @@ fn a_complete_image_stands_alone() {
 fn names_that_pods_or_services_cannot_have_are_refused() {
     let wanted = EtcdClusterSpec::of_size(1);
     for name in ["", "1db", "db-", "Db", "d.b", &"d".repeat(53)] {
-        assert_eq!(spec(name, &wanted).unwrap_err(), Invalid::Name(name.into()));
+        assert_eq!(desired(name, &wanted).unwrap_err(), Invalid::Name(name.into()));
     }
-    assert!(spec(&"d".repeat(52), &wanted).is_ok());
+    assert!(desired(&"d".repeat(52), &wanted).is_ok());
 }
 
 #[test]
@@ -101,8 +102,8 @@ fn what_can_never_work_is_refused() {
 #[test]
 fn ephemeral_storage_has_no_claim_and_ends_with_the_cluster() {
     let valid = check(|spec| spec.storage.ephemeral = Some(Ephemeral::default())).unwrap();
-    assert_eq!(valid.claim, None);
-    assert!(valid.ends_with_owner());
+    assert_eq!(valid.spec.claim, None);
+    assert!(valid.spec.ends_with_owner());
     let both = check(|spec| {
         spec.storage.ephemeral = Some(Ephemeral::default());
         spec.storage.size = Some("1Gi".into());
@@ -202,7 +203,7 @@ fn databases_whose_data_ends_with_the_pod_are_left_to_people() {
             spec.storage.ephemeral = ephemeral;
             spec.defragmentation = Some(Defragmentation::default());
         });
-        valid.unwrap().defragmentation.mode
+        valid.unwrap().spec.defragmentation.mode
     };
     assert_eq!(mode(None), DefragmentationMode::Automatic);
     assert_eq!(mode(Some(Ephemeral::default())), DefragmentationMode::Manual);
@@ -210,39 +211,35 @@ fn databases_whose_data_ends_with_the_pod_are_left_to_people() {
 
 #[test]
 fn the_fingerprint_follows_what_pods_are_made_from_and_nothing_else() {
-    let base = check(|_| ()).unwrap().pods.fingerprint();
-    assert_eq!(check(|spec| spec.size = 5).unwrap().pods.fingerprint(), base);
+    let base = check(|_| ()).unwrap().pod_fingerprint();
+    assert_eq!(check(|spec| spec.size = 5).unwrap().pod_fingerprint(), base);
     let by_hand = check(|spec| spec.defragmentation = Some(Defragmentation::MANUAL)).unwrap();
     assert_eq!(
-        (by_hand.defragmentation, by_hand.pods.fingerprint()),
+        (by_hand.spec.defragmentation.clone(), by_hand.pod_fingerprint()),
         (Defragmentation::MANUAL, base.clone())
     );
     assert_eq!(
         check(|spec| spec.storage.when_deleted = Some(Retention::Delete))
             .unwrap()
-            .pods
-            .fingerprint(),
+            .pod_fingerprint(),
         base
     );
     assert_eq!(
         check(|spec| spec.version = Some(format!("v{}", version::DEFAULT)))
             .unwrap()
-            .pods
-            .fingerprint(),
+            .pod_fingerprint(),
         base
     );
     assert_ne!(
         check(|spec| spec.version = Some("3.5.21".into()))
             .unwrap()
-            .pods
-            .fingerprint(),
+            .pod_fingerprint(),
         base
     );
     assert_ne!(
         check(|spec| spec.etcd_options = vec!["--pre-vote".into()])
             .unwrap()
-            .pods
-            .fingerprint(),
+            .pod_fingerprint(),
         base
     );
 }
@@ -252,7 +249,7 @@ fn the_fingerprint_follows_what_pods_are_made_from_and_nothing_else() {
 #[test]
 fn the_fingerprint_of_a_plain_cluster_never_changes() {
     let valid = check(|spec| spec.version = Some("3.5.21".into())).unwrap();
-    assert_eq!(valid.pods.fingerprint(), "07dc9c54405e9904");
+    assert_eq!(valid.pod_fingerprint(), "07dc9c54405e9904");
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! Checks of `spec.tls` and `spec.auth`. No client.
 
+use kube::ResourceExt;
 use muster_api::EtcdClusterSpec;
-use muster_api::names::{Certificate, Names};
+use muster_api::cluster::EtcdCluster;
+use muster_api::names::{Certificate, Names, RENEW_AUTHORITY};
 use muster_api::tls::{SecretNames, TlsError, TlsMode};
 use muster_api::transport::Transport;
 
@@ -23,7 +25,7 @@ pub(super) fn auth(spec: &EtcdClusterSpec, transport: Transport) -> Result<Optio
 ///
 /// # Errors
 /// A value cannot be used.
-pub(super) fn plan(name: &str, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>, TlsError> {
+pub(super) fn plan(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>, TlsError> {
     let Some(tls) = &spec.tls else { return Ok(None) };
     let maker = match tls.mode {
         TlsMode::Disabled => return Ok(None),
@@ -34,7 +36,7 @@ pub(super) fn plan(name: &str, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>
         }
         TlsMode::Secrets => {
             let secrets = tls.secret_names.clone().ok_or(TlsError::Missing("secretNames"))?;
-            let names = Names::new(name);
+            let names = Names::new(cluster.name_any());
             let issued = Certificate::ALL.map(|certificate| names.issued(certificate));
             let own = [&names.secrets()[..], &issued, &[names.root_password()]].concat();
             let SecretNames { server, peer, agent } = &secrets;
@@ -48,7 +50,7 @@ pub(super) fn plan(name: &str, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>
         hosts: tls.dns_names.clone(),
         addresses: tls.addresses()?,
         life: tls.duration()?,
-        renewal: None,
+        renewal: cluster.annotations().get(RENEW_AUTHORITY).cloned(),
         hold: tls.hold_rotation,
         maker,
     }))

@@ -3,14 +3,14 @@
 use muster_api::Reason;
 use muster_api::names::Certificate;
 
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 use crate::k8s::conditions::{CA_ROTATION, Finding};
 use crate::pki::{Rotation, RotationStep};
 
 /// The condition `CARotation`, while a step is ahead that can cut off clients.
-pub(super) fn finding(cluster: &ValidatedCluster) -> Option<Finding> {
+pub(super) fn finding(cluster: &DesiredCluster) -> Option<Finding> {
     let Rotation { next, at, held } = cluster.certificates.as_ref()?.rotation?;
-    let secret = cluster.names.certificate(Certificate::Client);
+    let secret = cluster.spec.names.certificate(Certificate::Client);
     let (reason, step, task, hold) = match next {
         RotationStep::Sign => (
             Reason::NewCAPending,

@@ -8,7 +8,7 @@ use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
 
 use self::trouble::Trouble;
-use crate::cluster::desired::version;
+use crate::cluster::desired::{DesiredCluster, version};
 use crate::cluster::observe::birth_record::damage;
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::plan::birth_record::RecordStep;
@@ -16,7 +16,6 @@ use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
 use crate::cluster::plan::{Plan, origin, other_volumes};
-use crate::cluster::spec::ValidatedCluster;
 use crate::k8s::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
 use crate::k8s::diagnose::Obstacle;
 
@@ -33,7 +32,7 @@ mod warnings;
 /// The facts that the health of a cluster is judged from.
 #[derive(Debug, Clone)]
 pub(crate) struct HealthInput<'a> {
-    pub(crate) cluster: &'a ValidatedCluster,
+    pub(crate) cluster: &'a DesiredCluster,
     pub(crate) plan: &'a SizePlan,
     pub(crate) pods: &'a [PodView],
     /// The status that agents have published.
@@ -124,7 +123,7 @@ fn lost(input: &HealthInput<'_>, message: &str) -> Health {
     // The seat's message ends with the command, which without a snapshot in the spec gives an empty cluster.
     let last = input.status.last_backup.as_ref();
     let last = last.map(|backup| format!(" (the last good one is {} of {})", backup.name, backup.taken_at));
-    let message = match input.cluster.snapshot {
+    let message = match input.cluster.spec.snapshot {
         Some(_) => message.to_owned(),
         None => format!(
             "To restore a backup{}, first delete the EtcdCluster and create it with spec.bootstrap.restore. {message}",
@@ -169,7 +168,7 @@ impl Progress {
 impl<'a> HealthInput<'a> {
     /// `set` is the StatefulSet as it is now.
     pub(crate) fn new(
-        cluster: &'a ValidatedCluster,
+        cluster: &'a DesiredCluster,
         observed: &'a ObservedCluster,
         published: &'a EtcdClusterStatus,
         plan: &'a Plan,
@@ -196,26 +195,8 @@ impl<'a> HealthInput<'a> {
         }
     }
 
-    /// The same facts, with an eviction that is refused.
-    pub(crate) fn with_refusal(self, refusal: Option<&'a str>) -> Self {
-        Self { refusal, ..self }
-    }
-
-    /// The same facts, with a snapshot that does not come.
-    pub(crate) fn with_awaited_snapshot(self, awaited_snapshot: Option<&'a str>) -> Self {
-        Self {
-            awaited_snapshot,
-            ..self
-        }
-    }
-
-    /// The same facts, with what is known of small volumes now.
-    pub(crate) fn with_small_volumes(self, small_volumes: Option<SmallVolumes>) -> Self {
-        Self { small_volumes, ..self }
-    }
-
     fn names(&self) -> &Names {
-        &self.cluster.names
+        &self.cluster.spec.names
     }
 
     /// Lost only if nobody sees a quorum: a member that is cut off does not
@@ -261,7 +242,7 @@ impl<'a> HealthInput<'a> {
 
     /// The state in one word, the worst first.
     fn phase(&self, quorum: Quorum, trouble: Option<&Trouble>, progress: Option<&Progress>) -> Phase {
-        let paused = self.cluster.paused;
+        let paused = self.cluster.spec.paused;
         match (trouble, progress) {
             (None, _) if paused => Phase::Paused,
             _ if self.sleeps() => Phase::Hibernated,
@@ -281,7 +262,7 @@ impl<'a> HealthInput<'a> {
     /// The step as it is, or as one that waits because the operator is paused. The steps of agents go on.
     fn unless_paused(&self, progress: Progress) -> Progress {
         let operators = self.plan.step != SizeStep::Keep || progress.reason == Reason::Updating;
-        if !self.cluster.paused || !operators {
+        if !self.cluster.spec.paused || !operators {
             return progress;
         }
         Progress {
@@ -313,7 +294,7 @@ impl<'a> HealthInput<'a> {
         let finding = |reason, message: &str| Finding::new(READY, false, reason, message);
         match (trouble, progress) {
             (_, None) if self.sleeps() => {
-                let data = match self.cluster.claim {
+                let data = match self.cluster.spec.claim {
                     Some(_) => "The cluster has no pods, and all its data is kept.",
                     None => "The cluster has no pods. Its storage is ephemeral, so its data went with them.",
                 };
@@ -325,7 +306,7 @@ impl<'a> HealthInput<'a> {
             (Some(trouble), _) => match &self.cluster.versions.next {
                 // What is out of order may be what a newer spec has corrected.
                 Some(next) => {
-                    let version = self.cluster.version;
+                    let version = self.cluster.spec.version;
                     let message = format!(
                         "{} {next} Until then pods keep the image and the options that they have: to change those, set spec.version to {version}.",
                         trouble.message
@@ -431,14 +412,18 @@ impl<'a> HealthInput<'a> {
 
     /// The sentence about a size that waits until somebody can join.
     fn held_growth(&self) -> Option<String> {
-        let (size, version) = (self.cluster.size, self.cluster.version);
+        let (size, version) = (self.cluster.spec.size, self.cluster.spec.version);
         let held = self.cluster.versions.holds_growth && size > self.plan.size;
         held.then(|| format!("The cluster grows to {size} members when the first one runs {version}: until then etcd lets nobody join."))
     }
 
     /// The sentence about authentication that is on its way to where the spec wants it.
     fn awaited_auth(&self) -> Option<String> {
-        let wanted = self.cluster.auth.filter(|_| self.cluster.awaits_auth(self.status))?;
+        let wanted = self
+            .cluster
+            .spec
+            .auth
+            .filter(|_| self.cluster.spec.awaits_auth(self.status))?;
         let turned = if wanted { "on" } else { "off" };
         let sentence = format!("The agent beside the leader turns etcd's authentication {turned}.");
         self.unsettled_auth().is_none().then_some(sentence)

@@ -6,8 +6,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::cluster::{EtcdCluster, Retention};
-use muster_api::names::Names;
-use muster_api::names::selector_text;
+use muster_api::names::{Names, selector_text};
 use muster_api::status::EtcdClusterStatus;
 use muster_api::transport::Transport;
 use muster_api::workload::replicas;
@@ -15,21 +14,19 @@ use muster_api::workload::replicas;
 use self::health::HealthInput;
 pub(crate) use self::report::{report, report_released, report_unreadable, report_unreleased};
 use crate::cluster::apply::Applied;
-use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::format_v1;
+use crate::cluster::desired::{DesiredCluster, existing, version};
+use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::plan::origin::endpoints;
+use crate::cluster::spec::Invalid;
 use crate::k8s::conditions::{
-    AGENTS_OUTDATED, AVAILABLE, BACKED_UP, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
-    EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY, RECONCILING, SEATS_SILENT,
-    SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+    AGENTS_OUTDATED, AVAILABLE, BACKED_UP, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL,
+    DEGRADED, EVEN_SIZE, Finding, NOT_RESTORED, PAUSED, PLAIN_TEXT, PROGRESSING, Phase, QUORUM_LOST, READY,
+    RECONCILING, SEATS_SILENT, SHARED_NODE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED,
+    VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{CA_ROTATION, PROGRESSING};
+use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
-
-use crate::cluster::desired::version;
-use crate::cluster::plan::origin::endpoints;
-use crate::cluster::spec::{Invalid, ValidatedCluster};
-use crate::k8s::decode::Unreadable;
 
 mod ca_rotation;
 pub(crate) mod events;
@@ -183,13 +180,13 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         .iter()
         .filter(|pod| pod.ready && !pod.terminating && pod.seat < wanted)
         .count();
-    let version = version::of_members(observed, &published).map(|version| version.to_string());
+    let version = existing::running_version(observed, &published).map(|version| version.to_string());
     let when_deleted = when_deleted(observed, matches!(outcome, Outcome::Applied(..)));
     // Nothing new is known of the members when the reconciliation did not get to its end.
     let (phase, cause, mut findings, target, kept) = match outcome {
         Outcome::Applied(_, input) | Outcome::Paused(input) => {
             let health = health::assess(input);
-            let target = Some(input.cluster.version.to_string());
+            let target = Some(input.cluster.spec.version.to_string());
             (health.phase, health.cause, health.findings, target, &[][..])
         }
         Outcome::Waiting(blocker) | Outcome::Stalled(blocker) => {
@@ -208,7 +205,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
     let mut bootstrapped = published.bootstrapped;
     if let Outcome::Applied(_, input) | Outcome::Paused(input) = outcome {
         findings.extend(warnings(observed, input, now.0));
-        bootstrapped = published.cluster_id.is_some() && !input.cluster.moving;
+        bootstrapped = published.cluster_id.is_some() && !input.cluster.migrating;
     }
     let selector = format_v1::selector(&Names::new(cluster.name_any()), observed.legacy_selector);
     EtcdClusterStatus {
@@ -237,7 +234,11 @@ fn warnings(
     now: Timestamp,
 ) -> impl Iterator<Item = Finding> + use<> {
     let valid = input.cluster;
-    let not_restored = origin::not_restored(valid.snapshot.as_deref(), &endpoints(valid), observed.record.as_ref());
+    let not_restored = origin::not_restored(
+        valid.spec.snapshot.as_deref(),
+        &endpoints(valid),
+        observed.record.as_ref(),
+    );
     // Until a member has served, there may be no data to continue with.
     let not_restored = not_restored.filter(|_| input.status.cluster_id.is_some());
     let findings = [
@@ -265,10 +266,10 @@ fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
 }
 
 /// The condition that certificates end soon, if they do.
-fn expiring(cluster: &ValidatedCluster, now: Timestamp) -> Option<Finding> {
+fn expiring(cluster: &DesiredCluster, now: Timestamp) -> Option<Finding> {
     let noted = cluster.certificates.as_ref();
     let end = noted.filter(|noted| !noted.awaits_certificates())?.end;
-    let cause = match (cluster.paused, &cluster.tls) {
+    let cause = match (cluster.spec.paused, &cluster.spec.tls) {
         (true, _) => "the operator is paused for this cluster",
         (false, None) => {
             "nobody renews them on the way to plain text, which takes long: if it cannot end before, set spec.tls to what it was, with plaintextClients: Accepted"
@@ -284,8 +285,8 @@ fn expiring(cluster: &ValidatedCluster, now: Timestamp) -> Option<Finding> {
 
 /// The condition that a cluster serves in plain text, if nobody has asked for that: it was created before clusters had TLS,
 /// or `spec.tls` was removed on the way there.
-fn plain_text(cluster: &EtcdCluster, valid: &ValidatedCluster) -> Option<Finding> {
-    let message = match valid.transport {
+fn plain_text(cluster: &EtcdCluster, valid: &DesiredCluster) -> Option<Finding> {
+    let message = match valid.spec.transport {
         Transport::Plain => {
             "Traffic is plain text, as the cluster was created without TLS: set spec.tls to {plaintextClients: Accepted}, and to {mode: Auto} when all clients use TLS; or to {mode: Disabled}."
         }

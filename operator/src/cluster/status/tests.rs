@@ -9,6 +9,7 @@ use muster_api::tls::{Tls, TlsMode};
 use serde_json::json;
 
 use super::*;
+use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::PodView;
 
 fn at(second: i64) -> Time {
@@ -174,7 +175,7 @@ fn plain_text_is_told_unless_somebody_asked_for_it() {
             tls,
             ..cluster.spec.clone()
         };
-        plain_text(cluster, &crate::cluster::spec::spec("db", &spec).unwrap()).is_some()
+        plain_text(cluster, &desired("db", &spec).unwrap()).is_some()
     };
     let mut cluster = observed().cluster;
     assert!(told(&cluster, None));
@@ -194,15 +195,15 @@ fn certificates_that_nobody_has_renewed_are_told_before_they_end() {
         tls: Some(Tls::default()),
         ..EtcdClusterSpec::of_size(3)
     };
-    let mut cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+    let mut cluster = desired("db", &spec).unwrap();
     assert_eq!(expiring(&cluster, at(9).0), None);
     let noted = "request trust 1970-01-01T00:00:02Z 1970-01-01T00:00:05Z 1970-01-01T00:00:06Z";
     cluster.certificates = Some(noted.parse().unwrap());
     assert_eq!(expiring(&cluster, at(4).0), None);
     let told = expiring(&cluster, at(5).0).unwrap();
     assert!(told.message.contains("end at 1970-01-01T00:00:06Z") && told.message.contains("long ago"));
-    cluster.tls = None;
+    cluster.spec.tls = None;
     assert!(expiring(&cluster, at(5).0).unwrap().message.contains("plain text"));
-    cluster.paused = true;
+    cluster.spec.paused = true;
     assert!(expiring(&cluster, at(5).0).unwrap().message.contains("paused"));
 }

@@ -18,9 +18,10 @@ use serde_json::json;
 use super::*;
 use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::build::{birth_record, dependents};
+use crate::cluster::desired::tests::{defaults, of_new, of_observed};
 use crate::cluster::observe::{ClaimView, PodView};
 use crate::k8s::template_digest;
-use crate::pki::Noted;
+use crate::pki::CertificateState;
 
 const ID: HexId = HexId(7);
 
@@ -62,7 +63,7 @@ fn published() -> EtcdCluster {
 
 /// The StatefulSet and the birth record that the operator makes, and what Kubernetes adds to them.
 fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
-    let valid = spec::stored(cluster, &Written::default()).unwrap();
+    let valid = of_new(cluster).unwrap();
     let observed = ObservedCluster {
         cluster: cluster.clone(),
         set: None,
@@ -73,7 +74,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         obstacles: BTreeMap::new(),
         legacy_selector: false,
     };
-    let plan = plan(&observed, &observed.published(), &Written::default(), &valid).unwrap();
+    let plan = plan(&observed, &observed.published(), &valid).unwrap();
     let prepared = prepare(&valid, &observed, &plan, None);
     let crate::cluster::build::prepared::SetWrite::Apply(mut set) = prepared.set else {
         panic!("the StatefulSet is not made");
@@ -137,12 +138,12 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
         legacy_selector: false,
     };
     let now = Time(Timestamp::UNIX_EPOCH);
-    let status = match spec::stored(&cluster, &Written::default()) {
+    let status = match of_observed(&observed) {
         Err(invalid) => render(&observed, &Outcome::invalid(&invalid), &now),
         Ok(valid) => {
             let published = observed.published();
-            let written = Written::of(&observed, &published);
-            let plan = plan(&observed, &published, &written, &valid).unwrap();
+
+            let plan = plan(&observed, &published, &valid).unwrap();
             let applied = unchanged(&observed, &valid, &plan, seen.dependents).unwrap();
             let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
             render(&observed, &Outcome::Applied(&applied, health), &now)
@@ -163,14 +164,14 @@ fn dynamic(cluster: &EtcdCluster) -> DynamicObject {
 fn rests(change: impl FnOnce(&mut SeenCluster)) -> bool {
     let mut seen = settled(|_| ());
     change(&mut seen);
-    at_rest(seen, "agent:1", Timestamp::now())
+    at_rest(seen, defaults("agent:1"), Timestamp::now())
 }
 
 #[test]
 fn a_cluster_that_is_where_it_should_be_is_at_rest() {
     assert!(rests(|_| ()));
     // A new release of the operator restarts no pod.
-    assert!(at_rest(settled(|_| ()), "agent:2", Timestamp::now()));
+    assert!(at_rest(settled(|_| ()), defaults("agent:2"), Timestamp::now()));
     let rolling = |cluster: &mut EtcdCluster| {
         let update = AgentUpdate::Rolling;
         cluster.spec.agent = Some(AgentSettings {
@@ -179,7 +180,7 @@ fn a_cluster_that_is_where_it_should_be_is_at_rest() {
         });
     };
     assert!(
-        !at_rest(settled(rolling), "agent:2", Timestamp::now()),
+        !at_rest(settled(rolling), defaults("agent:2"), Timestamp::now()),
         "unless it is to have the newest agent"
     );
 }
@@ -221,10 +222,10 @@ fn a_status_that_says_something_else_ends_the_rest() {
 #[test]
 fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
     let invalid = |cluster: &mut EtcdCluster| cluster.spec.size = 12;
-    assert!(at_rest(settled(invalid), "agent:1", Timestamp::now()));
+    assert!(at_rest(settled(invalid), defaults("agent:1"), Timestamp::now()));
     let mut untold = settled(invalid);
     untold.cluster.data["status"]["conditions"] = json!([]);
-    assert!(!at_rest(untold, "agent:1", Timestamp::now()));
+    assert!(!at_rest(untold, defaults("agent:1"), Timestamp::now()));
 }
 
 /// Nor does one end the operator, which would be for all clusters.
@@ -234,13 +235,13 @@ fn no_annotation_of_the_operators_passes_for_another() {
     muster_test_corpus::feed("annotations", |text| {
         let mut seen = good.clone();
         seen.set.annotations_mut().extend(muster_test_corpus::entries(text));
-        if let Some(noted) = Noted::on(&seen.set) {
+        if let Some(noted) = CertificateState::on(&seen.set) {
             prop_assert_eq!(noted.to_string().parse(), Ok(noted));
         }
         // The agent in the pods may be of any release.
         let mut known = ANNOTATIONS.iter().filter(|key| **key != AGENT_IMAGE);
         let changed = known.find(|key| seen.set.annotations().get(**key) != good.set.annotations().get(**key));
-        let rests = at_rest(seen, "agent:1", Timestamp::now());
+        let rests = at_rest(seen, defaults("agent:1"), Timestamp::now());
         prop_assert!(!rests || changed.is_none(), "{changed:?}");
         Ok(())
     });

@@ -9,8 +9,9 @@ use muster_api::cluster::EtcdClusterSpec;
 use muster_api::names::CLUSTER_LABEL;
 
 use super::{list, policy, validation, writes};
-use crate::cluster::build;
-use crate::cluster::spec::{self, ValidatedCluster};
+use crate::cli::AGENT_IMAGE;
+use crate::cluster::desired::DesiredCluster;
+use crate::cluster::{build, spec};
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 /// The name of the cluster whose Role is the model. Each name in its rules begins with it.
@@ -18,10 +19,8 @@ const MODEL: &str = "model";
 
 /// The Roles: those of agents, with no other rights than these have.
 pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
-    let model = ValidatedCluster {
-        owner: Some(OwnerReference::default()),
-        ..spec::spec(MODEL, &EtcdClusterSpec::of_size(1))?
-    };
+    let mut model = DesiredCluster::standalone(MODEL, &EtcdClusterSpec::of_size(1), AGENT_IMAGE)?;
+    model.spec.owner = Some(OwnerReference::default());
     let rules = build::dependents(&model).role.rules.unwrap_or_default();
     let known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();
     let rules = format!("!has(object.rules) || object.rules.all(it, {})", known.join(" || "));

@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 
 use super::pods::{APP_ARMOR, of_pods};
 use super::*;
+use crate::cluster::desired::DesiredCluster;
+use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
-use crate::cluster::spec::ValidatedCluster;
 use crate::cluster::{build, spec};
 
 /// The sentences with which a policy refuses a request.
@@ -68,12 +69,10 @@ fn created(resource: &str, new: &Value) -> Vec<String> {
     policies.flat_map(|policy| written(policy, &Value::Null, new)).collect()
 }
 
-fn cluster() -> ValidatedCluster {
-    ValidatedCluster {
-        namespace: Some("ns".into()),
-        owner: Some(OwnerReference::default()),
-        ..spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap()
-    }
+fn cluster() -> DesiredCluster {
+    let mut cluster = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
+    cluster.spec.namespace = Some("ns".into());
+    cluster.owned_by(Some(OwnerReference::default()))
 }
 
 fn stateful_set() -> StatefulSet {

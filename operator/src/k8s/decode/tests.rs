@@ -6,7 +6,6 @@ use serde_json::json;
 
 use super::*;
 use crate::cluster::build::prepared::prepare;
-use crate::cluster::desired::version::Written;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::plan;
 use crate::cluster::spec;
@@ -108,8 +107,7 @@ fn anything() -> impl Strategy<Value = Value> {
 /// Everything between the reads and the writes of a reconciliation: it ends in a verdict, and never in a panic, which would
 /// end the operator for all clusters.
 fn act_on(cluster: EtcdCluster) {
-    let written = Written::default();
-    let Ok(valid) = spec::stored(&cluster, &written) else {
+    let Ok(valid) = crate::cluster::desired::tests::of_new(&cluster) else {
         return;
     };
     let observed = ObservedCluster {
@@ -122,7 +120,7 @@ fn act_on(cluster: EtcdCluster) {
         obstacles: Default::default(),
         legacy_selector: false,
     };
-    if let Ok(plan) = plan(&observed, &observed.published(), &written, &valid) {
+    if let Ok(plan) = plan(&observed, &observed.published(), &valid) {
         drop(prepare(&valid, &observed, &plan, None));
     }
 }

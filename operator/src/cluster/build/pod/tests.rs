@@ -5,6 +5,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::cluster::{AgentSettings, EtcdClusterSpec};
 
 use super::*;
+use crate::cluster::desired::tests::desired;
 use crate::k8s::container::USER;
 use crate::k8s::platform::Users;
 
@@ -14,14 +15,14 @@ fn agent_of(agent: Option<AgentSettings>) -> (ResourceRequirements, String) {
         agent,
         ..EtcdClusterSpec::of_size(3)
     };
-    let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+    let cluster = desired("db", &spec).unwrap();
     let pod = template(&cluster, "agent:1").spec.unwrap();
     let container = pod.init_containers.unwrap().remove(0);
-    (container.resources.unwrap(), cluster.pods.fingerprint())
+    (container.resources.unwrap(), cluster.pod_fingerprint())
 }
 
-fn pod_of(change: impl FnOnce(&mut ValidatedCluster)) -> PodSpec {
-    let mut cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
+fn pod_of(change: impl FnOnce(&mut DesiredCluster)) -> PodSpec {
+    let mut cluster = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
     change(&mut cluster);
     template(&cluster, "agent:1").spec.unwrap()
 }
@@ -58,7 +59,7 @@ fn additions_to_a_pod_replace_nothing_of_muster() {
         ],
     });
     let plain = pod_of(|_| ());
-    let pod = pod_of(|cluster| cluster.pods.settings = serde_json::from_value(settings).unwrap());
+    let pod = pod_of(|cluster| cluster.spec.pods.settings = serde_json::from_value(settings).unwrap());
     assert_eq!(pod.init_containers, plain.init_containers);
     assert_eq!(pod.termination_grace_period_seconds, Some(300));
     let security = pod.security_context.unwrap();
@@ -106,7 +107,7 @@ fn settings_in_kubernetes_own_form_are_the_pods() {
         "tolerations": [{ "operator": "Exists" }],
     });
     let wanted = settings.as_object().unwrap().clone();
-    let pod = pod_of(|cluster| cluster.pods.settings = serde_json::from_value(settings).unwrap());
+    let pod = pod_of(|cluster| cluster.spec.pods.settings = serde_json::from_value(settings).unwrap());
     let pod = serde_json::to_value(pod).unwrap();
     for (field, value) in wanted {
         assert_eq!(pod[&field], value, "{field}");
@@ -116,7 +117,7 @@ fn settings_in_kubernetes_own_form_are_the_pods() {
 #[test]
 fn the_agent_knows_its_log_level_and_the_dns_domain() {
     let variables = |spec: &EtcdClusterSpec| {
-        let cluster = crate::cluster::spec::spec("db", spec).unwrap();
+        let cluster = desired("db", spec).unwrap();
         serde_json::to_string(&template(&cluster, "agent:1")).unwrap()
     };
     let mut spec = EtcdClusterSpec::of_size(3);
@@ -141,11 +142,11 @@ fn pull_secrets_are_the_pods_and_only_they_replace_pods() {
         image_pull_secrets: secrets.clone(),
         ..EtcdClusterSpec::of_size(3)
     };
-    let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+    let cluster = desired("db", &spec).unwrap();
     let pod = template(&cluster, "agent:1").spec.unwrap();
     assert_eq!(pod.image_pull_secrets, Some(secrets));
-    let plain = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(3)).unwrap();
-    assert_ne!(cluster.pods.fingerprint(), plain.pods.fingerprint());
+    let plain = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
+    assert_ne!(cluster.pod_fingerprint(), plain.pod_fingerprint());
 }
 
 #[test]
@@ -164,7 +165,7 @@ fn etcd_asks_for_its_share_of_a_node_unless_the_spec_says_otherwise() {
             resources,
             ..EtcdClusterSpec::of_size(3)
         };
-        let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+        let cluster = desired("db", &spec).unwrap();
         let pod = template(&cluster, "agent:1").spec.unwrap();
         pod.containers[0].resources.clone().unwrap().requests
     };

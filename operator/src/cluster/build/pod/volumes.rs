@@ -8,11 +8,11 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
 
 use crate::cluster::build::root_password;
-use crate::cluster::spec::ValidatedCluster;
+use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::field_selector;
 use crate::pki::key;
 
-pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {
+pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
     let mut volumes = vec![
         Volume {
             name: "run".into(),
@@ -25,7 +25,7 @@ pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {
             ..Volume::default()
         },
     ];
-    if let Some(ephemeral) = &cluster.pods.ephemeral {
+    if let Some(ephemeral) = &cluster.spec.pods.ephemeral {
         let source = EmptyDirVolumeSource {
             size_limit: ephemeral.size_limit.clone().map(Quantity),
             ..Default::default()
@@ -36,7 +36,7 @@ pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {
             ..Volume::default()
         });
     }
-    if cluster.pods.trust.is_some() {
+    if cluster.trust.is_some() {
         volumes.push(Volume {
             name: TLS_VOLUME.into(),
             projected: Some(certificates(cluster)),
@@ -47,7 +47,7 @@ pub(super) fn volumes(cluster: &ValidatedCluster) -> Vec<Volume> {
 }
 
 /// The certificates of the pod. The kubelet changes all files of the volume at once.
-fn certificates(cluster: &ValidatedCluster) -> ProjectedVolumeSource {
+fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
     let secret = |certificate: Certificate| {
         let file = |name: &str| KeyToPath {
             key: name.into(),
@@ -56,7 +56,7 @@ fn certificates(cluster: &ValidatedCluster) -> ProjectedVolumeSource {
         };
         VolumeProjection {
             secret: Some(SecretProjection {
-                name: cluster.names.certificate(certificate),
+                name: cluster.spec.names.certificate(certificate),
                 items: Some([key::CERTIFICATE, key::KEY, key::TRUSTED].map(file).into()),
                 optional: None,
             }),
@@ -65,9 +65,9 @@ fn certificates(cluster: &ValidatedCluster) -> ProjectedVolumeSource {
     };
     let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
     // It may come while the pod runs. Without an operator nobody makes it.
-    sources.extend(cluster.owner.is_some().then(|| VolumeProjection {
+    sources.extend(cluster.spec.owner.is_some().then(|| VolumeProjection {
         secret: Some(SecretProjection {
-            name: cluster.names.root_password(),
+            name: cluster.spec.names.root_password(),
             items: Some(vec![KeyToPath {
                 key: root_password::KEY.into(),
                 path: ROOT_PASSWORD.into(),

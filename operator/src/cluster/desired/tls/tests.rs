@@ -15,6 +15,8 @@ use serde_json::json;
 
 use super::*;
 use crate::cluster::build::{self, birth_record};
+use crate::cluster::desired::tests::{defaults, desired};
+use crate::cluster::desired::{DesiredCluster, ExistingData, Prerequisites, ResolvedSpec};
 use crate::cluster::observe::PodView;
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
@@ -38,13 +40,42 @@ fn spec(wanted: Transport) -> EtcdClusterSpec {
     }
 }
 
-fn cluster(wanted: Transport) -> ValidatedCluster {
-    let mut valid = crate::cluster::spec::spec("db", &spec(wanted)).unwrap();
-    valid.owner = Some(Default::default());
+fn cluster(wanted: Transport) -> DesiredCluster {
+    let mut valid = desired("db", &spec(wanted)).unwrap();
+    valid.spec.owner = Some(Default::default());
     valid
 }
 
-fn noted() -> Noted {
+/// The desired state of a running cluster whose spec asks for `wanted`.
+fn switched(
+    wanted: Transport,
+    certificates: Option<CertificateState>,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+) -> DesiredCluster {
+    let existing = ExistingData {
+        reached: reached(observed),
+        ..ExistingData::default()
+    };
+    let resolved = ResolvedSpec {
+        spec: cluster(wanted).spec,
+        versions: Default::default(),
+    };
+    let prerequisites = Prerequisites {
+        certificates,
+        ..Prerequisites::default()
+    };
+    DesiredCluster::new(
+        observed,
+        published,
+        &existing,
+        resolved,
+        prerequisites,
+        defaults("agent"),
+    )
+}
+
+fn noted() -> CertificateState {
     let text = "request authorities 2026-01-01T00:00:00Z 2026-01-01T00:00:00Z 2026-01-01T00:00:00Z";
     text.parse().unwrap()
 }
@@ -52,7 +83,7 @@ fn noted() -> Noted {
 /// The pods of a kind, as the operator makes them.
 fn template(kind: Transport) -> Template {
     let mut valid = cluster(kind);
-    valid.pods.trust = kind.has_tls().then(|| "authorities".into());
+    valid.trust = kind.has_tls().then(|| "authorities".into());
     build::template(&valid, "agent")
 }
 
@@ -175,12 +206,7 @@ impl World {
         if reached.check(wanted).is_err() {
             return;
         }
-        let valid = ValidatedCluster {
-            reached,
-            ..cluster(wanted)
-        };
-        let noted = valid.tls.as_ref().map(|_| noted());
-        let next = valid.with_certificates(noted, &observed, &published).switch;
+        let next = switched(wanted, wanted.has_tls().then(noted), &observed, &published).switch;
         self.recorded = next.to_note.unwrap_or(self.recorded);
         if interrupted {
             return;
@@ -268,18 +294,14 @@ fn a_template_that_somebody_changed_says_nothing_about_the_members() {
 fn pods_go_on_in_plain_text_until_there_are_certificates() {
     let (observed, published) = World::at_rest(Transport::Plain).observed();
     let switch = |trust: &str| {
-        let noted = Noted {
+        let noted = CertificateState {
             trust: trust.into(),
             ..noted()
         };
-        let valid = ValidatedCluster {
-            reached: reached(&observed),
-            ..cluster(Transport::Both)
-        };
-        let valid = valid.with_certificates(Some(noted), &observed, &published);
-        (valid.switch.pods, valid.switch.waits.is_some(), valid.pods.trust)
+        let valid = switched(Transport::Both, Some(noted), &observed, &published);
+        (valid.switch.pods, valid.switch.waits.is_some(), valid.trust)
     };
-    assert_eq!(switch(Noted::AWAITED), (Transport::Plain, true, None));
+    assert_eq!(switch(CertificateState::AWAITED), (Transport::Plain, true, None));
     assert_eq!(switch("digest"), (Transport::Both, false, Some("digest".into())));
 }
 
@@ -339,11 +361,7 @@ fn tls_stays_until_authentication_is_known_to_be_off() {
             auth,
             ..published.clone()
         };
-        let valid = ValidatedCluster {
-            reached: reached(&observed),
-            ..cluster(Transport::Plain)
-        };
-        let valid = valid.with_certificates(None, &observed, &published);
+        let valid = switched(Transport::Plain, None, &observed, &published);
         (valid.auth_wish, valid.switch.waits.unwrap_or_default())
     };
     let on = AuthStatus {

@@ -13,6 +13,8 @@ use serde_json::json;
 
 use super::*;
 use crate::cluster::build::birth_record;
+use crate::cluster::desired::existing::{ExistingData, running_version};
+use crate::cluster::desired::tests::of_new;
 use crate::cluster::plan::rollout::tests::voters;
 use crate::cluster::spec;
 
@@ -30,7 +32,7 @@ fn v(text: &str) -> Version {
 }
 
 fn record(cluster: &EtcdCluster, record: &BirthRecord) -> ConfigMap {
-    let valid = spec::stored(cluster, &Written::default()).unwrap();
+    let valid = of_new(cluster).unwrap();
     birth_record::build(&valid, record)
 }
 
@@ -131,24 +133,24 @@ impl Case {
         self
     }
 
-    fn written(&self) -> Written {
-        Written::of(&self.observed, &self.published)
+    fn existing(&self) -> ExistingData {
+        ExistingData::of(&self.observed, &self.published)
     }
 
     fn validated(&self, version: Option<&str>) -> Result<Version, Invalid> {
         let mut cluster = self.observed.cluster.clone();
         cluster.spec.version = version.map(str::to_owned);
-        spec::stored(&cluster, &self.written()).map(|valid| valid.version)
+        self.existing().resolve(&cluster, None).map(|valid| valid.spec.version)
     }
 
     fn next_version(&self, version: &str) -> Option<String> {
         let mut cluster = self.observed.cluster.clone();
         cluster.spec.version = Some(version.to_owned());
-        spec::stored(&cluster, &self.written()).unwrap().versions.next
+        self.existing().resolve(&cluster, None).unwrap().versions.next
     }
 
     fn noted(&self) -> Option<Version> {
-        self.written().to_note(v(DEFAULT))
+        self.existing().version.to_note(v(DEFAULT))
     }
 }
 
@@ -162,7 +164,7 @@ fn a_cluster_made_again_without_a_version_keeps_the_one_that_wrote_its_data() {
 
 #[test]
 fn the_version_of_the_members_is_the_lowest_that_one_of_them_runs() {
-    let of = |case: Case| of_members(&case.observed, &case.published);
+    let of = |case: Case| running_version(&case.observed, &case.published);
     assert_eq!(of(running("3.5.21").reports(2, Some("3.5.35"))), Some(v("3.5.21")));
     let mut last = running("3.5.35").reports(2, None);
     last.observed.pods[2].ready = false;
@@ -201,7 +203,7 @@ fn a_new_cluster_has_the_default_of_this_release_and_may_have_any_version() {
         new.observed.record = unfounded.map(|unfounded| record(&new.observed.cluster, &unfounded));
         assert_eq!(new.validated(None), Ok(v(DEFAULT)));
         assert_eq!(new.validated(Some("3.5.21")), Ok(v("3.5.21")));
-        assert_eq!(new.written().to_note(v("3.5.21")), Some(v("3.5.21")));
+        assert_eq!(new.existing().version.to_note(v("3.5.21")), Some(v("3.5.21")));
     }
 }
 
@@ -215,7 +217,7 @@ fn the_version_of_a_cluster_that_a_person_gave_up_binds_nobody() {
     let mut case = running("3.6.16").made_again();
     case.observed.record = Some(record(&case.observed.cluster, &given_up));
     assert_eq!(case.validated(Some("3.5.21")), Ok(v("3.5.21")));
-    assert_eq!(case.written().to_note(v("3.5.21")), Some(v("3.5.21")));
+    assert_eq!(case.existing().version.to_note(v("3.5.21")), Some(v("3.5.21")));
 }
 
 #[test]
@@ -290,13 +292,14 @@ fn a_minor_upgrade_that_waits_for_its_backup_holds_up_nothing_else() {
     let waiting = |version: &str| {
         let mut cluster = case.observed.cluster.clone();
         cluster.spec.version = Some(version.into());
-        let written = case.written().without_backup("a backup is complete".into());
-        spec::stored(&cluster, &written).map(|valid| (valid.version, valid.versions.next))
+        case.existing()
+            .resolve(&cluster, Some("a backup is complete"))
+            .map(|valid| (valid.spec.version, valid.versions.next))
     };
     let told = "The change to 3.7.3 begins when a backup is complete.";
     assert_eq!(waiting("3.7.3"), Ok((v("3.6.16"), Some(told.into()))));
     assert_eq!(waiting("3.6.20"), Ok((v("3.6.20"), None)));
-    let is_upgrade = |case: &Case, version| case.written().is_minor_upgrade(v(version));
+    let is_upgrade = |case: &Case, version| case.existing().version.is_minor_upgrade(v(version));
     assert!(is_upgrade(&case, "3.7.3") && !is_upgrade(&case, "3.6.20") && !is_upgrade(&case, "3.5.35"));
     assert!(!is_upgrade(&running("3.7.3"), "3.7.3"), "the pods have begun to change");
 }

@@ -8,10 +8,10 @@ use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::id::HexId;
 
 use super::*;
-use crate::cluster::build;
+use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::PodView;
 use crate::cluster::plan::size::SizeStep;
-use crate::cluster::spec;
+use crate::cluster::{build, spec};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -32,7 +32,7 @@ fn steady(size: u32) -> SizePlan {
 
 /// Three ready members whose StatefulSet makes volumes of 1 GiB, and that are to have `size`.
 struct Case {
-    cluster: ValidatedCluster,
+    cluster: DesiredCluster,
     observed: ObservedCluster,
     published: EtcdClusterStatus,
     size: SizePlan,
@@ -43,7 +43,7 @@ impl Case {
         let valid = |size: &str| {
             let mut spec = EtcdClusterSpec::of_size(3);
             spec.storage.size = Some(size.into());
-            spec::spec("db", &spec).unwrap()
+            desired("db", &spec).unwrap()
         };
         let before = valid("1Gi");
         let mut set = build::stateful_set(&before, &steady(3), build::template(&before, "agent:1"));
@@ -188,7 +188,7 @@ fn a_growth_that_fails_is_told_in_the_words_of_who_tried_and_stops_the_others() 
         small.message
     );
     // A smaller wish may work.
-    case.cluster.claim.as_mut().unwrap().size = "1.5Gi".into();
+    case.cluster.spec.claim.as_mut().unwrap().size = "1.5Gi".into();
     assert_eq!(case.asks().0.as_deref(), Some("data-db-1"));
 }
 
@@ -219,9 +219,9 @@ fn a_refusal_says_how_to_go_on_and_how_to_go_back() {
 #[test]
 fn the_volumes_of_a_hibernating_cluster_grow_too_and_those_of_a_paused_one_do_not() {
     let mut case = Case::new("2Gi");
-    case.cluster.paused = true;
+    case.cluster.spec.paused = true;
     assert_eq!(case.asks(), (None, Some(Reason::VolumesGrowing)));
-    case.cluster.paused = false;
+    case.cluster.spec.paused = false;
     case.size = steady(0);
     case.observed.pods.clear();
     let member = |seat: u32| {
@@ -241,7 +241,7 @@ fn volumes_that_cannot_grow_into_the_wanted_ones_are_left_to_a_person() {
         ("1Gi", Some("fast"), true),
     ] {
         let mut case = Case::new(size);
-        case.cluster.claim.as_mut().unwrap().class = class.map(str::to_owned);
+        case.cluster.spec.claim.as_mut().unwrap().class = class.map(str::to_owned);
         let told = crate::cluster::plan::other_volumes::outdated(&case.cluster, case.observed.set.as_ref().unwrap());
         assert_eq!(told.is_some(), outdated, "{size} {class:?}");
     }

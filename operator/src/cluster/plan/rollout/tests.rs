@@ -5,6 +5,7 @@ use muster_api::cluster::EtcdClusterSpec;
 use muster_api::id::HexId;
 
 use super::*;
+use crate::cluster::desired::tests::desired;
 
 fn pods(revisions: &[&str]) -> Vec<PodView> {
     let pod = |(seat, revision): (usize, &&str)| PodView {
@@ -278,7 +279,7 @@ fn data_in_pods(ephemeral: bool, phase: Founding, reason: &str) -> DataInPods {
         seats: vec![serde_json::from_value(seat).unwrap()],
         ..EtcdClusterStatus::default()
     };
-    let cluster = crate::cluster::spec::spec("db", &spec).unwrap();
+    let cluster = desired("db", &spec).unwrap();
     DataInPods::of(Some(&record), &published, &cluster)
 }
 

@@ -19,7 +19,7 @@ impl HealthInput<'_> {
                 Reason::MembersDiffer,
                 "etcd refuses writes, as members have different data (alarm CORRUPT). Find the wrong one with `etcdctl endpoint hashkv --cluster`, replace it, and end the alarm with `etcdctl alarm disarm`.",
             )
-        } else if self.is_raised("NOSPACE") && self.cluster.moving {
+        } else if self.is_raised("NOSPACE") && self.cluster.migrating {
             (
                 Reason::DatabaseFull,
                 "etcd refuses writes, as a member's database has reached its quota (alarm NOSPACE). Raise --quota-backend-bytes in spec.etcdOptions or on the old members, whichever is lower, and then run `etcdctl alarm disarm`: during a migration the agents do not clear the alarm.",

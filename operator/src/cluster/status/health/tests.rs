@@ -12,10 +12,11 @@ use muster_api::id::HexId;
 use muster_api::transport::PeerListener;
 
 use super::*;
+use crate::cluster::desired::tests::desired;
 use crate::k8s::conditions::*;
 
 struct Case {
-    cluster: ValidatedCluster,
+    cluster: DesiredCluster,
     plan: SizePlan,
     pods: Vec<PodView>,
     status: EtcdClusterStatus,
@@ -25,8 +26,8 @@ struct Case {
 
 /// A cluster of `n` members, at rest.
 fn at_rest(n: u32) -> Case {
-    let cluster = crate::cluster::spec::spec("db", &EtcdClusterSpec::of_size(n as i32)).unwrap();
-    let names = cluster.names.clone();
+    let cluster = desired("db", &EtcdClusterSpec::of_size(n as i32)).unwrap();
+    let names = cluster.spec.names.clone();
     let pods = (0..n).map(|seat| PodView {
         name: names.pod(seat),
         seat,
@@ -227,7 +228,7 @@ fn quorum_is_lost_only_if_nobody_sees_one() {
 #[test]
 fn a_lost_quorum_comes_with_the_next_command() {
     let mut case = at_rest(3);
-    case.cluster.namespace = Some("ns".into());
+    case.cluster.spec.namespace = Some("ns".into());
     case.status.seats[0].quorum = Quorum::Lost;
     case.status.seats[0].why = "save its data so and so".into();
     for seat in [1, 2] {
@@ -321,7 +322,7 @@ fn a_cluster_that_hibernates_is_what_was_asked_for() {
             .message
     };
     assert!(message(health).contains("all its data is kept"));
-    case.cluster.claim = None;
+    case.cluster.spec.claim = None;
     assert!(message(case.assess()).contains("its data went with them"));
     case.pods = at_rest(1).pods;
     let health = case.assess();
@@ -448,7 +449,7 @@ fn even_sizes_and_defective_versions_are_warned_about() {
     assert_eq!(at_rest(4).assess().holds(EVEN_SIZE), Some(true));
     let mut old = at_rest(3);
     assert_eq!(old.assess().finding(VERSION_ADVISORY), None);
-    old.cluster.version = "3.5.21".parse().unwrap();
+    old.cluster.spec.version = "3.5.21".parse().unwrap();
     assert_eq!(old.assess().holds(VERSION_ADVISORY), Some(true));
 }
 
@@ -491,7 +492,7 @@ fn the_advice_for_lost_certificates_never_stops_pods_that_hold_the_data() {
         let mut case = at_rest(3);
         let noted = "a b 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z peer";
         case.cluster.certificates = Some(noted.parse().unwrap());
-        case.cluster.claim = case.cluster.claim.filter(|_| !ephemeral);
+        case.cluster.spec.claim = case.cluster.spec.claim.filter(|_| !ephemeral);
         case.assess().finding(STALLED).unwrap().message.clone()
     };
     assert!(advice(false).contains("--replicas=0"));

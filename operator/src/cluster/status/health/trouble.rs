@@ -103,7 +103,12 @@ impl HealthInput<'_> {
 
     /// The beginning of a command for the cluster's namespace.
     fn kubectl(&self) -> String {
-        let namespace = self.cluster.namespace.iter().map(|name| format!(" --namespace {name}"));
+        let namespace = self
+            .cluster
+            .spec
+            .namespace
+            .iter()
+            .map(|name| format!(" --namespace {name}"));
         format!("kubectl{}", namespace.collect::<String>())
     }
 
@@ -111,7 +116,7 @@ impl HealthInput<'_> {
     fn refused_copy(&self) -> Option<String> {
         let home = self
             .copied_from
-            .filter(|_| self.status.cluster_id.is_none() && !self.cluster.adopts)?;
+            .filter(|_| self.status.cluster_id.is_none() && !self.cluster.spec.adopts)?;
         Some(format!(
             "This is a copy of a cluster in namespace {home}, and its volumes must not run as that cluster's members. To start a new cluster from their data: {} patch etcdcluster {} --type merge -p '{}'",
             self.kubectl(),
@@ -146,7 +151,7 @@ impl HealthInput<'_> {
         let lost = noted.stuck.iter().map(|certificate| names.certificate(*certificate));
         let lost: Vec<String> = lost.chain([names.authority()]).collect();
         let scale = format!("{} scale etcdcluster {names}", self.kubectl());
-        let remedy = match self.cluster.claim {
+        let remedy = match self.cluster.spec.claim {
             Some(_) => format!(
                 "All data is kept if every pod gets new certificates at once, which stops the cluster meanwhile: {scale} --replicas=0, and when the pods are gone {scale} --replicas={}.",
                 self.plan.size

@@ -15,7 +15,11 @@ impl HealthInput<'_> {
             .then(|| format!("{size} members tolerate no more failures than {}.", size - 1));
         let all = [
             (EVEN_SIZE, Reason::EvenSize, even),
-            (VERSION_ADVISORY, Reason::KnownDefects, self.cluster.version.advisory()),
+            (
+                VERSION_ADVISORY,
+                Reason::KnownDefects,
+                self.cluster.spec.version.advisory(),
+            ),
             (SHARED_NODE, Reason::MembersShareNode, self.shared_nodes()),
             (VERSION_MISMATCH, Reason::VersionMismatch, self.mismatch.clone()),
             (AGENTS_OUTDATED, Reason::AgentsOutdated, self.outdated_agents()),

@@ -24,7 +24,7 @@ impl Case {
     fn plan(&self, version: &str) -> VersionPlan {
         let mut cluster = self.observed.cluster.clone();
         cluster.spec.version = Some(version.to_owned());
-        spec::stored(&cluster, &self.written()).unwrap().versions
+        self.existing().resolve(&cluster, None).unwrap().versions
     }
 
     fn asks_for(&self, version: &str) -> Option<String> {

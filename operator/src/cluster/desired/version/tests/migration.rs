@@ -41,7 +41,7 @@ impl Case {
 
 #[test]
 fn the_members_of_a_cluster_that_was_joined_by_mistake_are_safe_from_another_spec() {
-    let refused = |case: Case| case.written().joined.is_some();
+    let refused = |case: Case| matches!(case.validated(None), Err(Invalid::Joined(_)));
     assert!(!refused(joining("http://a:2379").joined("http://a:2379")));
     assert!(refused(joining("http://b:2379").joined("http://a:2379")));
     assert!(refused(running("3.5.21").joined("http://a:2379")));
@@ -50,7 +50,13 @@ fn the_members_of_a_cluster_that_was_joined_by_mistake_are_safe_from_another_spe
 
 #[test]
 fn without_a_record_the_members_tell_whether_the_move_is_over() {
-    let moves = |member| joining("http://a:2379").without_record(member).written().moves_in;
+    let moves = |member| {
+        joining("http://a:2379")
+            .without_record(member)
+            .existing()
+            .migration
+            .in_progress
+    };
     assert!(moves("http://a:2380"));
     assert!(!moves("http://db-0.db-peer.ns.svc:2380"));
 }
@@ -71,9 +77,10 @@ fn the_version_can_be_corrected_until_the_first_seat_has_joined() {
 #[test]
 fn the_quota_may_rise_during_a_migration_but_not_fall() {
     let allows = |case: Case, bytes: u64| {
-        case.written()
-            .check_quota(&[format!("--quota-backend-bytes={bytes}")])
-            .is_ok()
+        let case = case.spec(|spec| {
+            spec.etcd_options = vec![format!("--quota-backend-bytes={bytes}")];
+        });
+        case.validated(None) != Err(Invalid::QuotaLowered)
     };
     let migrating = || joining("http://a:2379").joined("http://a:2379");
     assert!(allows(migrating(), 8 << 30) && allows(running("3.5.21"), 1 << 30));

@@ -7,7 +7,7 @@ use super::*;
 #[test]
 fn authentication_that_is_not_as_wanted_is_told_with_what_the_agent_says() {
     let mut case = at_rest(3);
-    case.cluster.auth = Some(true);
+    case.cluster.spec.auth = Some(true);
     let said = |case: &Case| {
         case.assess()
             .finding(RECONCILING)

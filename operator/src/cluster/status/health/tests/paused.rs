@@ -3,7 +3,7 @@
 use super::*;
 
 fn paused(mut case: Case) -> Case {
-    case.cluster.paused = true;
+    case.cluster.spec.paused = true;
     case
 }
 

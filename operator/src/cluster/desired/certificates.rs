@@ -1,0 +1,54 @@
+//! When the TLS Secrets are due for a check, and which CAs the pods trust.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::jiff::Timestamp;
+
+use super::tls::Reached;
+use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::stateful_set::{revision, written_last};
+use crate::cluster::spec::ValidSpec;
+use crate::k8s::ownership::controller;
+use crate::k8s::template;
+use crate::pki::{CLOCKS, CertificateState, Running, later, longest_pause};
+
+/// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
+///
+/// No check is due for a paused cluster, or without TLS in the spec: pods that are still to lose TLS keep their certificates.
+pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Timestamp) -> bool {
+    let Some(tls) = spec.tls.as_ref().filter(|_| !spec.paused) else {
+        return false;
+    };
+    // If the StatefulSet was restored or orphaned, the Secrets have lost their owner too.
+    let owned = set.filter(|set| controller(&set.metadata).is_some());
+    !owned.and_then(CertificateState::on).is_some_and(|state| {
+        let ahead = now < state.look && state.look <= later(now, longest_pause(tls.life) + CLOCKS);
+        let complete = state.stuck.is_empty() && !state.awaits_certificates();
+        ahead && complete && state.request == spec.certificate_request(tls)
+    })
+}
+
+/// The CAs that the running pods were started with.
+pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: Reached) -> Running {
+    if reached.knows_no_tls() {
+        return Running::WithoutTls;
+    }
+    if observed.pods.iter().all(|pod| pod.terminating) {
+        return Running::Nothing;
+    }
+    let all_have = |revision: &str| {
+        observed
+            .pods
+            .iter()
+            .all(|pod| pod.revision.as_deref() == Some(revision))
+    };
+    let up_to_date = observed.set.as_ref().and_then(revision).is_some_and(all_have);
+    trusted_by_template(observed)
+        .filter(|_| up_to_date)
+        .map_or(Running::Unknown, Running::With)
+}
+
+/// The digest of the CAs in the pod template that the operator wrote last.
+pub(super) fn trusted_by_template(observed: &ObservedCluster) -> Option<String> {
+    let template = written_last(observed.set.as_ref()?, observed.revision.as_ref())?;
+    template::trust(&template).map(str::to_owned)
+}

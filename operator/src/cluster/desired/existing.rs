@@ -1,0 +1,135 @@
+//! The constraints that a cluster's existing data puts on its spec.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::{Resource, ResourceExt};
+use muster_api::HexId;
+use muster_api::birth::BirthRecord;
+use muster_api::cluster::EtcdCluster;
+use muster_api::status::EtcdClusterStatus;
+use muster_api::tls::Tls;
+use muster_api::version::Version;
+use muster_api::workload::PREDECESSORS;
+
+use super::downgrade::VersionPlan;
+use super::migration::MigrationState;
+use super::tls::Reached;
+use super::version::DataVersion;
+use crate::cluster::observe::birth_record::may_be_formed;
+use crate::cluster::observe::members::reported_version;
+use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
+use crate::cluster::spec::{Invalid, ValidSpec, validate};
+use crate::k8s::ownership::{self, Claimant};
+
+/// What is known about the data that a cluster has. The default is a new cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ExistingData {
+    pub(crate) version: DataVersion,
+    /// The transport by which its members are reached.
+    pub(crate) reached: Reached,
+    pub(super) migration: MigrationState,
+    /// The IDs of the etcd clusters that this one has replaced in a recovery.
+    pub(super) predecessors: Vec<HexId>,
+}
+
+/// A spec that is safe to apply to the existing data now.
+#[derive(Debug, Clone)]
+pub(crate) struct ResolvedSpec {
+    /// While a version change has to wait, this has the present version, image and etcd options.
+    pub(crate) spec: ValidSpec,
+    pub(crate) versions: VersionPlan,
+}
+
+impl ExistingData {
+    /// Reads the state of the data from the objects that belong to the cluster.
+    pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Self {
+        let (name, uid) = (observed.cluster.name_any(), observed.cluster.uid().unwrap_or_default());
+        let cluster = Claimant { name: &name, uid: &uid };
+        let ours = |set: &&StatefulSet| ownership::check("StatefulSet", &set.metadata, cluster).is_ok();
+        let set = observed.set.as_ref().filter(ours);
+        // If the record is being deleted, so are the PVCs.
+        let stays = |record: &&ConfigMap| ownership::check("ConfigMap", &record.metadata, cluster).is_ok();
+        let record = observed.record.as_ref().filter(stays);
+        let formed = may_be_formed(record, published.cluster_id);
+        Self {
+            version: DataVersion::of(observed, published, set, record),
+            reached: Reached::of(
+                set,
+                observed.revision.as_ref(),
+                record.filter(|_| formed),
+                &published.members,
+                formed,
+                holds_data(observed, published, cluster),
+            ),
+            migration: MigrationState::of(observed, published, record, formed),
+            predecessors: predecessors(set, record),
+        }
+    }
+
+    /// Validates the spec of `cluster` against the data. A version or TLS setting that the spec omits stays as it is.
+    ///
+    /// `awaited_backup` completes "begins when …" if a minor upgrade has to wait for a backup.
+    ///
+    /// # Errors
+    /// The spec is invalid, or can never be applied to this data.
+    pub(crate) fn resolve(&self, cluster: &EtcdCluster, awaited_backup: Option<&str>) -> Result<ResolvedSpec, Invalid> {
+        if cluster.controller_owner_ref(&()).is_none() || cluster.namespace().is_none() {
+            return Err(Invalid::Unstored);
+        }
+        let mut wanted = cluster.spec.clone();
+        if wanted.version.is_none() {
+            wanted.version = self.version.unnamed().map(|version| version.to_string());
+        }
+        let transport = wanted.tls.as_ref().map(Tls::transport);
+        if transport.is_none_or(|transport| self.reached.comes_before(transport)) {
+            wanted.tls = self.reached.unnamed().map_err(Invalid::UnknownTransport)?;
+        }
+        let mut spec = validate(cluster, &wanted)?;
+        self.version.check_readable()?;
+        self.reached.check(spec.transport).map_err(Invalid::Transport)?;
+
+        let mut versions = self.version.plan(spec.version);
+        if let Err(refusal) = self.version.check(&spec, self.migration.is_pending(), awaited_backup) {
+            let present = self.version.to_complete(spec.version, &refusal).ok_or(refusal)?;
+            wanted.version = Some(present.version.to_string());
+            (wanted.image, wanted.repository) = (Some(present.image), None);
+            wanted.etcd_options = present.options;
+            versions.next = Some(present.next);
+            spec = validate(cluster, &wanted)?;
+        }
+        self.migration.check(&spec, self.version.present_options())?;
+        Ok(ResolvedSpec { spec, versions })
+    }
+}
+
+/// The lowest version that a member runs or, without members, the version of the data.
+pub(crate) fn running_version(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Option<Version> {
+    let versions = observed.pods.iter().filter_map(|pod| reported_version(pod, published));
+    versions
+        .min()
+        .or_else(|| ExistingData::of(observed, published).version.data)
+}
+
+/// The predecessors in the birth record or, without one, in the StatefulSet's annotation.
+fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<HexId> {
+    match record.and_then(|record| record.data.as_ref()) {
+        Some(data) => BirthRecord::from_data(data).map_or_else(|_| Vec::new(), |record| record.predecessors),
+        None => {
+            let noted = set.and_then(|set| set.annotations().get(PREDECESSORS));
+            noted
+                .iter()
+                .flat_map(|ids| ids.split(','))
+                .flat_map(str::parse)
+                .collect()
+        }
+    }
+}
+
+/// Whether there are signs of etcd data in PVCs or in orphaned pods. PVCs that go with an earlier EtcdCluster do not count.
+fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: Claimant<'_>) -> bool {
+    let keeps = observed.cluster.spec.storage.ephemeral.is_none();
+    let used =
+        |claim: &ClaimView| (claim.used_by.is_some() || claim.labelled && claim.bound) && !claim.is_going(cluster);
+    let orphaned = |pod: &PodView| pod.orphaned && !pod.terminating;
+    published.cluster_id.is_some() || keeps && observed.claims.iter().any(used) || observed.pods.iter().any(orphaned)
+}

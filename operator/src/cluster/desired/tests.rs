@@ -1,0 +1,75 @@
+//! Desired clusters for the tests of every stage, and the stability of the pod fingerprint.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use serde_json::json;
+
+use super::*;
+
+/// A new cluster without an owner.
+pub(crate) fn desired(name: &str, spec: &EtcdClusterSpec) -> Result<DesiredCluster, Invalid> {
+    DesiredCluster::standalone(name, spec, crate::cli::AGENT_IMAGE)
+}
+
+/// The desired state of an observed cluster whose prerequisites needed no write.
+pub(crate) fn of_observed(observed: &ObservedCluster) -> Result<DesiredCluster, Invalid> {
+    let published = observed.published();
+    let existing = ExistingData::of(observed, &published);
+    let resolved = existing.resolve(&observed.cluster, None)?;
+    Ok(DesiredCluster::new(
+        observed,
+        &published,
+        &existing,
+        resolved,
+        Prerequisites::default(),
+        defaults(crate::cli::AGENT_IMAGE),
+    ))
+}
+
+/// The desired state of a stored EtcdCluster that has no data yet.
+pub(crate) fn of_new(cluster: &EtcdCluster) -> Result<DesiredCluster, Invalid> {
+    of_observed(&ObservedCluster {
+        cluster: EtcdCluster {
+            status: None,
+            ..cluster.clone()
+        },
+        set: None,
+        record: None,
+        pods: Vec::new(),
+        claims: Vec::new(),
+        revision: None,
+        obstacles: BTreeMap::new(),
+        legacy_selector: false,
+    })
+}
+
+pub(crate) fn defaults(agent_image: &str) -> PodDefaults<'_> {
+    PodDefaults {
+        agent_image,
+        users: Users::default(),
+    }
+}
+
+impl DesiredCluster {
+    pub(crate) fn owned_by(mut self, owner: Option<OwnerReference>) -> Self {
+        self.spec.owner = owner;
+        self
+    }
+}
+
+#[test]
+fn the_input_of_the_pod_fingerprint_keeps_its_released_form() {
+    let spec = json!({
+        "size": 3, "image": "etcd:v3.6.16", "imagePullSecrets": [{ "name": "pull" }], "etcdOptions": ["--log-level=warn"],
+        "resources": {}, "agent": { "resources": {}, "logLevel": "Debug" }, "clusterDomain": "example.org",
+        "storage": { "ephemeral": {} }, "tls": { "plaintextClients": "Accepted" },
+    });
+    let cluster = desired("db", &serde_json::from_value(spec).unwrap()).unwrap();
+    assert_eq!(
+        serde_json::to_string(&cluster.pod_plan()).unwrap(),
+        concat!(
+            r#"{"image":"etcd:v3.6.16","imagePullSecrets":[{"name":"pull"}],"options":["--log-level=warn"],"#,
+            r#""resources":{},"agentResources":{},"agentLog":"Debug","domain":"example.org","#,
+            r#""settings":{},"metadata":{},"ephemeral":{},"trust":"","tlsOptional":true}"#
+        )
+    );
+}
