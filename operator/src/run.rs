@@ -19,10 +19,10 @@ use crate::backup;
 use crate::cli::Settings;
 use crate::cluster::controller;
 use crate::cluster::state::ControllerState;
-use crate::k8s::error::said;
+use crate::k8s::error::error_message;
 use crate::k8s::events::EventRecorder;
 use crate::k8s::platform::{Platform, Users};
-use crate::k8s::response_limits::Answers;
+use crate::k8s::response_limits::ResponseLimits;
 use crate::runtime::context::Context;
 use crate::runtime::http::{self, Vitals};
 use crate::runtime::lease::Candidate;
@@ -113,7 +113,7 @@ struct Clients {
 impl Clients {
     async fn connect() -> anyhow::Result<Self> {
         let config = Config::infer().await.context("cannot find the API server")?;
-        let answers = Answers::default();
+        let answers = ResponseLimits::default();
         Ok(Self {
             requests: client(config.clone(), REQUEST_TIMEOUT, &answers)?,
             watches: client(config, WATCH_TIMEOUT, &answers)?,
@@ -122,7 +122,7 @@ impl Clients {
 }
 
 /// A client whose connections end when nothing has come from the API server for `silence` after a request.
-fn client(mut config: Config, silence: Duration, answers: &Answers) -> anyhow::Result<Client> {
+fn client(mut config: Config, silence: Duration, answers: &ResponseLimits) -> anyhow::Result<Client> {
     config.connect_timeout = Some(CONNECT_TIMEOUT);
     config.write_timeout = Some(REQUEST_TIMEOUT);
     config.read_timeout = Some(silence);
@@ -135,7 +135,7 @@ fn client(mut config: Config, silence: Duration, answers: &Answers) -> anyhow::R
 async fn give_back(candidate: &Candidate) {
     match tokio::time::timeout(FINISH, candidate.release()).await {
         Ok(Ok(())) => tracing::info!("the operator does not have the Lease any more and ends"),
-        Ok(Err(error)) => tracing::warn!(error = said(&error), "the Lease could not be given back"),
+        Ok(Err(error)) => tracing::warn!(error = error_message(&error), "the Lease could not be given back"),
         Err(_) => tracing::warn!("the API server does not answer in time to give the Lease back"),
     }
 }
@@ -240,7 +240,12 @@ mod tests {
             Answer::text(StatusCode::SERVICE_UNAVAILABLE, "busy")
         };
         let server = tokio::spawn(muster_http::serve(listener, busy));
-        let client = client(Config::new(url.parse().unwrap()), REQUEST_TIMEOUT, &Answers::default()).unwrap();
+        let client = client(
+            Config::new(url.parse().unwrap()),
+            REQUEST_TIMEOUT,
+            &ResponseLimits::default(),
+        )
+        .unwrap();
         let pods: Api<Pod> = Api::namespaced(client, "ns");
         assert!(pods.get("db-0").await.is_err());
         assert_eq!(asked.load(Ordering::Relaxed), 1);

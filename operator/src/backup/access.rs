@@ -89,13 +89,13 @@ impl Access {
 
 /// The answer to the question whether a cluster can be backed up now.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Reach {
+pub(crate) enum Reachability {
     Open(Access),
     /// Not before something changes.
     Closed(BackupCause),
 }
 
-impl Reach {
+impl Reachability {
     /// Judges a cluster of that name by what there is.
     pub(crate) fn new(name: &str, cluster: Option<&EtcdCluster>, set: Option<&StatefulSet>) -> Self {
         let closed = |reason, message: String| Self::Closed(BackupCause::new(reason, message));
@@ -140,9 +140,9 @@ mod tests {
 
     #[test]
     fn a_cluster_that_cannot_be_backed_up_says_why() {
-        let reason = |cluster: Option<&EtcdCluster>, set| match Reach::new("db", cluster, set) {
-            Reach::Open(_) => "open".to_owned(),
-            Reach::Closed(cause) => cause.reason,
+        let reason = |cluster: Option<&EtcdCluster>, set| match Reachability::new("db", cluster, set) {
+            Reachability::Open(_) => "open".to_owned(),
+            Reachability::Closed(cause) => cause.reason,
         };
         let (mut db, set) = cluster(3, false);
         assert_eq!(reason(Some(&db), Some(&set)), "open");

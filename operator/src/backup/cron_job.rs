@@ -6,7 +6,7 @@ use kube::{Resource, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::BACKUP_SPEC;
 
-use super::job::{Setting, labels};
+use super::job::{JobSettings, labels};
 
 /// Number of good Jobs that stay after their end: each says which snapshots it has deleted, and the operator may be away.
 const GOOD: i32 = 5;
@@ -14,7 +14,7 @@ const GOOD: i32 = 5;
 const FAILED: i32 = 1;
 
 /// Builds the CronJob. Each of its Jobs says which EtcdBackup it is.
-pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &Setting<'_>) -> CronJob {
+pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>) -> CronJob {
     let (name, spec) = (schedule.name_any(), &schedule.spec);
     let labels = Some(labels(&setting.access.names, Some(&name)));
     let template = serde_json::json!(spec.template).to_string();

@@ -16,7 +16,7 @@ use super::report::{is_doubtful, report};
 use super::revive;
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::{exactly, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
@@ -104,7 +104,7 @@ pub(super) async fn forget(
     );
     let labels = json!({ BACKUP_ENDED: status.phase.map(BackupPhase::name) });
     let patch = Patch::Merge(json!({ "metadata": { "labels": labels } }));
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let found = jobs
         .get_metadata_opt(name)
         .await

@@ -16,9 +16,9 @@ use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::names::CLUSTER_LABEL;
 use muster_api::workload::DIFFERING;
 
-use crate::k8s::lenient::{self, Readable};
+use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};
-use crate::k8s::watch_health::Watches;
+use crate::k8s::watch_health::WatchHealth;
 
 /// A namespace, and a name in it.
 pub(super) type ObjectPlace = (String, String);
@@ -29,12 +29,12 @@ pub(super) type ObjectPlace = (String, String);
 pub(super) struct BackupFeed {
     pub(super) client: Client,
     pub(super) namespace: Option<String>,
-    pub(super) watches: Arc<Watches>,
+    pub(super) watches: Arc<WatchHealth>,
 }
 
 impl BackupFeed {
     /// The objects of a kind of our own, not decoded.
-    pub(super) fn objects<K: Resource<DynamicType = ()>>(&self) -> Api<Readable<DynamicObject>> {
+    pub(super) fn objects<K: Resource<DynamicType = ()>>(&self) -> Api<Lenient<DynamicObject>> {
         let kind = ApiResource::erase::<K>(&());
         match &self.namespace {
             Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &kind),
@@ -61,7 +61,7 @@ impl BackupFeed {
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind,
     {
-        let api: Api<Readable<PartialObjectMeta<K>>> = match &self.namespace {
+        let api: Api<Lenient<PartialObjectMeta<K>>> = match &self.namespace {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
             None => Api::all(self.client.clone()),
         };
@@ -72,7 +72,7 @@ impl BackupFeed {
 
 /// The events of a watch without its failures, which are told now and then.
 fn working<E: Send>(
-    watches: Arc<Watches>,
+    watches: Arc<WatchHealth>,
     events: impl Stream<Item = watcher::Result<E>> + Send,
 ) -> impl Stream<Item = E> + Send {
     events.filter_map(move |event| {

@@ -50,14 +50,14 @@ pub(crate) enum RestoreStep {
 
 /// The parts of a Job that do not follow from its spec.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Setting<'a> {
+pub(crate) struct JobSettings<'a> {
     pub(crate) access: &'a Access,
     /// Image with `muster-backup`.
     pub(crate) image: &'a str,
     pub(crate) users: Users,
 }
 
-impl Setting<'_> {
+impl JobSettings<'_> {
     /// The Job of one backup.
     pub(crate) fn backup(&self, name: &str, owner: OwnerReference, spec: &EtcdBackupSpec) -> Job {
         self.job(name, owner, self.save(spec, None))
@@ -236,11 +236,11 @@ impl Work<'_> {
     /// The volumes of the store, and their places.
     fn volumes(&self) -> (Vec<Volume>, Vec<VolumeMount>) {
         let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
-        if let Some(claim) = self.store.claim_name.as_ref().filter(|_| self.store.url.is_none()) {
+        if let Some(pvc) = self.store.claim_name.as_ref().filter(|_| self.store.url.is_none()) {
             volumes.push(Volume {
                 name: "store".into(),
                 persistent_volume_claim: Some(PersistentVolumeClaimVolumeSource {
-                    claim_name: claim.clone(),
+                    claim_name: pvc.clone(),
                     read_only: None,
                 }),
                 ..Volume::default()

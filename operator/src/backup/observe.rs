@@ -13,11 +13,11 @@ use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE};
 
 use super::BackupCause;
-use super::access::Reach;
+use super::access::Reachability;
 use crate::k8s::diagnose::Obstacle;
 use crate::k8s::diagnose::read::of_job;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::controller;
 use crate::k8s::{decode, response_limits};
 use crate::runtime::context::Context;
@@ -48,9 +48,9 @@ pub(crate) struct JobEnd {
 ///
 /// # Errors
 /// A request failed.
-pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Result<Reach, ReconcileError> {
+pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Result<Reachability, ReconcileError> {
     let clusters = decode::clusters(&context.client, namespace);
-    let sets: Api<Readable<StatefulSet>> = Api::namespaced(context.client.clone(), namespace);
+    let sets: Api<Lenient<StatefulSet>> = Api::namespaced(context.client.clone(), namespace);
     let (cluster, set) = futures::try_join!(
         clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
         sets.get_opt(name).map_err(ReconcileError::reading("StatefulSet")),
@@ -60,11 +60,14 @@ pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Res
         Ok(cluster) => cluster,
         Err(unreadable) => {
             let message = format!("EtcdCluster {name}: {unreadable}.");
-            return Ok(Reach::Closed(BackupCause::new(Reason::UnreadableObject, message)));
+            return Ok(Reachability::Closed(BackupCause::new(
+                Reason::UnreadableObject,
+                message,
+            )));
         }
     };
-    let set = set.map(Readable::into_inner);
-    Ok(Reach::new(name, cluster.as_ref(), set.as_ref()))
+    let set = set.map(Lenient::into_inner);
+    Ok(Reachability::new(name, cluster.as_ref(), set.as_ref()))
 }
 
 /// Reads a Job and its pods; none if there is no Job of that name.
@@ -72,14 +75,14 @@ pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Res
 /// # Errors
 /// A request failed.
 pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Result<Option<JobView>, ReconcileError> {
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let found = jobs.get_opt(name).await.map_err(ReconcileError::reading("Job"))?;
-    let Some(job) = found.map(Readable::into_inner) else {
+    let Some(job) = found.map(Lenient::into_inner) else {
         return Ok(None);
     };
-    let pods: Api<Readable<Pod>> = Api::namespaced(context.client.clone(), namespace);
+    let pods: Api<Lenient<Pod>> = Api::namespaced(context.client.clone(), namespace);
     let of = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={name}"));
-    let owned = |pod: Readable<Pod>| {
+    let owned = |pod: Lenient<Pod>| {
         let owner = pod.meta().owner_references.iter().flatten().next()?;
         // Anybody may make a Job with hundreds of large pods: only what is read of them stays.
         (Some(&owner.uid) == job.metadata.uid.as_ref()).then(|| {

@@ -146,7 +146,7 @@ mod tests {
     }
 
     /// Phase, reason and message.
-    fn said(job: &JobView) -> (&'static str, String, String) {
+    fn error_message(job: &JobView) -> (&'static str, String, String) {
         let status = of_job(job, now());
         let text = |text: Option<String>| text.unwrap_or_default();
         (status.phase.unwrap().name(), text(status.reason), text(status.message))
@@ -180,20 +180,20 @@ mod tests {
 
     #[test]
     fn a_failure_is_told_in_the_words_of_who_knows_most() {
-        let own = said(&ended(Some("backoff limit"), Some(refused()), None));
+        let own = error_message(&ended(Some("backoff limit"), Some(refused()), None));
         assert_eq!(own, ("Failed", "StoreRefused".into(), "The key is wrong.".into()));
         // The last attempt ended without a word: what an earlier one said is not why.
-        let (_, reason, message) = said(&ended(Some("backoff limit"), Some(refused()), Some(killed())));
+        let (_, reason, message) = error_message(&ended(Some("backoff limit"), Some(refused()), Some(killed())));
         assert!(
             reason == "BackupInterrupted" && message.contains("OOMKilled"),
             "{message}"
         );
-        let (_, reason, message) = said(&ended(Some("Job was active too long"), None, None));
+        let (_, reason, message) = error_message(&ended(Some("Job was active too long"), None, None));
         assert!(
             reason == "BackupInterrupted" && message.contains("active too long"),
             "{message}"
         );
-        assert_eq!(said(&ended(None, None, None)).1, "BackupInterrupted");
+        assert_eq!(error_message(&ended(None, None, None)).1, "BackupInterrupted");
     }
 
     #[test]
@@ -202,7 +202,7 @@ mod tests {
             words: Some(refused()),
             ..JobView::default()
         };
-        let (phase, reason, message) = said(&job);
+        let (phase, reason, message) = error_message(&job);
         assert_eq!((phase, reason.as_str()), ("Running", "StoreRefused"));
         assert!(message.ends_with("It is tried again."));
         let stuck = JobView {
@@ -212,7 +212,7 @@ mod tests {
             }),
             ..JobView::default()
         };
-        assert_eq!(said(&stuck).0, "Pending");
-        assert!(said(&stuck).2.contains("secret \"s3\" not found"));
+        assert_eq!(error_message(&stuck).0, "Pending");
+        assert!(error_message(&stuck).2.contains("secret \"s3\" not found"));
     }
 }

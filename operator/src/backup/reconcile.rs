@@ -13,15 +13,15 @@ use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStat
 use muster_api::names::{BACKUP_ENDED, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::json;
 
-use super::access::Reach;
+use super::access::Reachability;
 use super::feed::place;
-use super::job::Setting;
+use super::job::JobSettings;
 use super::observe::{self, JobView};
 use super::{BackupCause, BackupKey, ended, plan};
 use crate::backup::observe::is_job_of;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
 
@@ -41,7 +41,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
         .get_opt(&name)
         .await
         .map_err(ReconcileError::reading("EtcdBackup"))?;
-    let Some(DynamicObject { metadata, data, .. }) = found.map(Readable::into_inner) else {
+    let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
         return Ok(Action::await_change());
     };
     let is_done = |labels: &BTreeMap<String, String>| labels.contains_key(BACKUP_ENDED);
@@ -116,10 +116,10 @@ async fn begin(
 ) -> Result<(EtcdBackupStatus, Action), ReconcileError> {
     let namespace = metadata.namespace.as_deref().unwrap_or_default();
     let access = match observe::reach(context, namespace, &spec.cluster_name).await? {
-        Reach::Open(access) => access,
-        Reach::Closed(cause) => return Ok((plan::pending(Some(cause)), Action::requeue(WAIT))),
+        Reachability::Open(access) => access,
+        Reachability::Closed(cause) => return Ok((plan::pending(Some(cause)), Action::requeue(WAIT))),
     };
-    let setting = Setting {
+    let setting = JobSettings {
         access: &access,
         image: &context.backup_image,
         users: context.users,

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 
@@ -52,7 +52,7 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
 }
 
 /// Revives finished backups as they appear, for as long as the future lives.
-pub(super) async fn watch(finished: Api<Readable<DynamicObject>>, client: Client) {
+pub(super) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
     loop {
         if let Err(error) = follow(&finished, &client).await {
             tracing::debug!(%error, "the watch for restored EtcdBackups starts again");
@@ -61,7 +61,7 @@ pub(super) async fn watch(finished: Api<Readable<DynamicObject>>, client: Client
     }
 }
 
-async fn follow(finished: &Api<Readable<DynamicObject>>, client: &Client) -> kube::Result<()> {
+async fn follow(finished: &Api<Lenient<DynamicObject>>, client: &Client) -> kube::Result<()> {
     let first = finished.list(&ListParams::default().limit(1)).await?;
     let mut version = first.metadata.resource_version.unwrap_or_default();
     loop {
@@ -71,11 +71,11 @@ async fn follow(finished: &Api<Readable<DynamicObject>>, client: &Client) -> kub
         let mut events = std::pin::pin!(events);
         while let Some(event) = events.try_next().await? {
             match event {
-                WatchEvent::Added(Readable(backup)) => {
+                WatchEvent::Added(Lenient(backup)) => {
                     version = backup.resource_version().unwrap_or_default();
                     repair(client, &backup).await;
                 }
-                WatchEvent::Modified(Readable(backup)) | WatchEvent::Deleted(Readable(backup)) => {
+                WatchEvent::Modified(Lenient(backup)) | WatchEvent::Deleted(Lenient(backup)) => {
                     version = backup.resource_version().unwrap_or_default();
                 }
                 WatchEvent::Bookmark(bookmark) => version = bookmark.metadata.resource_version,
@@ -92,7 +92,7 @@ pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
         objects::<EtcdBackup>(client, namespace),
         ListParams::default().labels(BACKUP_ENDED),
     );
-    let incomplete = |Readable(backup): Readable<DynamicObject>| {
+    let incomplete = |Lenient(backup): Lenient<DynamicObject>| {
         (backup.data["status"]["phase"].is_null() || !backup.annotations().contains_key(BACKUP_RESULT))
             .then_some(backup)
     };

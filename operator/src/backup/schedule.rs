@@ -14,13 +14,13 @@ use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, E
 use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::{Value, json};
 
-use super::access::Reach;
+use super::access::Reachability;
 use super::feed::place;
-use super::job::Setting;
+use super::job::JobSettings;
 use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
@@ -40,7 +40,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     let schedules = objects::<EtcdBackupSchedule>(&context.client, &namespace);
     let found = schedules.get_opt(&name).await;
     let found = found.map_err(ReconcileError::reading("EtcdBackupSchedule"))?;
-    let Some(DynamicObject { metadata, data, .. }) = found.map(Readable::into_inner) else {
+    let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
         return Ok(Action::await_change());
     };
     if metadata.deletion_timestamp.is_some() {
@@ -84,7 +84,7 @@ async fn record(
     namespace: &str,
     schedule: &str,
 ) -> Result<(Option<(String, Option<Time>)>, Option<String>), ReconcileError> {
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},!{BACKUP_ENDED}"));
     let mut jobs = response_limits::list(&jobs, &of, |job| Some(slim(job.into_inner().metadata)))
         .await
@@ -98,7 +98,7 @@ async fn record(
             ..PostParams::default()
         };
         let what = format!("create EtcdBackup {}", backup.name_any());
-        match backups.create(&parameters, &Readable(backup)).await {
+        match backups.create(&parameters, &Lenient(backup)).await {
             Err(kube::Error::Api(status)) if status.is_already_exists() => {}
             created => match created.map_err(ReconcileError::writing(what)) {
                 // A quota, or a name that an EtcdBackup cannot have. The others go on.
@@ -158,12 +158,12 @@ async fn time(
     active: Option<&str>,
 ) -> Result<(Option<String>, Action), ReconcileError> {
     let name = schedule.name_any();
-    let cron_jobs: Api<Readable<CronJob>> = Api::namespaced(context.client.clone(), namespace);
+    let cron_jobs: Api<Lenient<CronJob>> = Api::namespaced(context.client.clone(), namespace);
     let found = cron_jobs
         .get_opt(&name)
         .await
         .map_err(ReconcileError::reading("CronJob"))?;
-    let found = found.map(Readable::into_inner);
+    let found = found.map(Lenient::into_inner);
     if found
         .as_ref()
         .is_some_and(|found| !belongs_to(&found.metadata, &schedule.metadata, BACKUP_SCHEDULE))
@@ -174,8 +174,8 @@ async fn time(
         return Ok((Some(message), Action::requeue(WAIT)));
     }
     let access = match observe::reach(context, namespace, &schedule.spec.template.cluster_name).await? {
-        Reach::Open(access) => access,
-        Reach::Closed(cause) => {
+        Reachability::Open(access) => access,
+        Reachability::Closed(cause) => {
             if let Some(patch) = found.and_then(|found| resting(&found, schedule, &cause)) {
                 let suspended = cron_jobs.patch(&name, &merging(), &Patch::Merge(patch)).await;
                 suspended.map_err(ReconcileError::writing(format!("suspend CronJob {name}")))?;
@@ -188,7 +188,7 @@ async fn time(
             return Ok((Some(cause.message), next));
         }
     };
-    let setting = Setting {
+    let setting = JobSettings {
         access: &access,
         image: &context.backup_image,
         users: context.users,

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::access::Access;
 use super::cron_job;
-use super::job::{RestoreStep, Setting};
+use super::job::{JobSettings, RestoreStep};
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
@@ -50,8 +50,8 @@ fn backup(store: Value) -> Job {
     with_setting(|setting| setting.backup("once", Default::default(), &spec))
 }
 
-fn with_setting<T>(build: impl FnOnce(Setting<'_>) -> T) -> T {
-    build(Setting {
+fn with_setting<T>(build: impl FnOnce(JobSettings<'_>) -> T) -> T {
+    build(JobSettings {
         access: &access(2, true),
         image: "backup:1",
         users: Users::OfPod,

@@ -13,9 +13,9 @@ use tokio::time::timeout;
 use crate::cluster::cache::ClusterKey;
 use crate::cluster::reconcile::reconcile;
 use crate::cluster::state::ControllerState;
-use crate::cluster::watch::Sources;
+use crate::cluster::watch::Watches;
 use crate::k8s::error::{ReconcileError, named};
-use crate::runtime::concurrency::gather_news;
+use crate::runtime::concurrency::debounce;
 
 /// Longest wait for the first lists. Somebody may have filled a namespace with large objects, which take their time.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -27,7 +27,7 @@ pub(crate) async fn run(
     namespace: Option<&str>,
     stop: impl Future<Output = ()> + Send + Sync + 'static,
 ) {
-    let sources = Sources::new(watching, namespace, state.clone());
+    let sources = Watches::new(watching, namespace, state.clone());
     let (reader, writer) = reflector::store();
     let clusters = sources.clusters(writer).map(Ok);
     let mut watches = JoinSet::new();
@@ -84,7 +84,7 @@ async fn timed(cluster: Arc<ClusterKey>, state: Arc<ControllerState>) -> Result<
     state.context.vitals.metrics.reconciled(label, started.elapsed());
     drop(place);
     if result.is_ok() {
-        gather_news(|| state.cache.has_changed(&name)).await;
+        debounce(|| state.cache.has_changed(&name)).await;
     }
     result
 }

@@ -32,7 +32,7 @@ use super::plan::{plan, requeue};
 use super::state::{ControllerState, Timers};
 use super::status::health::HealthInput;
 use super::status::{Outcome, report_unreadable};
-use super::steady::at_rest;
+use super::steady::is_steady;
 use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
 
@@ -51,13 +51,13 @@ const DEADLINE: Duration = Duration::from_secs(60);
 pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> Result<Action, ReconcileError> {
     let name = named(cluster);
     let has_changed = || state.cache.has_changed(&name);
-    let check = state.turns.look(has_changed).await;
+    let check = state.limits.cache_check(has_changed).await;
     if let Some(next) = when_steady(&name, state) {
         state.timers(cluster, Timers::settled);
         return Ok(next);
     }
     drop(check);
-    let _turn = state.turns.take(has_changed).await;
+    let _turn = state.limits.turn(has_changed).await;
     // The future is large, and thousands of reconciliations may wait for their turn.
     let work = Box::pin(tokio::time::timeout(DEADLINE, observe_and_act(cluster, state)));
     work.await.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)))
@@ -65,9 +65,9 @@ pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> 
 
 /// The next action if the cluster is in a steady state. A separate function, so that waiting futures hold no decoded cluster.
 fn when_steady(name: &str, state: &ControllerState) -> Option<Action> {
-    let (cached, now) = (state.cache.seen(name)?, Timestamp::now());
+    let (cached, now) = (state.cache.get(name)?, Timestamp::now());
     let next = CertificateState::on(&cached.set).and_then(|certificates| certificates.next(now));
-    at_rest(cached, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
+    is_steady(cached, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
 }
 
 /// Reads the cluster from the API server, validates its spec, and acts on it.
@@ -139,7 +139,7 @@ async fn converge(
         return Ok(after(requeue::when_settled(observed, desired, &plan, Timestamp::now())));
     }
     let revert_delay = state.timers(cluster, |timers| timers.revert_delay(Instant::now()));
-    if let Some(delay) = revert_delay.filter(|_| plan.put_back.is_some()) {
+    if let Some(delay) = revert_delay.filter(|_| plan.revert.is_some()) {
         stop::without_outcome(context, observed).await?;
         return Ok(Action::requeue(delay));
     }

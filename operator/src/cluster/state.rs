@@ -8,7 +8,7 @@ pub(crate) use self::timers::Timers;
 use super::cache::Cache;
 use super::desired::PodDefaults;
 use crate::k8s::error::named;
-use crate::runtime::concurrency::Turns;
+use crate::runtime::concurrency::ConcurrencyLimits;
 use crate::runtime::context::Context;
 use crate::runtime::per_object::PerObject;
 
@@ -18,7 +18,7 @@ mod timers;
 pub(crate) struct ControllerState {
     pub(crate) context: Arc<Context>,
     pub(crate) cache: Arc<Cache>,
-    pub(crate) turns: Turns,
+    pub(crate) limits: ConcurrencyLimits,
     /// By `namespace/name` of the EtcdCluster.
     timers: PerObject<Timers>,
 }
@@ -29,7 +29,7 @@ impl ControllerState {
         Self {
             context,
             cache: Arc::default(),
-            turns: Turns::default(),
+            limits: ConcurrencyLimits::default(),
             timers: PerObject::default(),
         }
     }

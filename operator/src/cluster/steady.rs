@@ -11,13 +11,13 @@ use kube::ResourceExt;
 use muster_api::Names;
 
 use crate::cluster::apply::Applied;
-use crate::cluster::build::fingerprint::Versions;
+use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::build::prepared::prepare;
-use crate::cluster::cache::SeenCluster;
+use crate::cluster::cache::CachedCluster;
 use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequisites, certificates};
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::requeue::while_unready;
-use crate::cluster::plan::retain::Release;
+use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::plan::{Plan, plan};
 use crate::cluster::spec;
 use crate::cluster::status::health::HealthInput;
@@ -29,25 +29,25 @@ use crate::pki::CertificateState;
 mod tests;
 
 /// True if a reconciliation would do nothing.
-pub(crate) fn at_rest(seen: SeenCluster, defaults: PodDefaults<'_>, now: Timestamp) -> bool {
-    let cluster = match decode::read(seen.cluster) {
+pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: Timestamp) -> bool {
+    let cluster = match decode::read(cached.cluster) {
         Ok(cluster) => cluster,
         Err(unreadable) => return is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now))),
     };
-    if format_v1::hides_pods(&seen.set) {
+    if format_v1::hides_pods(&cached.set) {
         return false;
     }
     let observed = ObservedCluster {
-        legacy_selector: format_v1::has_selector(&seen.set, &Names::new(cluster.name_any())),
+        legacy_selector: format_v1::has_selector(&cached.set, &Names::new(cluster.name_any())),
         cluster,
-        set: Some(seen.set),
-        record: Some(seen.record),
-        pods: seen.pods,
-        claims: seen.claims,
+        set: Some(cached.set),
+        record: Some(cached.record),
+        pods: cached.pods,
+        pvcs: cached.pvcs,
         revision: None,
         obstacles: BTreeMap::new(),
     };
-    if !Release::plan(&observed).is_empty() {
+    if !RetainPlan::plan(&observed).is_empty() {
         return false;
     }
     let published = observed.published();
@@ -67,7 +67,7 @@ pub(crate) fn at_rest(seen: SeenCluster, defaults: PodDefaults<'_>, now: Timesta
     let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);
     let plan = plan(&observed, &published, &desired);
     // The watches do not show how large volumes are.
-    let Some(plan) = plan.ok().filter(|plan| !plan.growth.is_open) else {
+    let Some(plan) = plan.ok().filter(|plan| !plan.expansion.is_open) else {
         return false;
     };
     if desired.spec.paused {
@@ -79,11 +79,11 @@ pub(crate) fn at_rest(seen: SeenCluster, defaults: PodDefaults<'_>, now: Timesta
         || (desired.spec.awaits_auth(&published) && plan.size.size > 0)
         || managed_fields::given_up(owners).is_some()
         || !changes_nothing(&plan)
-        || !knows_claims(&observed, &desired)
+        || !knows_pvcs(&observed, &desired)
     {
         return false;
     }
-    let Some(applied) = unchanged(&observed, &desired, &plan, seen.dependents) else {
+    let Some(applied) = unchanged(&observed, &desired, &plan, cached.dependents) else {
         return false;
     };
     let health = HealthInput::new(&desired, &observed, &published, &plan, Some(applied.set()));
@@ -93,21 +93,21 @@ pub(crate) fn at_rest(seen: SeenCluster, defaults: PodDefaults<'_>, now: Timesta
 /// True if the plan has no write beside those of the objects.
 fn changes_nothing(plan: &Plan) -> bool {
     let cleanup = &plan.cleanup;
-    let removes = !cleanup.claims.is_empty() || !cleanup.seats.is_empty();
-    plan.size.adopt.is_none() && plan.rollout.evict.is_none() && plan.claims.is_empty() && !removes
+    let removes = !cleanup.pvcs.is_empty() || !cleanup.seats.is_empty();
+    plan.size.adopt.is_none() && plan.rollout.evict.is_none() && plan.pvcs.is_empty() && !removes
 }
 
 /// True if the claim of every ready pod is known: the watch does not show one that has no labels yet.
-fn knows_claims(observed: &ObservedCluster, desired: &DesiredCluster) -> bool {
-    let known = |seat| observed.claims.iter().any(|claim| claim.seat == seat);
-    desired.spec.claim.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))
+fn knows_pvcs(observed: &ObservedCluster, desired: &DesiredCluster) -> bool {
+    let known = |seat| observed.pvcs.iter().any(|pvc| pvc.seat == seat);
+    desired.spec.pvc.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))
 }
 
 fn unchanged(
     observed: &ObservedCluster,
     desired: &DesiredCluster,
     plan: &Plan,
-    dependents: Versions,
+    dependents: DependentVersions,
 ) -> Option<Applied> {
     Applied::unchanged(prepare(desired, observed, plan, Some(dependents)))
 }

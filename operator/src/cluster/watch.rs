@@ -29,10 +29,10 @@ use tokio::task::{JoinSet, yield_now};
 
 use crate::cluster::cache::ClusterKey;
 use crate::cluster::cache::feed::{Feed, key};
-use crate::cluster::cache::part::Part;
+use crate::cluster::cache::part::CachedKind;
 use crate::cluster::state::ControllerState;
 use crate::k8s::error::named;
-use crate::k8s::lenient::{self, Readable};
+use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};
 
 mod new_specs;
@@ -41,7 +41,7 @@ mod new_specs;
 const LONGEST_WAIT: Duration = Duration::from_secs(15);
 
 /// The watches of one term.
-pub(crate) struct Sources {
+pub(crate) struct Watches {
     client: Client,
     /// The only namespace, if not all.
     namespace: Option<String>,
@@ -52,7 +52,7 @@ pub(crate) struct Sources {
     listing: Arc<Mutex<()>>,
 }
 
-impl Sources {
+impl Watches {
     pub(crate) fn new(client: Client, namespace: Option<&str>, state: Arc<ControllerState>) -> Self {
         Self {
             client,
@@ -66,7 +66,7 @@ impl Sources {
     /// The EtcdClusters that are to be looked at. Whole ones go to the store, and the names of all to `queue`.
     pub(crate) fn clusters(&self, mut queue: Writer<ClusterKey>) -> impl Stream<Item = ClusterKey> + Send + use<> {
         let kind = ApiResource::erase::<EtcdCluster>(&());
-        let api: Api<Readable<DynamicObject>> = match &self.namespace {
+        let api: Api<Lenient<DynamicObject>> = match &self.namespace {
             Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &kind),
             None => Api::all_with(self.client.clone(), &kind),
         };
@@ -77,11 +77,11 @@ impl Sources {
         let meanwhile = stream::iter([meanwhile]).flatten();
         let meanwhile = meanwhile.map(|cluster| (Event::Apply(key(&cluster)), true));
         let all = self.names(api).map(|event| (event, false));
-        let watched = self.state.cache.clone();
+        let cache = self.state.cache.clone();
         stream::select(all, meanwhile).filter_map(move |(event, changed)| {
             queue.apply_watcher_event(&event);
             // All clusters are looked at when the watches have brought everything. Until then only who waits for the operator is.
-            let is_due = |cluster| changed || watched.has_begun() || watched.has_changed(&named(cluster));
+            let is_due = |cluster| changed || cache.has_begun() || cache.has_changed(&named(cluster));
             future::ready(match &event {
                 Event::Apply(cluster) if is_due(cluster) => Some(cluster.clone()),
                 _ => None,
@@ -90,7 +90,7 @@ impl Sources {
     }
 
     /// Watches the EtcdClusters for the store; returns what that says of their names.
-    fn names(&self, api: Api<Readable<DynamicObject>>) -> impl Stream<Item = Event<ClusterKey>> + Send + use<> {
+    fn names(&self, api: Api<Lenient<DynamicObject>>) -> impl Stream<Item = Event<ClusterKey>> + Send + use<> {
         let mut feed = Feed::new(&self.state.cache);
         let (state, listed) = (self.state.clone(), self.listed.clone());
         let names = events(api, watcher::Config::default()).flat_map(move |event| {
@@ -126,9 +126,9 @@ impl Sources {
     /// The work of one watch.
     fn changes<K>(&self, changes: mpsc::UnboundedSender<ObjectRef<ClusterKey>>) -> impl Future<Output = ()> + use<K>
     where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Part + Kind,
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + CachedKind + Kind,
     {
-        let api: Api<Readable<K>> = match &self.namespace {
+        let api: Api<Lenient<K>> = match &self.namespace {
             Some(namespace) => Api::namespaced(self.client.clone(), namespace),
             None => Api::all(self.client.clone()),
         };
@@ -173,12 +173,12 @@ where
 
 /// Notes that a watch has failed. If that lasts, the clusters are looked after without it.
 fn note_failure(state: &ControllerState, error: &watcher::Error) {
-    let (watched, now) = (&state.cache, Instant::now());
-    if watched.watches.failed(error.to_string(), now) {
+    let (cache, now) = (&state.cache, Instant::now());
+    if cache.watches.failed(error.to_string(), now) {
         tracing::warn!(%error, "a watch failed and starts again");
     }
-    if watched.watches.problem(now).is_some() {
-        watched.begin();
+    if cache.watches.problem(now).is_some() {
+        cache.begin();
     }
 }
 
@@ -232,7 +232,7 @@ mod tests {
             }
         });
         let (queue, writer) = kube::runtime::reflector::store();
-        let clusters = Sources::new(client, None, state).clusters(writer);
+        let clusters = Watches::new(client, None, state).clusters(writer);
         let due = clusters
             .take_until(tokio::time::sleep(Duration::from_millis(500)))
             .map(|cluster| named(&cluster));

@@ -11,7 +11,7 @@ use super::{manifest, yaml};
 use crate::cli::NewCertificates;
 use crate::cluster::build::metadata;
 use crate::cluster::spec;
-use crate::pki::{Data, Request, Running, Secrets, advance};
+use crate::pki::{Data, PodTrust, Request, Secrets, advance};
 
 /// Returns the manifest.
 ///
@@ -31,7 +31,14 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
     let cluster = spec::validate(&object, &object.spec)?;
     let plan = cluster.tls.as_ref().ok_or_else(|| anyhow::anyhow!("no TLS"))?;
     let request = Request::new(&cluster.names, &wanted.namespace, &wanted.cluster_domain, plan);
-    let made = advance(&Secrets::default(), &request, &Running::Nothing, None, Timestamp::now())?.secrets;
+    let made = advance(
+        &Secrets::default(),
+        &request,
+        &PodTrust::Nothing,
+        None,
+        Timestamp::now(),
+    )?
+    .secrets;
     let secret = |name: String, data: &Data| {
         let bytes = data
             .iter()

@@ -157,7 +157,7 @@ fn labels_legacy_record() -> String {
     )
 }
 
-/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::cluster::observe::format_v1::is_claim`].
+/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::cluster::observe::format_v1::is_pvc`].
 fn is_legacy_claim() -> String {
     let labels = "oldObject.metadata.labels";
     format!(
@@ -222,13 +222,13 @@ fn of_new_claims() -> ValidatingAdmissionPolicy {
             "the operator creates only volume claims for new and empty volumes",
         ),
     ];
-    let claims = of("", &["persistentvolumeclaims"], &["CREATE"]);
-    policy("new-claims", vec![claims], validations)
+    let pvcs = of("", &["persistentvolumeclaims"], &["CREATE"]);
+    policy("new-claims", vec![pvcs], validations)
 }
 
 /// The StatefulSet's volume claims, which the operator marks, and deletes by this mark.
 fn of_claims() -> ValidatingAdmissionPolicy {
-    let claims = of("", &["persistentvolumeclaims"], &["UPDATE", "DELETE"]);
+    let pvcs = of("", &["persistentvolumeclaims"], &["UPDATE", "DELETE"]);
     let same = CLAIM_FIELDS.map(|field| same(&format!("spec.{field}")));
     let validations = vec![
         validation(
@@ -248,7 +248,7 @@ fn of_claims() -> ValidatingAdmissionPolicy {
             format!("the operator deletes only volume claims that a cluster has used: {CLAIM_CLUSTER} is missing"),
         ),
     ];
-    policy("claims", vec![claims], validations)
+    policy("claims", vec![pvcs], validations)
 }
 
 /// An eviction says nothing of the pod but its name.

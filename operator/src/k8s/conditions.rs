@@ -80,19 +80,19 @@ const TYPES: &[&str] = &[
 
 /// A condition without its sentence, as the metrics count it. Every word is of a fixed list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Told {
+pub(crate) struct ConditionKey {
     pub(crate) condition: &'static str,
     pub(crate) status: &'static str,
     pub(crate) reason: &'static str,
 }
 
 /// The conditions of a stored status, as far as this release knows them.
-pub(crate) fn told(status: &Value) -> Vec<Told> {
+pub(crate) fn told(status: &Value) -> Vec<ConditionKey> {
     let known = |words: &[&'static str], word: &Value| words.iter().copied().find(|known| word == known);
     let conditions = status["conditions"].as_array();
     let told = conditions.into_iter().flatten().filter_map(|condition| {
         let reason = Reason::ALL.iter().find(|reason| condition["reason"] == reason.name());
-        Some(Told {
+        Some(ConditionKey {
             condition: known(TYPES, &condition["type"])?,
             status: known(&["True", "False", "Unknown"], &condition["status"])?,
             reason: reason.unwrap_or(&Reason::Unknown).name(),

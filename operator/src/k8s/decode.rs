@@ -13,13 +13,13 @@ use muster_api::status::EtcdClusterStatus;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 
 #[cfg(test)]
 mod tests;
 
 /// The EtcdClusters of a namespace, not decoded.
-pub(crate) fn clusters(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>> {
+pub(crate) fn clusters(client: &Client, namespace: &str) -> Api<Lenient<DynamicObject>> {
     Api::namespaced_with(client.clone(), namespace, &ApiResource::erase::<EtcdCluster>(&()))
 }
 
@@ -89,7 +89,7 @@ pub(crate) fn decode<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T
 }
 
 /// The stored objects of a kind of our own: none is decoded before it is looked at.
-pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Readable<DynamicObject>>
+pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Lenient<DynamicObject>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
 {

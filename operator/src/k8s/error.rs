@@ -10,12 +10,12 @@ use crate::k8s::ownership::Blocked;
 /// A step that failed. All of them are tried again.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ReconcileError {
-    #[error("cannot read the {what}: {}", said(source))]
+    #[error("cannot read the {what}: {}", error_message(source))]
     Read {
         what: &'static str,
         source: Box<kube::Error>,
     },
-    #[error("cannot {what}: {}", said(source))]
+    #[error("cannot {what}: {}", error_message(source))]
     Write { what: String, source: Box<kube::Error> },
     #[error(transparent)]
     Blocked(#[from] Blocked),
@@ -78,7 +78,7 @@ impl ReconcileError {
     }
 
     /// True if trying again does not help before somebody has changed something.
-    pub(crate) fn needs_person(&self) -> bool {
+    pub(crate) fn needs_user(&self) -> bool {
         matches!(self, Self::Blocked(_) | Self::NoPassword(_)) || self.refused().is_some()
     }
 
@@ -102,7 +102,7 @@ impl ReconcileError {
 }
 
 /// The text of an error for a person: the API server's own words, if it answered.
-pub(crate) fn said(error: &kube::Error) -> String {
+pub(crate) fn error_message(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) => status.message.clone(),
         other => other.to_string(),

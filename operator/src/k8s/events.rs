@@ -10,7 +10,7 @@ use kube::{Client, Resource, ResourceExt};
 use muster_api::cluster::EtcdCluster;
 use muster_api::reasons::{Place, Reason};
 
-use crate::k8s::error::said;
+use crate::k8s::error::error_message;
 
 /// Time in which the same Event is sent a few times at most: a field that somebody changes there and back all the time,
 /// and a pod that is ready now and then, would fill the API server's store.
@@ -76,7 +76,7 @@ impl EventRecorder {
                 continue;
             }
             if let Err(error) = recorder().publish(event, &cluster.object_ref(&())).await {
-                tracing::debug!(error = said(&error), "cannot publish an event");
+                tracing::debug!(error = error_message(&error), "cannot publish an event");
             }
         }
     }

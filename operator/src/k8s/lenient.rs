@@ -18,9 +18,9 @@ use serde_path_to_error::{Path, Segment};
 /// An object without the fields that cannot be decoded.
 #[derive(Debug, Clone, Serialize)]
 #[serde(transparent)]
-pub(crate) struct Readable<K>(pub(crate) K);
+pub(crate) struct Lenient<K>(pub(crate) K);
 
-impl<K> Readable<K> {
+impl<K> Lenient<K> {
     /// The object.
     pub(crate) fn into_inner(self) -> K {
         self.0
@@ -28,7 +28,7 @@ impl<K> Readable<K> {
 }
 
 /// The event of a watch, with the object itself.
-pub(crate) fn event<K>(event: Event<Readable<K>>) -> Event<K> {
+pub(crate) fn event<K>(event: Event<Lenient<K>>) -> Event<K> {
     match event {
         Event::Init => Event::Init,
         Event::InitApply(object) => Event::InitApply(object.0),
@@ -38,7 +38,7 @@ pub(crate) fn event<K>(event: Event<Readable<K>>) -> Event<K> {
     }
 }
 
-impl<'de, K: DeserializeOwned> Deserialize<'de> for Readable<K> {
+impl<'de, K: DeserializeOwned> Deserialize<'de> for Lenient<K> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = Box::<RawValue>::deserialize(deserializer)?;
         match read(text.get()) {
@@ -112,7 +112,7 @@ fn remove(stored: &mut Value, path: &Path) -> bool {
     }
 }
 
-impl<K: Resource> Resource for Readable<K> {
+impl<K: Resource> Resource for Lenient<K> {
     type DynamicType = K::DynamicType;
     type Scope = K::Scope;
 
@@ -167,7 +167,7 @@ mod tests {
             serde_json::from_value::<K>(stored.clone()).is_err(),
             "it can be read as it is"
         );
-        serde_json::from_value::<Readable<K>>(stored).unwrap().0
+        serde_json::from_value::<Lenient<K>>(stored).unwrap().0
     }
 
     #[test]
@@ -185,8 +185,8 @@ mod tests {
 
         let record: ConfigMap = read(json!({ "metadata": metadata(), "data": { "phase": "formed" } }));
         assert_eq!(record.data.unwrap()["phase"], "formed");
-        let claim: PartialObjectMeta<ConfigMap> = read(json!({ "metadata": metadata() }));
-        assert_eq!(claim.metadata.uid.as_deref(), Some("u"));
+        let pvc: PartialObjectMeta<ConfigMap> = read(json!({ "metadata": metadata() }));
+        assert_eq!(pvc.metadata.uid.as_deref(), Some("u"));
     }
 
     #[test]
@@ -209,17 +209,17 @@ mod tests {
         let fields = format!("{}{{}}{}", r#"{"f:x":"#.repeat(5_000), "}".repeat(5_000));
         let metadata = format!(r#"{{"name":"db","managedFields":[{{"manager":"m","fieldsV1":{fields}}}]}}"#);
         let list = format!(r#"{{"metadata":{{}},"items":[{{"metadata":{metadata},"spec":{{"size":3}}}}]}}"#);
-        let list: ObjectList<Readable<DynamicObject>> = serde_json::from_str(&list).unwrap();
+        let list: ObjectList<Lenient<DynamicObject>> = serde_json::from_str(&list).unwrap();
         assert_eq!(list.items[0].0.data["spec"]["size"], 3);
         let event = format!(r#"{{"type":"ADDED","object":{{"metadata":{metadata},"spec":{{"size":3}}}}}}"#);
-        let event: WatchEvent<Readable<DynamicObject>> = serde_json::from_str(&event).unwrap();
+        let event: WatchEvent<Lenient<DynamicObject>> = serde_json::from_str(&event).unwrap();
         assert!(matches!(event, WatchEvent::Added(object) if object.0.metadata.name.as_deref() == Some("db")));
     }
 
     #[test]
     fn only_the_metadata_is_asked_for_where_nothing_else_is_read() {
-        assert!(Readable::<PartialObjectMeta<Pod>>::metadata_api());
-        assert!(!Readable::<Pod>::metadata_api());
+        assert!(Lenient::<PartialObjectMeta<Pod>>::metadata_api());
+        assert!(!Lenient::<Pod>::metadata_api());
     }
 
     #[test]
@@ -228,8 +228,8 @@ mod tests {
             "apiVersion": "v1", "kind": "PodList", "metadata": {},
             "items": [{ "metadata": { "name": "a" } }, { "metadata": metadata() }],
         });
-        let list: ObjectList<Readable<Pod>> = serde_json::from_value(list).unwrap();
+        let list: ObjectList<Lenient<Pod>> = serde_json::from_value(list).unwrap();
         assert_eq!(list.items.len(), 2);
-        assert!(serde_json::from_value::<Readable<Pod>>(json!("?")).is_err());
+        assert!(serde_json::from_value::<Lenient<Pod>>(json!("?")).is_err());
     }
 }

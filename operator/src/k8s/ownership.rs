@@ -17,7 +17,7 @@ use muster_api::names::{CLUSTER_LABEL, Names};
 
 /// The EtcdCluster on whose behalf objects are looked at.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Claimant<'a> {
+pub(crate) struct ClusterIdentity<'a> {
     pub(crate) name: &'a str,
     pub(crate) uid: &'a str,
 }
@@ -56,7 +56,7 @@ impl Blocked {
     }
 }
 
-impl Claimant<'_> {
+impl ClusterIdentity<'_> {
     /// True of an owner that was deleted: no two EtcdClusters have one name at a time.
     pub(crate) fn succeeds(self, owner: &OwnerReference) -> bool {
         is_etcd_cluster(owner) && owner.name == self.name && owner.uid != self.uid
@@ -67,7 +67,7 @@ impl Claimant<'_> {
 ///
 /// # Errors
 /// The object belongs to somebody else, or is being deleted.
-pub(crate) fn check(kind: &'static str, metadata: &ObjectMeta, cluster: Claimant<'_>) -> Result<(), Blocked> {
+pub(crate) fn check(kind: &'static str, metadata: &ObjectMeta, cluster: ClusterIdentity<'_>) -> Result<(), Blocked> {
     let name = metadata.name.clone().unwrap_or_default();
     let advice = match controller(metadata) {
         Some(owner) if cluster.succeeds(owner) => return Err(Blocked::Predecessor { kind, name }),
@@ -122,7 +122,7 @@ mod tests {
 
     use super::*;
 
-    const DB: Claimant<'_> = Claimant { name: "db", uid: "1" };
+    const DB: ClusterIdentity<'_> = ClusterIdentity { name: "db", uid: "1" };
 
     fn owned_by(kind: &str, name: &str, uid: &str) -> ObjectMeta {
         let owner = OwnerReference {

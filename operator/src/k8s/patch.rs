@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 
 /// Server-side apply of one writer's part of an EtcdCluster's status.
 pub(crate) async fn apply_status(
@@ -22,7 +22,7 @@ pub(crate) async fn apply_status(
     let parameters = PatchParams::apply(manager).force();
     let (name, patch) = (cluster.name_any(), Patch::Apply(patch));
     let written = api.patch_status(&name, &parameters, &patch).await;
-    written.map(Readable::into_inner)
+    written.map(Lenient::into_inner)
 }
 
 /// The parameters of a merge patch in the operator's name.
@@ -53,13 +53,13 @@ pub(crate) fn as_operator() -> PostParams {
 
 /// Creates a Job. One that is there already is looked at next.
 pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Result<(), ReconcileError> {
-    let jobs: Api<Readable<Job>> = Api::namespaced(client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(client.clone(), namespace);
     let parameters = PostParams {
         field_manager: Some(OPERATOR_MANAGER.into()),
         ..PostParams::default()
     };
     let what = format!("create Job {}", job.name_any());
-    match jobs.create(&parameters, &Readable(job)).await {
+    match jobs.create(&parameters, &Lenient(job)).await {
         Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),
         created => created.map(drop).map_err(ReconcileError::writing(what)),
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIGroupList;
 use kube::Client;
 
-use crate::k8s::error::said;
+use crate::k8s::error::error_message;
 
 /// The API group of OpenShift's security context constraints.
 const CONSTRAINTS: &str = "security.openshift.io";
@@ -42,7 +42,7 @@ impl Platform {
         loop {
             match tokio::time::timeout(TIMEOUT, Self::look(client)).await {
                 Ok(Ok(platform)) => return platform,
-                Ok(Err(error)) => tracing::warn!(error = said(&error), "the API server does not answer yet"),
+                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "the API server does not answer yet"),
                 Err(_) => tracing::warn!("the API server does not answer in time yet"),
             }
             tokio::time::sleep(RETRY_PERIOD).await;

@@ -29,15 +29,15 @@ pub(crate) const PAGE: u32 = 25;
 
 /// The turns of large answers.
 #[derive(Debug, Clone)]
-pub(crate) struct Answers(Arc<Semaphore>);
+pub(crate) struct ResponseLimits(Arc<Semaphore>);
 
-impl Default for Answers {
+impl Default for ResponseLimits {
     fn default() -> Self {
         Self(Arc::new(Semaphore::new(1)))
     }
 }
 
-impl Answers {
+impl ResponseLimits {
     /// Makes a client whose large answers take turns.
     ///
     /// # Errors
@@ -150,7 +150,7 @@ mod tests {
 
     type Server = Handle<Request<kube::client::Body>, Response<kube::client::Body>>;
 
-    fn api_server(answers: &Answers) -> (Api<ConfigMap>, Server) {
+    fn api_server(answers: &ResponseLimits) -> (Api<ConfigMap>, Server) {
         let (service, server) = pair();
         let client = answers.wrap(ClientBuilder::new(service, "ns"));
         (Api::namespaced(client, "ns"), server)
@@ -168,7 +168,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_page_of_large_objects_is_read_again_object_by_object() {
-        let (api, mut server) = api_server(&Answers::default());
+        let (api, mut server) = api_server(&ResponseLimits::default());
         let serving = async {
             let first = answer(&mut server, &["a", "b"], LONGEST / 2, "").await;
             let second = answer(&mut server, &["a"], LONGEST / 2, "b").await;
@@ -188,7 +188,7 @@ mod tests {
 
     #[tokio::test]
     async fn large_answers_are_received_one_at_a_time_and_small_ones_at_once() {
-        let turns = Answers::default().0;
+        let turns = ResponseLimits::default().0;
         let receive = |lengths: &[usize]| {
             let frames: Vec<_> = lengths.iter().map(|length| vec![b'x'; *length]).collect();
             let frames = frames

@@ -19,7 +19,7 @@ pub(crate) fn digest(value: &impl Serialize) -> String {
 
 /// The value of [`POD_TEMPLATE`] for a StatefulSet that the operator has just written; none if it is noted, or if the
 /// StatefulSet is not an operator's.
-pub(crate) fn to_note(set: &StatefulSet) -> Option<String> {
+pub(crate) fn to_record(set: &StatefulSet) -> Option<String> {
     let plan = set.annotations().get(POD_PLAN)?;
     let note = format!("{plan}.{}", of_template(&set.spec.as_ref()?.template));
     (set.annotations().get(POD_TEMPLATE) != Some(&note)).then_some(note)
@@ -96,9 +96,9 @@ mod tests {
     /// The StatefulSet after the operator has noted its template, with another template.
     fn noted(then: Value) -> StatefulSet {
         let mut set = set(template("etcd:1"));
-        let note = to_note(&set).unwrap();
+        let note = to_record(&set).unwrap();
         set.annotations_mut().insert(POD_TEMPLATE.into(), note);
-        assert_eq!((to_note(&set), changed_from(&set)), (None, None));
+        assert_eq!((to_record(&set), changed_from(&set)), (None, None));
         set.spec.as_mut().unwrap().template = serde_json::from_value(then).unwrap();
         set
     }
@@ -119,13 +119,13 @@ mod tests {
         let mut next = noted(template("etcd:2"));
         next.annotations_mut().insert(POD_PLAN.into(), "bb".into());
         assert_eq!(changed_from(&next), None);
-        assert!(to_note(&next).is_some());
+        assert!(to_record(&next).is_some());
     }
 
     /// After an upgrade of the operator, another digest would look like a hand edit of every StatefulSet, and pods might be
     /// replaced. If it has to change, the annotation needs another name.
     #[test]
     fn the_digest_is_the_same_in_every_release() {
-        assert_eq!(to_note(&set(template("etcd:1"))).unwrap(), "aa.56c1064964dd67fb");
+        assert_eq!(to_record(&set(template("etcd:1"))).unwrap(), "aa.56c1064964dd67fb");
     }
 }

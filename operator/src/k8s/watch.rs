@@ -15,9 +15,9 @@ use crate::k8s::response_limits::{PAGE, is_too_long};
 /// The pause of a watch that failed so many times in a row. It grows late and little: with the usual pauses, which grow
 /// to half a minute and more, the operator saw nothing for four minutes after ten seconds without API server.
 #[derive(Debug, Default)]
-pub(crate) struct Pause(u32);
+pub(crate) struct WatchBackoff(u32);
 
-impl Iterator for Pause {
+impl Iterator for WatchBackoff {
     type Item = Duration;
 
     fn next(&mut self) -> Option<Duration> {
@@ -27,7 +27,7 @@ impl Iterator for Pause {
     }
 }
 
-impl Backoff for Pause {
+impl Backoff for WatchBackoff {
     fn reset(&mut self) {
         self.0 = 0;
     }
@@ -55,7 +55,7 @@ where
     let pages = watcher(api.clone(), scope.clone().page_size(PAGE))
         .take_while(|event| future::ready(!event.as_ref().is_err_and(|error| is_too_long(error))));
     let single = watcher(api, scope.page_size(1));
-    stream.chain(pages).chain(single).backoff(Pause::default())
+    stream.chain(pages).chain(single).backoff(WatchBackoff::default())
 }
 
 /// True if the API server does not send lists object by object. `streamed` tells if it has done so before.
@@ -78,13 +78,13 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::k8s::lenient::Readable;
+    use crate::k8s::lenient::Lenient;
 
     /// Watches ConfigMaps of an API server that gives these answers; returns the events of the first list, and the
     /// requests.
     async fn first_list(answers: Vec<Value>) -> (Vec<String>, Vec<String>) {
         let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
-        let api: Api<Readable<ConfigMap>> = Api::all(Client::new(service, "ns"));
+        let api: Api<Lenient<ConfigMap>> = Api::all(Client::new(service, "ns"));
         let mut requests = Vec::new();
         let answering = async {
             for answer in answers {

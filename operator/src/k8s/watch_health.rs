@@ -13,7 +13,7 @@ const AGAIN: Duration = Duration::from_secs(60);
 
 /// The failures of watches that follow one another.
 #[derive(Debug, Default)]
-pub(crate) struct Watches {
+pub(crate) struct WatchHealth {
     failing: Mutex<Option<Failing>>,
 }
 
@@ -25,7 +25,7 @@ struct Failing {
     words: String,
 }
 
-impl Watches {
+impl WatchHealth {
     /// Notes that a watch has failed, and the words of the failure; returns true if somebody should be told.
     pub(crate) fn failed(&self, words: String, now: Instant) -> bool {
         let mut failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn a_failure_that_lasts_is_told_in_its_own_words() {
-        let (watches, start) = (Watches::default(), Instant::now());
+        let (watches, start) = (WatchHealth::default(), Instant::now());
         for seconds in 0..=20 {
             watches.failed(format!("no {seconds}"), after(start, seconds));
         }
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn a_short_outage_is_none() {
-        let (watches, start) = (Watches::default(), Instant::now());
+        let (watches, start) = (WatchHealth::default(), Instant::now());
         for seconds in 0..10 {
             watches.failed("no".into(), after(start, seconds));
         }
@@ -87,7 +87,7 @@ mod tests {
 
     #[test]
     fn two_failures_that_lie_far_apart_are_not_one() {
-        let (watches, start) = (Watches::default(), Instant::now());
+        let (watches, start) = (WatchHealth::default(), Instant::now());
         watches.failed("no".into(), start);
         watches.failed("no".into(), after(start, 3_600));
         assert_eq!(watches.problem(after(start, 3_600)), None);
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn what_has_stopped_to_fail_works_again() {
-        let (watches, start) = (Watches::default(), Instant::now());
+        let (watches, start) = (WatchHealth::default(), Instant::now());
         for seconds in 0..=20 {
             watches.failed("no".into(), after(start, seconds));
         }
@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_failure_that_lasts_is_told_once_a_minute() {
-        let (watches, start) = (Watches::default(), Instant::now());
+        let (watches, start) = (WatchHealth::default(), Instant::now());
         let told = (0..=130).filter(|seconds| watches.failed("no".into(), after(start, *seconds)));
         assert_eq!(told.collect::<Vec<_>>(), [0, 60, 120]);
     }

@@ -16,7 +16,7 @@ use muster_api::names::Certificate;
 use muster_api::tls::RotationHold;
 
 use super::progress::{Rotation, RotationStep};
-use super::rotation::{AuthorityId, Leaf, PAUSE, Pods, grace, is_mounted, later};
+use super::rotation::{CaId, Leaf, PAUSE, Pods, grace, is_mounted, later};
 
 /// The longest pause between two looks at what others keep.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
@@ -28,16 +28,16 @@ pub(super) const MOST_TRUSTED: usize = 16;
 pub(super) struct Offer {
     pub(super) leaf: Leaf,
     /// The authorities that are to be trusted with it.
-    pub(super) authorities: BTreeSet<AuthorityId>,
+    pub(super) authorities: BTreeSet<CaId>,
     /// True if it is the one that the cluster has.
     pub(super) taken: bool,
 }
 
 /// The cluster's certificates, and those that others have made.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Shelf {
+pub(super) struct ExternalInventory {
     /// The authorities that the cluster's Secrets name.
-    pub(super) trusted: BTreeSet<AuthorityId>,
+    pub(super) trusted: BTreeSet<CaId>,
     /// The certificates in the cluster's Secrets that are of use.
     pub(super) present: BTreeMap<Certificate, Leaf>,
     pub(super) offers: BTreeMap<Certificate, Offer>,
@@ -62,7 +62,7 @@ pub(super) enum Trust {
 
 /// The next step.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Exchange {
+pub(super) struct ExternalStep {
     pub(super) trust: Trust,
     /// The offers that become the cluster's certificates.
     pub(super) take: Vec<Certificate>,
@@ -73,35 +73,35 @@ pub(super) struct Exchange {
 }
 
 /// Decides the next step. `life` is that of new certificates.
-pub(super) fn decide(shelf: &Shelf, life: Duration, now: Timestamp) -> Exchange {
-    let offered: BTreeSet<_> = shelf.offers.values().flat_map(|offer| &offer.authorities).collect();
-    let only_offered = shelf.trusted.iter().all(|known| offered.contains(known));
-    let known = offered.iter().all(|id| shelf.trusted.contains(*id));
-    let open: Vec<_> = shelf.offers.iter().filter(|(_, offer)| !offer.taken).collect();
+pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timestamp) -> ExternalStep {
+    let offered: BTreeSet<_> = inventory.offers.values().flat_map(|offer| &offer.authorities).collect();
+    let only_offered = inventory.trusted.iter().all(|known| offered.contains(known));
+    let known = offered.iter().all(|id| inventory.trusted.contains(*id));
+    let open: Vec<_> = inventory.offers.iter().filter(|(_, offer)| !offer.taken).collect();
     let pause = (life / 24).clamp(PAUSE, LONGEST_PAUSE);
-    let mut step = Exchange {
+    let mut step = ExternalStep {
         trust: Trust::Keep,
         take: Vec::new(),
         look: later(now, pause),
         stuck: Vec::new(),
     };
-    let signing = shelf.signing(life, now);
-    if shelf.pods == Pods::None && !signing.is_some_and(|signing| signing.held) {
+    let signing = inventory.signing(life, now);
+    if inventory.pods == Pods::None && !signing.is_some_and(|signing| signing.held) {
         step.take = open.iter().map(|(certificate, _)| **certificate).collect();
-        step.trust = match (known && only_offered, shelf.complete) {
+        step.trust = match (known && only_offered, inventory.complete) {
             (true, _) => Trust::Keep,
-            (false, true) if shelf.hold.is_none() || shelf.present.is_empty() => Trust::Narrow,
+            (false, true) if inventory.hold.is_none() || inventory.present.is_empty() => Trust::Narrow,
             _ if known => Trust::Keep,
             _ => Trust::Widen,
         };
         return step;
     }
     // Clients get the same time for each change.
-    let noticed = signing.unwrap_or_else(|| shelf.retiring(life)).due();
+    let noticed = signing.unwrap_or_else(|| inventory.retiring(life)).due();
     for (certificate, offer) in &open {
-        let present = shelf.present.get(certificate).filter(|leaf| now < leaf.life.ends);
+        let present = inventory.present.get(certificate).filter(|leaf| now < leaf.life.ends);
         let accepted = present.is_some_and(|leaf| offer.follows(leaf));
-        let trusted = shelf.pods == Pods::Trust && !shelf.trusted.is_disjoint(&offer.leaf.signers);
+        let trusted = inventory.pods == Pods::Trust && !inventory.trusted.is_disjoint(&offer.leaf.signers);
         if accepted || (trusted && (present.is_none() || now >= noticed)) {
             step.take.push(**certificate);
         } else if present.is_none() && is_mounted(certificate) {
@@ -111,9 +111,9 @@ pub(super) fn decide(shelf: &Shelf, life: Duration, now: Timestamp) -> Exchange 
     if !known {
         step.trust = Trust::Widen;
     } else if step.take.is_empty() && !(open.is_empty() && only_offered) {
-        if open.is_empty() && shelf.complete && shelf.pods == Pods::Trust && now >= noticed {
+        if open.is_empty() && inventory.complete && inventory.pods == Pods::Trust && now >= noticed {
             step.trust = Trust::Narrow;
-        } else if shelf.pods == Pods::Trust && now < noticed {
+        } else if inventory.pods == Pods::Trust && now < noticed {
             step.look = step.look.min(noticed);
         } else {
             step.look = later(now, PAUSE);
@@ -123,12 +123,12 @@ pub(super) fn decide(shelf: &Shelf, life: Duration, now: Timestamp) -> Exchange 
 }
 
 /// The next step that can cut off clients, if the authority is changing.
-pub(super) fn progress(shelf: &Shelf, life: Duration, now: Timestamp) -> Option<Rotation> {
-    let is_offered = |id: &AuthorityId| shelf.offers.values().any(|offer| offer.authorities.contains(id));
-    let retires = shelf.complete && !shelf.trusted.iter().all(is_offered);
-    shelf
+pub(super) fn progress(inventory: &ExternalInventory, life: Duration, now: Timestamp) -> Option<Rotation> {
+    let is_offered = |id: &CaId| inventory.offers.values().any(|offer| offer.authorities.contains(id));
+    let retires = inventory.complete && !inventory.trusted.iter().all(is_offered);
+    inventory
         .signing(life, now)
-        .or_else(|| retires.then(|| shelf.retiring(life)))
+        .or_else(|| retires.then(|| inventory.retiring(life)))
 }
 
 impl Offer {
@@ -138,7 +138,7 @@ impl Offer {
     }
 }
 
-impl Shelf {
+impl ExternalInventory {
     /// The step at which offers of another authority replace valid certificates. A hold ends before the first of those expires.
     fn signing(&self, life: Duration, now: Timestamp) -> Option<Rotation> {
         let replaced = self.offers.iter().filter_map(|(certificate, offer)| {
@@ -165,7 +165,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::pki::rotation::Life;
+    use crate::pki::rotation::Validity;
 
     /// Life of a certificate.
     const LEAF: Duration = Duration::from_secs(3600);
@@ -174,16 +174,16 @@ mod tests {
     #[derive(Debug, Clone)]
     struct World {
         now: Timestamp,
-        shelf: Shelf,
+        inventory: ExternalInventory,
         pods: Vec<Pod>,
     }
 
     #[derive(Debug, Clone)]
     struct Pod {
         /// The authorities that etcd was started with.
-        trusts: BTreeSet<AuthorityId>,
+        trusts: BTreeSet<CaId>,
         /// The authorities by which the certificate that it shows is accepted.
-        shows: BTreeSet<AuthorityId>,
+        shows: BTreeSet<CaId>,
     }
 
     /// An event between two steps.
@@ -213,7 +213,7 @@ mod tests {
 
     impl World {
         fn new(pods: usize) -> Self {
-            let shelf = Shelf {
+            let inventory = ExternalInventory {
                 trusted: BTreeSet::new(),
                 present: BTreeMap::new(),
                 offers: BTreeMap::new(),
@@ -226,7 +226,7 @@ mod tests {
             let pods_to_be = pods;
             let mut world = Self {
                 now,
-                shelf,
+                inventory,
                 pods: Vec::new(),
             };
             (0..4).for_each(|which| world.happen(Event::Offer(which, 0, Named::Signer)));
@@ -237,24 +237,24 @@ mod tests {
         }
 
         fn fresh_pod(&self) -> Option<Pod> {
-            let leaf = self.shelf.present.get(&Certificate::Peer)?;
+            let leaf = self.inventory.present.get(&Certificate::Peer)?;
             Some(Pod {
-                trusts: self.shelf.trusted.clone(),
+                trusts: self.inventory.trusted.clone(),
                 shows: leaf.signers.clone(),
             })
         }
 
         /// Looks, and does what is decided, until there is nothing to do at the moment.
-        fn settle_steps(&mut self) -> Exchange {
+        fn settle_steps(&mut self) -> ExternalStep {
             loop {
-                let trusts = |pod: &Pod| pod.trusts == self.shelf.trusted;
-                self.shelf.pods = match self.pods.is_empty() {
+                let trusts = |pod: &Pod| pod.trusts == self.inventory.trusted;
+                self.inventory.pods = match self.pods.is_empty() {
                     true => Pods::None,
                     false if self.pods.iter().all(trusts) => Pods::Trust,
                     false => Pods::Behind,
                 };
-                self.shelf.complete = self.shelf.offers.len() == Certificate::ALL.len();
-                let mut seen = self.shelf.clone();
+                self.inventory.complete = self.inventory.offers.len() == Certificate::ALL.len();
+                let mut seen = self.inventory.clone();
                 for leaf in seen.present.values_mut() {
                     leaf.signers.retain(|signer| seen.trusted.contains(signer));
                 }
@@ -262,18 +262,22 @@ mod tests {
                 if step.trust == Trust::Keep && step.take.is_empty() {
                     return step;
                 }
-                self.shelf.changed = self.now;
-                let offered = self.shelf.offers.values().flat_map(|offer| offer.authorities.clone());
+                self.inventory.changed = self.now;
+                let offered = self
+                    .inventory
+                    .offers
+                    .values()
+                    .flat_map(|offer| offer.authorities.clone());
                 let offered: BTreeSet<_> = offered.collect();
                 match step.trust {
                     Trust::Keep => {}
-                    Trust::Widen => self.shelf.trusted.extend(offered),
-                    Trust::Narrow => self.shelf.trusted = offered,
+                    Trust::Widen => self.inventory.trusted.extend(offered),
+                    Trust::Narrow => self.inventory.trusted = offered,
                 }
                 for certificate in step.take {
-                    let offer = self.shelf.offers.get_mut(&certificate).unwrap();
+                    let offer = self.inventory.offers.get_mut(&certificate).unwrap();
                     offer.taken = true;
-                    self.shelf.present.insert(certificate, offer.leaf.clone());
+                    self.inventory.present.insert(certificate, offer.leaf.clone());
                 }
             }
         }
@@ -296,7 +300,7 @@ mod tests {
                     let certificate = Certificate::ALL[which % 4];
                     let signer = format!("authority {authority}");
                     let root = (authority > 0).then(|| "root".to_owned());
-                    let last = self.shelf.offers.get(&certificate);
+                    let last = self.inventory.offers.get(&certificate);
                     let authorities = match (named, &root) {
                         (Named::Root, Some(root)) => [root.clone()].into(),
                         (Named::Both, _) => {
@@ -306,7 +310,7 @@ mod tests {
                         _ => [signer.clone()].into(),
                     };
                     let signers = root.into_iter().chain([signer]).collect();
-                    let life = Life {
+                    let life = Validity {
                         begins: self.now,
                         ends: later(self.now, 1000 * LEAF),
                     };
@@ -316,15 +320,15 @@ mod tests {
                         leaf: Leaf { signers, life, exact },
                         taken: false,
                     };
-                    self.shelf.offers.insert(certificate, offer);
+                    self.inventory.offers.insert(certificate, offer);
                 }
                 Event::Withdraw(which) => {
-                    self.shelf.offers.remove(&Certificate::ALL[which % 4]);
+                    self.inventory.offers.remove(&Certificate::ALL[which % 4]);
                 }
                 Event::Lose(which) => {
                     let certificate = Certificate::ALL[which % 4];
-                    self.shelf.present.remove(&certificate);
-                    if let Some(offer) = self.shelf.offers.get_mut(&certificate) {
+                    self.inventory.present.remove(&certificate);
+                    if let Some(offer) = self.inventory.offers.get_mut(&certificate) {
                         offer.taken = false;
                     }
                 }
@@ -343,13 +347,16 @@ mod tests {
         let mut world = World::new(3);
         (0..4).for_each(|which| world.happen(Event::Offer(which, 9, Named::Signer)));
         let mut hour = |hold| {
-            world.shelf.hold = hold;
+            world.inventory.hold = hold;
             for _ in 0..6 {
                 world.settle_steps();
                 (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
                 world.happen(Event::Minutes(10));
             }
-            (world.pods[0].shows.contains("authority 9"), world.shelf.trusted.len())
+            (
+                world.pods[0].shows.contains("authority 9"),
+                world.inventory.trusted.len(),
+            )
         };
         assert_eq!(hour(Some(RotationHold::BeforeSigning)), (false, 2));
         assert_eq!(hour(Some(RotationHold::BeforeRetiring)), (true, 2));
@@ -403,8 +410,8 @@ mod tests {
                 world.happen(Event::Minutes(10));
             }
             let last = "authority 9".to_owned();
-            prop_assert!(world.shelf.present.values().all(|leaf| leaf.signers.contains(&last)), "{world:?}");
-            prop_assert_eq!(&world.shelf.trusted, &BTreeSet::from([last]));
+            prop_assert!(world.inventory.present.values().all(|leaf| leaf.signers.contains(&last)), "{world:?}");
+            prop_assert_eq!(&world.inventory.trusted, &BTreeSet::from([last]));
         }
     }
 }

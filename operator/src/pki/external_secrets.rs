@@ -9,10 +9,10 @@ use muster_api::names::{Certificate, OPERATOR_MANAGER};
 use muster_api::tls::trust_digest;
 use serde_json::Value;
 
-use super::external::{Exchange, MOST_TRUSTED, Offer, Shelf, Trust, decide};
+use super::external::{ExternalInventory, ExternalStep, MOST_TRUSTED, Offer, Trust, decide};
 use super::rotation::{PAUSE, Pods};
-use super::verify::{Flaw, Maker, Trusted};
-use super::{Advanced, CLOCKS, Data, FirstEnd, MOST_STEPS, Request, Running, Secrets, key, later, verify};
+use super::verify::{Maker, TrustedCa, VerifyError};
+use super::{CLOCKS, Data, Expiry, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later, verify};
 
 /// The time in which issuers sign, if nothing is wrong.
 const SOON: Duration = Duration::from_secs(30);
@@ -76,9 +76,9 @@ fn asked(metadata: &ObjectMeta) -> Option<Timestamp> {
 }
 
 /// A certificate of others, and the authorities beside it.
-struct Brought {
+struct ExternalCertificate {
     offer: Offer,
-    authorities: Vec<Trusted>,
+    authorities: Vec<TrustedCa>,
     certificate: String,
     key: String,
 }
@@ -88,10 +88,10 @@ pub(crate) fn take(
     found: &Secrets,
     sources: &BTreeMap<Certificate, Source>,
     request: &Request,
-    running: &Running,
+    running: &PodTrust,
     now: Timestamp,
-) -> Advanced {
-    let mut own = Own::read(found, sources, now);
+) -> SecretsPlan {
+    let mut own = OwnSecrets::read(found, sources, now);
     let mut brought = Offers::judge(sources, &own.trusted, request, now);
     if joined(own.trusted.iter().chain(&brought.authorities)).len() > MOST_TRUSTED {
         brought.problems.push(format!(
@@ -100,15 +100,15 @@ pub(crate) fn take(
         brought.certificates.clear();
         brought.complete = false;
     }
-    let mut shelf = own.beside(&brought, request, running, now);
-    let mut step = decide(&shelf, request.life, now);
+    let mut inventory = own.beside(&brought, request, running, now);
+    let mut step = decide(&inventory, request.life, now);
     for _ in 0..MOST_STEPS {
         if step.trust == Trust::Keep && step.take.is_empty() {
             break;
         }
         own.make(&step, &brought, now);
-        shelf = own.beside(&brought, request, running, now);
-        step = decide(&shelf, request.life, now);
+        inventory = own.beside(&brought, request, running, now);
+        step = decide(&inventory, request.life, now);
     }
     // What is being made is no problem, as long as pods can start.
     let startable = Certificate::MOUNTED
@@ -123,22 +123,22 @@ pub(crate) fn take(
         (false, true) => Duration::MAX,
     };
     let bundle = bundle(&own.trusted);
-    Advanced {
+    SecretsPlan {
         trust: trust_digest(bundle.as_bytes()),
         end: own.end(now),
         secrets: own.write(found, &bundle, now),
         look: step.look.min(later(now, pause)),
         stuck: step.stuck,
-        rotation: super::external::progress(&shelf, request.life, now),
+        rotation: super::external::progress(&inventory, request.life, now),
         problem: (!brought.problems.is_empty()).then(|| brought.problems.join("; ")),
     }
 }
 
 /// The certificates that others have made.
 struct Offers {
-    certificates: BTreeMap<Certificate, Brought>,
+    certificates: BTreeMap<Certificate, ExternalCertificate>,
     /// All authorities beside them.
-    authorities: Vec<Trusted>,
+    authorities: Vec<TrustedCa>,
     /// True if there is one for each certificate that somebody makes.
     complete: bool,
     /// True if some are being made.
@@ -148,9 +148,14 @@ struct Offers {
 
 impl Offers {
     /// Judges what there is, beside the authorities that are trusted so far.
-    fn judge(sources: &BTreeMap<Certificate, Source>, trusted: &[Trusted], request: &Request, now: Timestamp) -> Self {
+    fn judge(
+        sources: &BTreeMap<Certificate, Source>,
+        trusted: &[TrustedCa],
+        request: &Request,
+        now: Timestamp,
+    ) -> Self {
         let named = sources.values().filter_map(|source| source.data.as_ref());
-        let named: Vec<Trusted> = named
+        let named: Vec<TrustedCa> = named
             .flat_map(|data| verify::authorities(text(data, key::TRUSTED)))
             .collect();
         let known = joined(trusted.iter().chain(&named));
@@ -172,18 +177,18 @@ impl Offers {
 }
 
 /// The cluster's own Secrets while they are worked on.
-struct Own {
+struct OwnSecrets {
     authority: Option<Data>,
     certificates: BTreeMap<Certificate, Data>,
     /// The Secret of the users' clients, if nobody makes their certificate any more. It says whom to trust until they have
     /// others.
     clients: Option<Data>,
-    trusted: Vec<Trusted>,
+    trusted: Vec<TrustedCa>,
     /// The moment of the last change.
     changed: Timestamp,
 }
 
-impl Own {
+impl OwnSecrets {
     /// Reads those for which somebody makes a certificate: others say nothing any more.
     fn read(found: &Secrets, sources: &BTreeMap<Certificate, Source>, now: Timestamp) -> Self {
         let mut certificates = found.certificates.clone();
@@ -208,13 +213,13 @@ impl Own {
     }
 
     /// The end of the first of them, also of one that should be another.
-    fn end(&self, now: Timestamp) -> FirstEnd {
+    fn end(&self, now: Timestamp) -> Expiry {
         let shown = self.certificates.values().map(|data| text(data, key::CERTIFICATE));
-        FirstEnd::first(shown.filter_map(verify::life), now)
+        Expiry::first(shown.filter_map(verify::life), now)
     }
 
     /// They, and what others have made.
-    fn beside(&self, brought: &Offers, request: &Request, running: &Running, now: Timestamp) -> Shelf {
+    fn beside(&self, brought: &Offers, request: &Request, running: &PodTrust, now: Timestamp) -> ExternalInventory {
         let present = self.certificates.iter().filter_map(|(certificate, data)| {
             let (text, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
             let subject = request.subject(*certificate);
@@ -229,7 +234,7 @@ impl Own {
             let offer = brought.offer.clone();
             (*certificate, Offer { taken, ..offer })
         });
-        Shelf {
+        ExternalInventory {
             trusted: self.trusted.iter().map(|trusted| trusted.id.clone()).collect(),
             present: present.collect(),
             offers: offers.collect(),
@@ -240,7 +245,7 @@ impl Own {
         }
     }
 
-    fn make(&mut self, step: &Exchange, brought: &Offers, now: Timestamp) {
+    fn make(&mut self, step: &ExternalStep, brought: &Offers, now: Timestamp) {
         self.changed = now;
         match step.trust {
             Trust::Keep => {}
@@ -281,10 +286,10 @@ fn text<'a>(data: &'a Data, key: &str) -> &'a str {
 fn judged(
     source: &Source,
     certificate: Certificate,
-    known: &[Trusted],
+    known: &[TrustedCa],
     request: &Request,
     now: Timestamp,
-) -> Result<Brought, String> {
+) -> Result<ExternalCertificate, String> {
     let said = match &source.issuance {
         Issuance::Waits(said) => format!(" (cert-manager: {})", said.trim_end_matches('.')),
         Issuance::Done | Issuance::Begun => String::new(),
@@ -300,12 +305,12 @@ fn judged(
         return Err(problem("has no certificate of an authority in ca.crt"));
     }
     if !authorities.iter().any(|authority| leaf.signers.contains(&authority.id)) {
-        return Err(problem(&Flaw::Signer.to_string()));
+        return Err(problem(&VerifyError::Signer.to_string()));
     }
     if leaf.life.ends <= now {
         return Err(problem(&format!("has a certificate that ended at {}", leaf.life.ends)));
     }
-    Ok(Brought {
+    Ok(ExternalCertificate {
         offer: Offer {
             leaf,
             authorities: authorities.iter().map(|trusted| trusted.id.clone()).collect(),
@@ -319,9 +324,9 @@ fn judged(
 
 /// The authority that the operator made before others brought certificates: without its key once nobody trusts it, or
 /// it would sign again if they stopped. Until then it names all that are trusted, in case it is to go on.
-fn retired(data: &Data, trusted: &[Trusted], bundle: &str) -> Data {
+fn retired(data: &Data, trusted: &[TrustedCa], bundle: &str) -> Data {
     let signer = verify::authorities(text(data, key::CERTIFICATE));
-    let is_trusted = |signer: &Trusted| trusted.iter().any(|trusted| trusted.id == signer.id);
+    let is_trusted = |signer: &TrustedCa| trusted.iter().any(|trusted| trusted.id == signer.id);
     if signer.iter().any(is_trusted) {
         let mut data = data.clone();
         data.insert(key::TRUSTED.to_owned(), bundle.to_owned());
@@ -331,14 +336,14 @@ fn retired(data: &Data, trusted: &[Trusted], bundle: &str) -> Data {
 }
 
 /// Each of them once.
-fn joined<'a>(authorities: impl IntoIterator<Item = &'a Trusted>) -> Vec<Trusted> {
+fn joined<'a>(authorities: impl IntoIterator<Item = &'a TrustedCa>) -> Vec<TrustedCa> {
     let by_id: BTreeMap<_, _> = authorities.into_iter().map(|trusted| (&trusted.id, trusted)).collect();
     by_id.into_values().cloned().collect()
 }
 
 /// A text that is the same for the same authorities.
-pub(super) fn bundle(trusted: &[Trusted]) -> String {
-    let mut trusted: Vec<&Trusted> = trusted.iter().collect();
+pub(super) fn bundle(trusted: &[TrustedCa]) -> String {
+    let mut trusted: Vec<&TrustedCa> = trusted.iter().collect();
     trusted.sort_by(|a, b| a.id.cmp(&b.id));
     trusted.iter().map(|trusted| trusted.text.as_str()).collect()
 }

@@ -26,8 +26,8 @@ pub(crate) use self::external_secrets::{Issuance, Source, take};
 pub(crate) use self::progress::{Rotation, RotationStep};
 pub(crate) use self::request::{Request, domain_of_members};
 pub(crate) use self::rotation::later;
-use self::rotation::{Change, Inventory, Life, Pods, Step};
-use self::verify::{Maker, Trusted};
+use self::rotation::{Change, Inventory, Pods, Step, Validity};
+use self::verify::{Maker, TrustedCa};
 
 mod external;
 mod external_secrets;
@@ -82,7 +82,7 @@ pub(crate) struct CertificateState {
     pub(crate) trust: String,
     /// The moment at which the Secrets are looked at again.
     pub(crate) look: Timestamp,
-    pub(crate) end: FirstEnd,
+    pub(crate) end: Expiry,
     /// The certificates that pods need, and that nobody can sign whom the pods trust.
     pub(crate) stuck: Vec<Certificate>,
     /// The sentence about certificates that somebody else keeps, and that cannot be used.
@@ -93,13 +93,13 @@ pub(crate) struct CertificateState {
 
 /// The end of the certificate that ends first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct FirstEnd {
+pub(crate) struct Expiry {
     pub(crate) at: Timestamp,
     /// The moment from which a person should know.
     pub(crate) warning: Timestamp,
 }
 
-impl FirstEnd {
+impl Expiry {
     /// The end where there is no certificate yet: the same at each look.
     pub(crate) const NONE: Self = Self {
         at: Timestamp::UNIX_EPOCH,
@@ -107,7 +107,7 @@ impl FirstEnd {
     };
 
     /// The end of the one that ends first; `now` if there is none.
-    fn first(lives: impl Iterator<Item = Life>, now: Timestamp) -> Self {
+    fn first(lives: impl Iterator<Item = Validity>, now: Timestamp) -> Self {
         let ends = lives.map(|life| Self {
             at: life.ends,
             warning: life.warning(),
@@ -121,7 +121,7 @@ impl fmt::Display for CertificateState {
         let Self {
             request, trust, look, ..
         } = self;
-        let FirstEnd { at, warning } = self.end;
+        let Expiry { at, warning } = self.end;
         write!(f, "{request} {trust} {look} {warning} {at}")?;
         self.rotation.iter().try_for_each(|rotation| write!(f, " {rotation}"))?;
         self.stuck
@@ -153,7 +153,7 @@ impl FromStr for CertificateState {
             request,
             trust,
             look,
-            end: FirstEnd { at, warning },
+            end: Expiry { at, warning },
             stuck,
             problem,
             rotation,
@@ -207,7 +207,7 @@ pub(crate) fn longest_pause(life: Duration) -> Duration {
 
 /// The authorities that the pods were started with.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Running {
+pub(crate) enum PodTrust {
     /// There are no pods, but for some that end.
     Nothing,
     /// There are members, and none has ever used TLS.
@@ -220,23 +220,23 @@ pub(crate) enum Running {
 
 impl Pods {
     /// The pods, if those of this digest are the authorities to trust.
-    fn of(running: &Running, trust: &str) -> Self {
+    fn of(running: &PodTrust, trust: &str) -> Self {
         match running {
-            Running::Nothing | Running::WithoutTls => Self::None,
-            Running::With(known) if known == trust => Self::Trust,
-            Running::With(_) | Running::Unknown => Self::Behind,
+            PodTrust::Nothing | PodTrust::WithoutTls => Self::None,
+            PodTrust::With(known) if known == trust => Self::Trust,
+            PodTrust::With(_) | PodTrust::Unknown => Self::Behind,
         }
     }
 }
 
 /// Secrets, and what follows from them.
 #[derive(Debug)]
-pub(crate) struct Advanced {
+pub(crate) struct SecretsPlan {
     /// The Secrets as they are to be.
     pub(crate) secrets: Secrets,
     pub(crate) trust: String,
     pub(crate) look: Timestamp,
-    pub(crate) end: FirstEnd,
+    pub(crate) end: Expiry,
     pub(crate) stuck: Vec<Certificate>,
     /// The problem of certificates that others keep, as a part of a sentence.
     pub(crate) problem: Option<String>,
@@ -250,10 +250,10 @@ pub(crate) struct Advanced {
 pub(crate) fn advance(
     found: &Secrets,
     request: &Request,
-    running: &Running,
+    running: &PodTrust,
     wish: Option<&str>,
     now: Timestamp,
-) -> Result<Advanced, rcgen::Error> {
+) -> Result<SecretsPlan, rcgen::Error> {
     let mut store = Store::read(found);
     let mut last = Step {
         change: Change::Keep,
@@ -274,9 +274,9 @@ pub(crate) fn advance(
     let seen = store.look(request, running, wish);
     let rotation = rotation::progress(&seen, request.life, now);
     let leaves = seen.leaves.values().map(|leaf| leaf.life);
-    let end = FirstEnd::first(leaves.chain(seen.signer.map(|signer| signer.life)), now);
+    let end = Expiry::first(leaves.chain(seen.signer.map(|signer| signer.life)), now);
     let bundle = store.bundle();
-    Ok(Advanced {
+    Ok(SecretsPlan {
         end,
         trust: trust_digest(bundle.as_bytes()),
         secrets: store.write(&bundle),
@@ -291,7 +291,7 @@ pub(crate) fn advance(
 struct Store {
     authority: Data,
     certificates: BTreeMap<Certificate, Data>,
-    trusted: Vec<Trusted>,
+    trusted: Vec<TrustedCa>,
 }
 
 impl Store {
@@ -306,7 +306,7 @@ impl Store {
         let told = verify::authorities(&told);
         let signer = verify::authorities(&text(&authority, key::CERTIFICATE));
         // Nobody was ever told to trust it: somebody has put it in the place of the cluster's own.
-        let is_strange = |signer: &Trusted| !told.iter().any(|told| told.id == signer.id);
+        let is_strange = |signer: &TrustedCa| !told.iter().any(|told| told.id == signer.id);
         if !told.is_empty() && signer.iter().any(is_strange) {
             authority.clear();
         }
@@ -324,7 +324,7 @@ impl Store {
         store
     }
 
-    fn trust(&mut self, authority: Trusted) {
+    fn trust(&mut self, authority: TrustedCa) {
         if !self.trusted.iter().any(|known| known.id == authority.id) {
             self.trusted.push(authority);
         }
@@ -334,7 +334,7 @@ impl Store {
         self.authority.get(key).map_or("", String::as_str)
     }
 
-    fn look(&self, request: &Request, running: &Running, wish: Option<&str>) -> Inventory {
+    fn look(&self, request: &Request, running: &PodTrust, wish: Option<&str>) -> Inventory {
         let own = |certificate, key| verify::authority(self.text(certificate), self.text(key), &request.authority);
         let signer = own(key::CERTIFICATE, key::KEY);
         let next = own(key::NEXT_CERTIFICATE, key::NEXT_KEY);

@@ -30,16 +30,16 @@ const LONGEST_GRACE: Duration = Duration::from_secs(24 * 3600);
 pub(super) const PAUSE: Duration = Duration::from_secs(30);
 
 /// An authority's certificate, by its digest.
-pub(crate) type AuthorityId = String;
+pub(crate) type CaId = String;
 
 /// The time in which a certificate is valid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Life {
+pub(crate) struct Validity {
     pub(crate) begins: Timestamp,
     pub(crate) ends: Timestamp,
 }
 
-impl Life {
+impl Validity {
     /// True if it was made by a clock that was ahead, or if this one is behind: nobody can tell, so it is no reason to take
     /// an authority for lost.
     fn is_early(self, now: Timestamp) -> bool {
@@ -66,16 +66,16 @@ impl Life {
 /// An authority whose key is at hand.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Authority {
-    pub(crate) id: AuthorityId,
-    pub(crate) life: Life,
+    pub(crate) id: CaId,
+    pub(crate) life: Validity,
 }
 
 /// A certificate that says what it has to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Leaf {
     /// The authorities by which it is accepted. There are several if one of them has signed another.
-    pub(crate) signers: BTreeSet<AuthorityId>,
-    pub(crate) life: Life,
+    pub(crate) signers: BTreeSet<CaId>,
+    pub(crate) life: Validity,
     /// True if it says all that the operator would write, and nothing else.
     pub(crate) exact: bool,
 }
@@ -99,7 +99,7 @@ pub(crate) struct Inventory {
     /// The authority that is to sign next.
     pub(crate) next: Option<Authority>,
     /// All that are to be trusted.
-    pub(crate) trusted: BTreeSet<AuthorityId>,
+    pub(crate) trusted: BTreeSet<CaId>,
     /// The certificates that are of use.
     pub(crate) leaves: BTreeMap<Certificate, Leaf>,
     pub(crate) pods: Pods,
@@ -247,7 +247,7 @@ impl Inventory {
     /// The certificates that are to be signed: missing, in the last third of their life, with other names, or of an earlier
     /// authority.
     fn due(&self, signer: Option<&Authority>, now: Timestamp) -> Vec<Certificate> {
-        let current = |life: Life| !life.is_early(now) && now < life.renewal();
+        let current = |life: Validity| !life.is_early(now) && now < life.renewal();
         let good = |leaf: &Leaf| {
             leaf.exact && current(leaf.life) && signer.is_none_or(|signer| leaf.signers.contains(&signer.id))
         };

@@ -26,8 +26,8 @@ fn now() -> Timestamp {
     Timestamp::from_second(1_800_000_000).unwrap()
 }
 
-fn made() -> Advanced {
-    advance(&Secrets::default(), &request(&[]), &Running::Nothing, None, now()).unwrap()
+fn made() -> SecretsPlan {
+    advance(&Secrets::default(), &request(&[]), &PodTrust::Nothing, None, now()).unwrap()
 }
 
 /// The Secrets whose data differs.
@@ -45,8 +45,8 @@ fn a_new_cluster_has_an_authority_and_four_certificates_and_then_nothing_changes
     assert_eq!(first.secrets.certificates.len(), 4);
     assert_eq!(first.look, later(now(), 60 * DAY));
     let (at, warning) = (later(now(), 90 * DAY), later(now(), 75 * DAY));
-    assert_eq!(first.end, FirstEnd { at, warning });
-    let running = Running::With(first.trust.clone());
+    assert_eq!(first.end, Expiry { at, warning });
+    let running = PodTrust::With(first.trust.clone());
     let second = advance(&first.secrets, &request(&[]), &running, None, now()).unwrap();
     assert_eq!((second.secrets, second.trust), (first.secrets, first.trust));
 }
@@ -67,7 +67,7 @@ fn every_key_is_of_the_curve_that_is_cheap_everywhere() {
 #[test]
 fn the_certificate_of_a_server_alone_is_made_again_for_another_name() {
     let first = made();
-    let running = Running::With(first.trust.clone());
+    let running = PodTrust::With(first.trust.clone());
     let more = request(&["etcd.example.com", "*.example.org"]);
     let second = advance(&first.secrets, &more, &running, None, now()).unwrap();
     assert_eq!(changed(&first.secrets, &second.secrets), [Certificate::Server]);
@@ -78,7 +78,7 @@ fn the_certificate_of_a_server_alone_is_made_again_for_another_name() {
 #[test]
 fn what_somebody_deletes_or_swaps_is_made_again() {
     let first = made();
-    let running = Running::With(first.trust.clone());
+    let running = PodTrust::With(first.trust.clone());
     let again = |change: &dyn Fn(&mut Secrets)| {
         let mut found = first.secrets.clone();
         change(&mut found);
@@ -112,7 +112,7 @@ fn settle(mut found: Secrets, wish: Option<&str>) -> (Secrets, Vec<String>) {
     loop {
         let running = trusts
             .last()
-            .map_or(Running::Unknown, |trust| Running::With(trust.clone()));
+            .map_or(PodTrust::Unknown, |trust| PodTrust::With(trust.clone()));
         let next = advance(&found, &request(&[]), &running, wish, time).unwrap();
         assert_eq!(next.stuck, []);
         found = next.secrets;
@@ -165,7 +165,7 @@ fn a_certificate_with_others_behind_it_is_none_of_the_operators() {
     let data = found.certificates.get_mut(&Certificate::Server).unwrap();
     let chain = data[key::CERTIFICATE].repeat(2);
     data.insert(key::CERTIFICATE.into(), chain);
-    let after = advance(&found, &request(&[]), &Running::With(first.trust), None, now()).unwrap();
+    let after = advance(&found, &request(&[]), &PodTrust::With(first.trust), None, now()).unwrap();
     assert_eq!(changed(&first.secrets, &after.secrets), [Certificate::Server]);
 }
 
@@ -180,16 +180,16 @@ fn names_that_few_clients_accept_are_signed_once() {
         hold: None,
     };
     let request = Request::new(&Names::new("db"), "2024", "cluster.local", &plan);
-    let first = advance(&Secrets::default(), &request, &Running::Nothing, None, now()).unwrap();
-    let second = advance(&first.secrets, &request, &Running::With(first.trust), None, now()).unwrap();
+    let first = advance(&Secrets::default(), &request, &PodTrust::Nothing, None, now()).unwrap();
+    let second = advance(&first.secrets, &request, &PodTrust::With(first.trust), None, now()).unwrap();
     assert_eq!((second.look, second.secrets), (first.look, first.secrets));
 }
 
 #[test]
 fn certificates_of_a_clock_that_was_ahead_are_made_again() {
     let ahead = later(now(), DAY / 2);
-    let first = advance(&Secrets::default(), &request(&[]), &Running::Nothing, None, ahead).unwrap();
-    let running = Running::With(first.trust.clone());
+    let first = advance(&Secrets::default(), &request(&[]), &PodTrust::Nothing, None, ahead).unwrap();
+    let running = PodTrust::With(first.trust.clone());
     let second = advance(&first.secrets, &request(&[]), &running, None, now()).unwrap();
     assert_eq!(changed(&first.secrets, &second.secrets), Certificate::ALL);
 }
@@ -200,7 +200,7 @@ fn a_note_that_says_nothing_new_keeps_its_next_look() {
         request: "a".into(),
         trust: trust.into(),
         look: later(now(), Duration::from_secs(60 * minutes)),
-        end: FirstEnd::first([].into_iter(), now()),
+        end: Expiry::first([].into_iter(), now()),
         stuck: vec![],
         problem: None,
         rotation: None,
@@ -217,7 +217,7 @@ fn a_note_is_read_as_it_was_written() {
         request: "a".into(),
         trust: "b".into(),
         look: now(),
-        end: FirstEnd {
+        end: Expiry {
             at: later(now(), 2 * DAY),
             warning: later(now(), DAY),
         },
@@ -267,7 +267,7 @@ fn brought(authority: &str) -> BTreeMap<Certificate, Source> {
 fn taken(mut found: Secrets, sources: &BTreeMap<Certificate, Source>, trust: &str) -> (Secrets, Vec<String>) {
     let (mut trusts, mut time) = (vec![trust.to_owned()], now());
     while time < later(now(), 7 * DAY) {
-        let running = Running::With(trusts.last().unwrap().clone());
+        let running = PodTrust::With(trusts.last().unwrap().clone());
         let next = take(&found, sources, &request(&[]), &running, time);
         assert_eq!((next.stuck, next.problem), (vec![], None));
         found = next.secrets;
@@ -314,7 +314,7 @@ fn certificates_of_others_take_the_place_of_the_operators_and_make_room_for_them
 #[test]
 fn more_authorities_than_can_be_trusted_together_are_refused_and_nobody_is_forgotten() {
     let good = brought("company");
-    let first = take(&Secrets::default(), &good, &request(&[]), &Running::Nothing, now());
+    let first = take(&Secrets::default(), &good, &request(&[]), &PodTrust::Nothing, now());
     let mut crowd = good.clone();
     for (certificate, source) in &mut crowd {
         let others = (0..8).map(|n| {
@@ -326,7 +326,7 @@ fn more_authorities_than_can_be_trusted_together_are_refused_and_nobody_is_forgo
         let all: String = others.chain([data[key::TRUSTED].clone()]).collect();
         data.insert(key::TRUSTED.into(), all);
     }
-    for running in [Running::With(first.trust.clone()), Running::Nothing] {
+    for running in [PodTrust::With(first.trust.clone()), PodTrust::Nothing] {
         let next = take(&first.secrets, &crowd, &request(&[]), &running, now());
         assert_eq!(next.trust, first.trust);
         assert!(next.problem.unwrap().contains("more authorities than"), "{running:?}");
@@ -336,7 +336,7 @@ fn more_authorities_than_can_be_trusted_together_are_refused_and_nobody_is_forgo
 #[test]
 fn a_new_cluster_takes_what_is_there_at_once_and_says_what_is_not() {
     let mut sources = brought("company");
-    let take = |sources: &_| take(&Secrets::default(), sources, &request(&[]), &Running::Nothing, now());
+    let take = |sources: &_| take(&Secrets::default(), sources, &request(&[]), &PodTrust::Nothing, now());
     let all = take(&sources);
     assert_eq!((all.secrets.certificates.len(), all.problem), (3, None));
     sources.get_mut(&Certificate::Peer).unwrap().data = None;
@@ -348,8 +348,8 @@ fn a_new_cluster_takes_what_is_there_at_once_and_says_what_is_not() {
 #[test]
 fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
     let good = brought("company");
-    let first = take(&Secrets::default(), &good, &request(&[]), &Running::Nothing, now());
-    let running = Running::With(first.trust.clone());
+    let first = take(&Secrets::default(), &good, &request(&[]), &PodTrust::Nothing, now());
+    let running = PodTrust::With(first.trust.clone());
     let told = |change: &dyn Fn(&mut BTreeMap<Certificate, Source>)| {
         let mut sources = good.clone();
         change(&mut sources);
@@ -463,7 +463,7 @@ fn a_key_beside_an_authority_stays_where_it_is() {
         let all = format!("{secret}{}", data[key::TRUSTED]);
         data.insert(key::TRUSTED.into(), all);
     }
-    let taken = take(&Secrets::default(), &sources, &request(&[]), &Running::Nothing, now());
+    let taken = take(&Secrets::default(), &sources, &request(&[]), &PodTrust::Nothing, now());
     assert_eq!((taken.secrets.certificates.len(), taken.problem), (3, None));
     for data in taken.secrets.certificates.values() {
         assert!(!data[key::TRUSTED].contains("PRIVATE"), "{data:?}");
@@ -473,13 +473,13 @@ fn a_key_beside_an_authority_stays_where_it_is() {
 #[test]
 fn who_returns_to_the_operators_certificates_in_the_middle_of_a_change_leaves_nobody_out() {
     let first = made();
-    let running = Running::With(first.trust.clone());
+    let running = PodTrust::With(first.trust.clone());
     let both = take(&first.secrets, &brought("company"), &request(&[]), &running, now());
     assert_ne!(both.trust, first.trust);
     let back = advance(
         &both.secrets,
         &request(&[]),
-        &Running::With(both.trust.clone()),
+        &PodTrust::With(both.trust.clone()),
         None,
         now(),
     )

@@ -22,7 +22,7 @@ use x509_cert::ext::pkix::{ExtendedKeyUsage, SubjectAltName};
 use super::external::MOST_TRUSTED;
 use super::issue::{self, BACKDATED};
 use super::request::Subject;
-use super::rotation::{Authority, AuthorityId, Leaf, Life, later};
+use super::rotation::{Authority, CaId, Leaf, Validity, later};
 
 /// Certificates in a text that are looked at: those of all Secrets of a cluster.
 const MOST_PARTS: usize = Certificate::ALL.len() * MOST_TRUSTED + 1;
@@ -39,8 +39,8 @@ const PEM_END: &str = "-----END CERTIFICATE-----";
 
 /// An authority's certificate.
 #[derive(Debug, Clone)]
-pub(super) struct Trusted {
-    pub(super) id: AuthorityId,
+pub(super) struct TrustedCa {
+    pub(super) id: CaId,
     /// The certificate in PEM, with a line's end.
     pub(super) text: String,
     certificate: CertificateDer<'static>,
@@ -48,15 +48,15 @@ pub(super) struct Trusted {
 
 /// The authorities in a text, each once; what cannot be read is none. There are two while one is replaced: a text of many
 /// is somebody's who wants to keep the operator busy. One more than can be trusted is read, so that somebody is told.
-pub(super) fn authorities(text: &str) -> Vec<Trusted> {
-    let mut found: Vec<Trusted> = Vec::new();
+pub(super) fn authorities(text: &str) -> Vec<TrustedCa> {
+    let mut found: Vec<TrustedCa> = Vec::new();
     for part in text.split_inclusive(PEM_END).take(MOST_PARTS) {
         // What stands before a certificate may be its key, which is nobody else's business.
         let part = part.rfind(PEM_BEGIN).map_or("", |begin| &part[begin..]);
         let Ok(certificate) = CertificateDer::from_pem_slice(part.as_bytes()) else {
             continue;
         };
-        let trusted = Trusted {
+        let trusted = TrustedCa {
             id: id(&certificate),
             text: format!("{}\n", part.trim()),
             certificate,
@@ -81,7 +81,7 @@ pub(super) fn authority(certificate: &str, key: &str, name: &str) -> Option<Auth
     }
     Some(Authority {
         id: id(certificate),
-        life: Life {
+        life: Validity {
             begins: later(life.begins, BACKDATED),
             ..life
         },
@@ -99,7 +99,7 @@ pub(super) enum Maker {
 
 /// The flaw of a Secret with a certificate, as the end of a sentence about it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Flaw {
+pub(crate) enum VerifyError {
     #[error("has no certificate in tls.crt with its key in tls.key")]
     Pair,
     #[error("has a certificate with the common name {found:?}, and needs {wanted:?}")]
@@ -124,14 +124,14 @@ pub(super) fn leaf(
     certificate: &str,
     key: &str,
     subject: &Subject,
-    trusted: &[Trusted],
+    trusted: &[TrustedCa],
     maker: Maker,
-) -> Result<Leaf, Flaw> {
-    let (chain, provider) = pair(certificate, key).ok_or(Flaw::Pair)?;
-    let content = Content::read(&chain[0]).ok_or(Flaw::Pair)?;
+) -> Result<Leaf, VerifyError> {
+    let (chain, provider) = pair(certificate, key).ok_or(VerifyError::Pair)?;
+    let content = Content::read(&chain[0]).ok_or(VerifyError::Pair)?;
     let exact = content.is_for(subject)? && chain.len() == 1;
     let life = match maker {
-        Maker::Operator => Life {
+        Maker::Operator => Validity {
             begins: later(content.life.begins, BACKDATED),
             ..content.life
         },
@@ -144,7 +144,7 @@ pub(super) fn leaf(
     };
     let then = u64::try_from(then.min(life.ends).as_second()).unwrap_or(0);
     let then = UnixTime::since_unix_epoch(Duration::from_secs(then));
-    let has_signed = |signer: &&Trusted| {
+    let has_signed = |signer: &&TrustedCa| {
         let roots = roots(signer).map(Arc::new);
         let verifier = roots.map(|roots| WebPkiClientVerifier::builder_with_provider(roots, provider.clone()).build());
         verifier.is_some_and(|verifier| {
@@ -152,15 +152,15 @@ pub(super) fn leaf(
         })
     };
     let signers = trusted.iter().filter(has_signed).map(|signer| signer.id.clone());
-    let signers: BTreeSet<AuthorityId> = signers.collect();
+    let signers: BTreeSet<CaId> = signers.collect();
     if signers.is_empty() {
-        return Err(Flaw::Signer);
+        return Err(VerifyError::Signer);
     }
     Ok(Leaf { signers, life, exact })
 }
 
 /// The life of the certificate in a text, whatever it says.
-pub(super) fn life(certificate: &str) -> Option<Life> {
+pub(super) fn life(certificate: &str) -> Option<Validity> {
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
     Some(Content::read(&certificate)?.life)
 }
@@ -179,19 +179,19 @@ fn pair(certificate: &str, key: &str) -> Option<(Vec<CertificateDer<'static>>, A
     Some((chain, provider))
 }
 
-fn roots(trusted: &Trusted) -> Option<RootCertStore> {
+fn roots(trusted: &TrustedCa) -> Option<RootCertStore> {
     let mut store = RootCertStore::empty();
     store.add(trusted.certificate.clone()).ok()?;
     Some(store)
 }
 
-fn id(certificate: &CertificateDer<'_>) -> AuthorityId {
+fn id(certificate: &CertificateDer<'_>) -> CaId {
     digest(certificate)
 }
 
 /// The part of a certificate that it is judged by.
 struct Content {
-    life: Life,
+    life: Validity,
     common_name: Option<String>,
     /// Its hosts and addresses.
     names: BTreeSet<String>,
@@ -217,7 +217,7 @@ impl Content {
         let uses = parsed.get_extension::<ExtendedKeyUsage>().ok()?;
         Some(Self {
             for_servers: uses.is_none_or(|(_, uses)| uses.0.contains(&SERVER_AUTH)),
-            life: Life {
+            life: Validity {
                 begins: time(parsed.validity().not_before),
                 ends: time(parsed.validity().not_after),
             },
@@ -228,19 +228,19 @@ impl Content {
     }
 
     /// Checks that it says what `subject` needs. Returns true if it says nothing else.
-    fn is_for(&self, subject: &Subject) -> Result<bool, Flaw> {
+    fn is_for(&self, subject: &Subject) -> Result<bool, VerifyError> {
         if let Some(wanted) = subject.common_name.as_ref().filter(|_| subject.member) {
             let found = self.common_name.clone().unwrap_or_default();
             if found != *wanted {
                 let wanted = wanted.clone();
-                return Err(Flaw::CommonName { found, wanted });
+                return Err(VerifyError::CommonName { found, wanted });
             }
         }
         if !subject.is_server() && !self.names.is_empty() {
-            return Err(Flaw::Named);
+            return Err(VerifyError::Named);
         }
         if subject.is_server() && !self.for_servers {
-            return Err(Flaw::Use);
+            return Err(VerifyError::Use);
         }
         let is_named = |name: &str| {
             let wildcard = name.split_once('.').map(|(_, rest)| format!("*.{rest}"));
@@ -253,7 +253,7 @@ impl Content {
                 0 => String::new(),
                 count => format!(" and {count} more"),
             };
-            return Err(Flaw::Names(format!("{}{more}", listed.join(", "))));
+            return Err(VerifyError::Names(format!("{}{more}", listed.join(", "))));
         }
         Ok(self.names == subject.names() && self.only_hosts && self.common_name == subject.common_name)
     }

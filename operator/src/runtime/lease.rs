@@ -14,7 +14,7 @@ use kube::api::{ObjectMeta, PostParams};
 use kube::{Api, Client};
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
-use crate::k8s::error::said;
+use crate::k8s::error::error_message;
 
 #[cfg(test)]
 mod tests;
@@ -75,7 +75,7 @@ impl Candidate {
             match timeout(ATTEMPT_TIMEOUT, self.attempt()).await {
                 Ok(Ok(Attempt::Ours)) => return began,
                 Ok(Ok(Attempt::Theirs | Attempt::Changed)) => {}
-                Ok(Err(error)) => tracing::warn!(error = said(&error), "cannot take the Lease yet"),
+                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot take the Lease yet"),
                 Err(_) => tracing::warn!("the API server does not answer in time to take the Lease"),
             }
             sleep(RETRY_PERIOD).await;
@@ -99,7 +99,7 @@ impl Candidate {
                 Ok(Ok(Attempt::Ours)) => renewed = began,
                 Ok(Ok(Attempt::Theirs)) => return,
                 Ok(Ok(Attempt::Changed)) => {}
-                Ok(Err(error)) => tracing::warn!(error = said(&error), "cannot renew the Lease"),
+                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot renew the Lease"),
                 Err(_) => tracing::warn!("the API server does not answer in time to renew the Lease"),
             }
             next = if renewed == began {

@@ -12,7 +12,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
 
-use crate::k8s::conditions::Told;
+use crate::k8s::conditions::ConditionKey;
 
 #[derive(Debug)]
 pub(crate) struct Metrics {
@@ -36,7 +36,7 @@ pub(crate) struct Metrics {
 #[derive(Debug, Default)]
 pub(crate) struct ClusterNumbers {
     /// The conditions, and the number of clusters that have each.
-    pub(crate) conditions: BTreeMap<Told, i64>,
+    pub(crate) conditions: BTreeMap<ConditionKey, i64>,
     /// The end of each cluster's first certificate, in seconds since 1970.
     pub(crate) certificates: Vec<(String, i64)>,
     /// The time of the next step of each CA rotation, in seconds since 1970.
@@ -277,7 +277,7 @@ mod tests {
         let metrics = Metrics::default();
         metrics.reconciled("ok", Duration::from_millis(7));
         metrics.sized(Reason::Growing);
-        let told = Told {
+        let told = ConditionKey {
             condition: "Ready",
             status: "True",
             reason: "MembersReady",
@@ -333,7 +333,7 @@ mod tests {
         metrics.reconciled("ok", Duration::from_millis(7));
         metrics.sized(Reason::Growing);
         metrics.lead(true);
-        let ready = Told {
+        let ready = ConditionKey {
             condition: "Ready",
             status: "True",
             reason: "MembersReady",

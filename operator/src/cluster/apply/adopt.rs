@@ -79,7 +79,7 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
-    use crate::k8s::ownership::Claimant;
+    use crate::k8s::ownership::ClusterIdentity;
 
     /// The error of the adoption of 5 instead of 3, if the API server calls it invalid and has that size afterwards.
     async fn refused(size_then: i32) -> ReconcileError {
@@ -88,7 +88,7 @@ mod tests {
         let target = Target {
             client: &client,
             namespace: "ns",
-            cluster: Claimant { name: "db", uid: "u" },
+            cluster: ClusterIdentity { name: "db", uid: "u" },
         };
         let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let invalid =

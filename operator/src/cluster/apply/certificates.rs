@@ -15,11 +15,11 @@ use super::Target;
 use crate::cluster::build;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::as_operator;
 use crate::pki::settings::TlsPlan;
-use crate::pki::{CertificateState, Data, FirstEnd, Request, Running, Secrets, advance, later, longest_pause, take};
+use crate::pki::{CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, longest_pause, take};
 
 impl Target<'_> {
     /// Looks at the Secrets, makes the steps that are due, and returns the state to note.
@@ -30,7 +30,7 @@ impl Target<'_> {
         &self,
         cluster: &ValidSpec,
         plan: &TlsPlan,
-        running: &Running,
+        running: &PodTrust,
         domain: &str,
     ) -> Result<CertificateState, ReconcileError> {
         let (secrets, names) = (self.secrets(), cluster.names.secrets());
@@ -67,10 +67,10 @@ impl Target<'_> {
         let is_missing = |certificate: &Certificate| !next.secrets.certificates.contains_key(certificate);
         let incomplete = Certificate::MOUNTED.iter().any(is_missing);
         // Pods that run are looked after all the same.
-        if *running == Running::Nothing && incomplete {
+        if *running == PodTrust::Nothing && incomplete {
             return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
         }
-        let awaited = *running == Running::WithoutTls && incomplete;
+        let awaited = *running == PodTrust::WithoutTls && incomplete;
         Ok(CertificateState {
             request: cluster.certificate_request(plan),
             trust: if awaited {
@@ -79,7 +79,7 @@ impl Target<'_> {
                 next.trust
             },
             look: next.look.min(later(now, longest_pause(plan.life))),
-            end: if awaited { FirstEnd::NONE } else { next.end },
+            end: if awaited { Expiry::NONE } else { next.end },
             stuck: next.stuck,
             problem: next.problem,
             rotation: next.rotation,
@@ -91,13 +91,13 @@ impl Target<'_> {
         let secrets = self.secrets();
         let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
         let read = read.map_err(ReconcileError::reading("certificates")).await?;
-        for Readable(secret) in read.iter().flatten() {
+        for Lenient(secret) in read.iter().flatten() {
             ownership::check("Secret", &secret.metadata, self.cluster)?;
         }
         let mut found = Vec::new();
         for secret in read {
             found.push(match secret {
-                Some(Readable(secret)) => Some(self.set_owner(secret, cluster.data_owner()).await?),
+                Some(Lenient(secret)) => Some(self.set_owner(secret, cluster.data_owner()).await?),
                 None => None,
             });
         }
@@ -118,7 +118,7 @@ impl Target<'_> {
             .get_opt(&name)
             .map_err(ReconcileError::reading("Secret"))
             .await?;
-        if let Some(secret) = found.map(Readable::into_inner) {
+        if let Some(secret) = found.map(Lenient::into_inner) {
             let ours = match ownership::check("Secret", &secret.metadata, self.cluster) {
                 Err(Blocked::Foreign { .. }) => false,
                 checked => checked.map(|()| true)?,
@@ -131,7 +131,7 @@ impl Target<'_> {
             }
             return Ok(());
         }
-        let wanted = Readable(build::root_password::build(cluster));
+        let wanted = Lenient(build::root_password::build(cluster));
         let failed = ReconcileError::writing(format!("create Secret {name}"));
         secrets.create(&as_operator(), &wanted).map_err(failed).await?;
         Ok(())
@@ -140,7 +140,7 @@ impl Target<'_> {
     /// Writes a Secret, unless somebody else has written it since it was read.
     async fn write_secret(
         &self,
-        secrets: &Api<Readable<Secret>>,
+        secrets: &Api<Lenient<Secret>>,
         cluster: &ValidSpec,
         name: &str,
         read: Option<&Secret>,
@@ -160,10 +160,7 @@ impl Target<'_> {
         let failed = ReconcileError::writing(format!("write Secret {name}"));
         match read {
             None => {
-                secrets
-                    .create(&as_operator(), &Readable(secret))
-                    .map_err(failed)
-                    .await?;
+                secrets.create(&as_operator(), &Lenient(secret)).map_err(failed).await?;
             }
             Some(_) => {
                 let parameters = PatchParams::apply(OPERATOR_MANAGER).force();

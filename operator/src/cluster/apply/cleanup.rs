@@ -20,16 +20,15 @@ impl Target<'_> {
     /// # Errors
     /// A request failed; what comes after it was not removed.
     pub(crate) async fn clean_up(&self, observed: &EtcdCluster, plan: &CleanupPlan) -> Result<(), ReconcileError> {
-        let claims = self.claims();
-        for claim in &plan.claims {
-            let what = format!("delete volume claim {}", claim.name);
-            claims
-                .delete(&claim.name, &exactly(&claim.uid, claim.resource_version.as_deref()))
+        let pvcs = self.pvcs();
+        for pvc in &plan.pvcs {
+            let what = format!("delete volume claim {}", pvc.name);
+            pvcs.delete(&pvc.name, &exactly(&pvc.uid, pvc.resource_version.as_deref()))
                 .await
                 .map_err(ReconcileError::writing(what))?;
             tracing::info!(
                 cluster = named(observed),
-                claim = claim.name,
+                pvc = pvc.name,
                 "volume claim of a seat that left deleted"
             );
         }

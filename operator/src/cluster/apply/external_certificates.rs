@@ -15,7 +15,7 @@ use super::certificates::data;
 use crate::cluster::build::certificate;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership;
 use crate::pki::settings::CertificateMaker;
 use crate::pki::{Issuance, Request, Source};
@@ -30,7 +30,7 @@ impl Target<'_> {
         cluster: &ValidSpec,
         maker: &CertificateMaker,
         request: &Request,
-        secrets: &Api<Readable<Secret>>,
+        secrets: &Api<Lenient<Secret>>,
     ) -> Result<Option<BTreeMap<Certificate, Source>>, ReconcileError> {
         let named: Vec<(Certificate, String, Issuance)> = match maker {
             CertificateMaker::Operator => return Ok(None),

@@ -22,11 +22,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::cluster::build::Dependents;
-use crate::cluster::build::fingerprint::{Dependent, Versions};
+use crate::cluster::build::fingerprint::{Dependent, DependentVersions};
 use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
-use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::lenient::Lenient;
+use crate::k8s::ownership::{self, ClusterIdentity};
 use crate::k8s::patch::merging;
 use crate::k8s::template_digest;
 
@@ -84,7 +84,7 @@ impl Applied {
 pub(crate) struct Target<'a> {
     pub(crate) client: &'a Client,
     pub(crate) namespace: &'a str,
-    pub(crate) cluster: Claimant<'a>,
+    pub(crate) cluster: ClusterIdentity<'a>,
 }
 
 impl<'a> Target<'a> {
@@ -94,7 +94,7 @@ impl<'a> Target<'a> {
         Self {
             client,
             namespace: metadata.namespace.as_deref().unwrap_or_default(),
-            cluster: Claimant {
+            cluster: ClusterIdentity {
                 name: metadata.name.as_deref().unwrap_or_default(),
                 uid: metadata.uid.as_deref().unwrap_or_default(),
             },
@@ -121,7 +121,7 @@ impl Target<'_> {
             None => None,
         };
         self.write_record(prepared.record).await?;
-        self.create_claims(prepared.claims).await?;
+        self.create_pvcs(prepared.pvcs).await?;
         match prepared.set {
             SetWrite::Keep(set) => Ok(Applied {
                 set: match fingerprint.filter(|new| set.annotations().get(DEPENDENTS) != Some(new)) {
@@ -162,7 +162,7 @@ impl Target<'_> {
         let patch = json!({
             "metadata": { "resourceVersion": read.resource_version(), "managedFields": owners },
         });
-        let sets: Api<Readable<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
+        let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
         let what = format!("take over the fields of StatefulSet {name}");
         let written = sets.patch(&name, &merging(), &Patch::Merge(patch)).await;
         Ok(written.map_err(ReconcileError::writing(what))?.resource_version())
@@ -173,7 +173,7 @@ impl Target<'_> {
     async fn apply_set(&self, wanted: &StatefulSet) -> Result<StatefulSet, ReconcileError> {
         let set = self.server_side_apply(wanted).await?;
         let mut patch = json!({});
-        if let Some(note) = template_digest::to_note(&set) {
+        if let Some(note) = template_digest::to_record(&set) {
             // Whatever has happened since: it is about what was written.
             patch["metadata"]["annotations"][POD_TEMPLATE] = note.into();
         }
@@ -192,23 +192,23 @@ impl Target<'_> {
     ///
     /// # Errors
     /// The request failed.
-    pub(crate) async fn miss_pods(&self, set: &StatefulSet) -> Result<(), ReconcileError> {
+    pub(crate) async fn wake_controller(&self, set: &StatefulSet) -> Result<(), ReconcileError> {
         let annotations = json!({ PODS_MISSED: Timestamp::now().to_string() });
         let patch = json!({ "metadata": { "annotations": annotations } });
         self.annotate_set(set, patch).await.map(drop)
     }
 
     async fn annotate_set(&self, set: &StatefulSet, patch: Value) -> Result<StatefulSet, ReconcileError> {
-        let sets: Api<Readable<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
+        let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
         let what = format!("annotate StatefulSet {}", set.name_any());
         sets.patch(&set.name_any(), &merging(), &Patch::Merge(patch))
-            .map_ok(Readable::into_inner)
+            .map_ok(Lenient::into_inner)
             .map_err(ReconcileError::writing(what))
             .await
     }
 
     async fn write_record(&self, write: RecordWrite) -> Result<(), ReconcileError> {
-        let records: Api<Readable<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
+        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
         match write {
             RecordWrite::None => Ok(()),
             RecordWrite::Create(record) => {
@@ -218,7 +218,7 @@ impl Target<'_> {
                 };
                 let what = format!("create ConfigMap {}", record.name_any());
                 records
-                    .create(&parameters, &Readable(record))
+                    .create(&parameters, &Lenient(record))
                     .map_err(ReconcileError::writing(what))
                     .await?;
                 Ok(())
@@ -247,7 +247,7 @@ impl Target<'_> {
     }
 
     async fn patch_record(&self, name: &str, patch: Value, what: String) -> Result<(), ReconcileError> {
-        let records: Api<Readable<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
+        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
         records
             .patch(name, &merging(), &Patch::Merge(patch))
             .map_err(ReconcileError::writing(what))
@@ -277,7 +277,7 @@ impl Target<'_> {
         )?;
         // Kubernetes looks the role up before it binds it.
         let binding = self.server_side_apply(&objects.binding).await?;
-        let mut versions = Versions::default();
+        let mut versions = DependentVersions::default();
         for (which, metadata) in [
             (Dependent::Account, Some(&account.metadata)),
             (Dependent::Role, Some(&role.metadata)),
@@ -301,7 +301,7 @@ impl Target<'_> {
             + Debug
             + DeserializeOwned,
     {
-        let api: Api<Readable<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
+        let api: Api<Lenient<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
         let existing = api.get_opt(&object.name_any()).await;
         match existing.map_err(ReconcileError::reading(K::KIND))? {
             Some(existing) => Ok(ownership::check(K::KIND, existing.meta(), self.cluster)?),
@@ -313,7 +313,7 @@ impl Target<'_> {
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned + Serialize,
     {
-        let api: Api<Readable<K>> = Api::namespaced(self.client.clone(), self.namespace);
+        let api: Api<Lenient<K>> = Api::namespaced(self.client.clone(), self.namespace);
         let name = object.name_any();
         let what = format!("apply {} {name}", K::kind(&()));
         api.patch(
@@ -321,7 +321,7 @@ impl Target<'_> {
             &PatchParams::apply(OPERATOR_MANAGER).force(),
             &Patch::Apply(object),
         )
-        .map_ok(Readable::into_inner)
+        .map_ok(Lenient::into_inner)
         .map_err(ReconcileError::writing(what))
         .await
     }

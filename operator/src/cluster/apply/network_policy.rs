@@ -7,7 +7,7 @@ use muster_api::Names;
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::exactly;
 
@@ -32,7 +32,7 @@ impl Target<'_> {
             return Ok(Some(self.server_side_apply(policy).await?.metadata));
         }
         let name = Names::new(self.cluster.name).network_policy();
-        let policies: Api<Readable<PartialObjectMeta<NetworkPolicy>>> =
+        let policies: Api<Lenient<PartialObjectMeta<NetworkPolicy>>> =
             Api::namespaced(self.client.clone(), self.namespace);
         let found = policies.get_opt(&name).await;
         let Some(found) = found.map_err(ReconcileError::reading("NetworkPolicy"))? else {

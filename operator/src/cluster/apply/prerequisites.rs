@@ -50,7 +50,7 @@ pub(crate) async fn ensure(
         false => Ok(()),
     };
     let (root_problem, deferred) = match password {
-        Err(error) if error.needs_person() => (Some(error.to_string()), None),
+        Err(error) if error.needs_user() => (Some(error.to_string()), None),
         done => (None, done.err()),
     };
     Ok(Ensured {

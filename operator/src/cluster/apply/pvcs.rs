@@ -8,15 +8,15 @@ use serde_json::{Value, json};
 
 use super::Target;
 use crate::cluster::plan::pvc_expansion::SizeRequest;
-use crate::cluster::plan::pvcs::ClaimUpdate;
-use crate::cluster::plan::retain::Release;
+use crate::cluster::plan::pvcs::PvcUpdate;
+use crate::cluster::plan::retain::RetainPlan;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::merging;
 
 impl Target<'_> {
     /// The volume claims of the namespace, by their metadata.
-    pub(super) fn claims(&self) -> Api<Readable<PartialObjectMeta<PersistentVolumeClaim>>> {
+    pub(super) fn pvcs(&self) -> Api<Lenient<PartialObjectMeta<PersistentVolumeClaim>>> {
         Api::namespaced(self.client.clone(), self.namespace)
     }
 
@@ -24,11 +24,11 @@ impl Target<'_> {
     ///
     /// # Errors
     /// A request failed; the claims after it were not written.
-    pub(crate) async fn mark_claims(&self, updates: &[ClaimUpdate]) -> Result<(), ReconcileError> {
-        let claims = self.claims();
+    pub(crate) async fn mark_pvcs(&self, updates: &[PvcUpdate]) -> Result<(), ReconcileError> {
+        let pvcs = self.pvcs();
         for update in updates {
             let patch = Patch::Merge(patch(update));
-            let written = claims.patch(&update.name, &merging(), &patch).await;
+            let written = pvcs.patch(&update.name, &merging(), &patch).await;
             written.map_err(ReconcileError::writing(format!("mark volume claim {}", update.name)))?;
         }
         Ok(())
@@ -38,15 +38,15 @@ impl Target<'_> {
     ///
     /// # Errors
     /// A request failed, or an answer was that it is to be tried again.
-    pub(super) async fn create_claims(&self, claims: Vec<PersistentVolumeClaim>) -> Result<(), ReconcileError> {
-        let api: Api<Readable<PersistentVolumeClaim>> = Api::namespaced(self.client.clone(), self.namespace);
+    pub(super) async fn create_pvcs(&self, pvcs: Vec<PersistentVolumeClaim>) -> Result<(), ReconcileError> {
+        let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(self.client.clone(), self.namespace);
         let parameters = PostParams {
             field_manager: Some(OPERATOR_MANAGER.into()),
             ..PostParams::default()
         };
-        for claim in claims {
-            let name = claim.name_any();
-            let made = api.create(&parameters, &Readable(claim)).await;
+        for pvc in pvcs {
+            let name = pvc.name_any();
+            let made = api.create(&parameters, &Lenient(pvc)).await;
             match made.map_err(ReconcileError::writing(format!("create volume claim {name}"))) {
                 Err(error) if error.refused().is_some() => tracing::warn!(cluster = self.cluster.name, "{error}"),
                 // Somebody else's, or one that an earlier seat left.
@@ -61,16 +61,13 @@ impl Target<'_> {
     ///
     /// # Errors
     /// The request failed, or the claim has changed.
-    pub(crate) async fn grow(&self, request: &SizeRequest) -> Result<Option<String>, ReconcileError> {
+    pub(crate) async fn expand_pvc(&self, request: &SizeRequest) -> Result<Option<String>, ReconcileError> {
         let patch = json!({
             "metadata": { "resourceVersion": request.resource_version },
             "spec": { "resources": { "requests": { "storage": request.size } } },
         });
-        let written = self
-            .claims()
-            .patch(&request.claim, &merging(), &Patch::Merge(patch))
-            .await;
-        let what = format!("grow volume claim {}", request.claim);
+        let written = self.pvcs().patch(&request.pvc, &merging(), &Patch::Merge(patch)).await;
+        let what = format!("grow volume claim {}", request.pvc);
         match written.map_err(ReconcileError::writing(what)) {
             Ok(_) => Ok(None),
             Err(error) => error.refused().map(|words| Some(words.to_owned())).ok_or(error),
@@ -81,8 +78,8 @@ impl Target<'_> {
     ///
     /// # Errors
     /// A request failed; what comes after it is still owned.
-    pub(crate) async fn release(&self, release: &Release) -> Result<(), ReconcileError> {
-        self.mark_claims(&release.claims).await?;
+    pub(crate) async fn release(&self, release: &RetainPlan) -> Result<(), ReconcileError> {
+        self.mark_pvcs(&release.pvcs).await?;
         let Some(record) = &release.record else { return Ok(()) };
         // Before the record, whose owner is the sign that this is still to do.
         self.release_secrets().await?;
@@ -95,7 +92,7 @@ impl Target<'_> {
 }
 
 /// The merge patch of a claim's metadata.
-fn patch(update: &ClaimUpdate) -> Value {
+fn patch(update: &PvcUpdate) -> Value {
     let mut metadata = json!({
         "resourceVersion": update.resource_version,
         "ownerReferences": update.owners,
@@ -120,7 +117,7 @@ mod tests {
 
     #[test]
     fn a_patch_names_the_version_and_all_owners_and_only_what_is_new() {
-        let bare = ClaimUpdate {
+        let bare = PvcUpdate {
             name: "data-db-0".into(),
             resource_version: Some("5".into()),
             owners: vec![],
@@ -130,7 +127,7 @@ mod tests {
         };
         let expected = json!({ "metadata": { "resourceVersion": "5", "ownerReferences": [] } });
         assert_eq!(patch(&bare), expected);
-        let marked = ClaimUpdate {
+        let marked = PvcUpdate {
             used_by: Some(HexId(0xab)),
             size: Some("2Gi".into()),
             ..bare

@@ -26,13 +26,13 @@ use muster_api::workload::POD_PLAN;
 use serde_json::json;
 
 use crate::backup::access::Access;
-use crate::backup::job::{RestoreStep, Setting};
+use crate::backup::job::{JobSettings, RestoreStep};
 use crate::backup::observe::{self, JobEnd, JobView};
 use crate::backup::revive;
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::{create_job, exactly, merging};
 use crate::runtime::context::Context;
@@ -114,7 +114,7 @@ async fn follow(
     let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
     if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.words, &observed.record) {
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
-        let records: Api<Readable<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
+        let records: Api<Lenient<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
         let noted = records
             .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
             .await;
@@ -167,7 +167,7 @@ impl Stage {
 
 async fn delete(context: &Context, namespace: &str, job: &JobView) -> Result<(), ReconcileError> {
     let name = job.metadata.name.as_deref().unwrap_or_default();
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let mut parameters = exactly(job.metadata.uid.as_deref().unwrap_or_default(), None);
     parameters.propagation_policy = Some(PropagationPolicy::Background);
     match jobs.delete(name, &parameters).await {
@@ -216,7 +216,7 @@ async fn wanted(
         },
     };
     let access = Access::new(cluster, set);
-    let setting = Setting {
+    let setting = JobSettings {
         access: &access,
         image: &context.backup_image,
         users: context.users,

@@ -10,12 +10,12 @@ use serde_json::json;
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership;
 use crate::k8s::patch::merging;
 
 impl Target<'_> {
-    pub(super) fn secrets(&self) -> Api<Readable<Secret>> {
+    pub(super) fn secrets(&self) -> Api<Lenient<Secret>> {
         Api::namespaced(self.client.clone(), self.namespace)
     }
 
@@ -51,7 +51,7 @@ impl Target<'_> {
         let found = self.secrets().get_opt(name).await;
         let found = found
             .map_err(ReconcileError::reading("Secret"))?
-            .map(Readable::into_inner);
+            .map(Lenient::into_inner);
         match found.filter(|secret| ownership::check("Secret", &secret.metadata, self.cluster).is_ok()) {
             Some(secret) => self.set_owner(secret, owner).await.map(drop),
             None => Ok(()),

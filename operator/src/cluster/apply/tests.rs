@@ -21,7 +21,7 @@ async fn sent_after_applying(wanted: Value, live: Value) -> Option<Value> {
     let target = Target {
         client: &client,
         namespace: "ns",
-        cluster: Claimant { name: "db", uid: "u" },
+        cluster: ClusterIdentity { name: "db", uid: "u" },
     };
     let wanted: StatefulSet = serde_json::from_value(wanted).unwrap();
     let answering = async {

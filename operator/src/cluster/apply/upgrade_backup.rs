@@ -21,8 +21,8 @@ use muster_api::status::EtcdClusterStatus;
 use muster_api::version::Version;
 use muster_api::workload::BACKUP_ASKED;
 
-use crate::backup::access::Reach;
-use crate::backup::job::Setting;
+use crate::backup::access::Reachability;
+use crate::backup::job::JobSettings;
 use crate::backup::report::is_doubtful;
 use crate::backup::{active, cron_job, revive};
 use crate::cluster::desired::{DesiredCluster, ExistingData, ResolvedSpec, UpgradeBackup};
@@ -30,7 +30,7 @@ use crate::cluster::observe::ObservedCluster;
 use crate::cluster::spec;
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
 
@@ -62,17 +62,17 @@ pub(super) async fn ensure(
     let now = Timestamp::now();
     let asked = asked_at(set).filter(|asked| is_recent(*asked, now));
     let state = match asked {
-        Some(asked) if is_saved_since(published, asked) => SafetyCopy::Complete,
+        Some(asked) if is_saved_since(published, asked) => BackupProgress::Complete,
         Some(asked) => look(context, cluster, set, &schedule, asked).await?,
-        None => SafetyCopy::Awaited("It is about to begin.".to_owned()),
+        None => BackupProgress::Awaited("It is about to begin.".to_owned()),
     };
     let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(seconds(at.unwrap_or(now)));
     let (asked, state) = match (state, asked) {
         // The time stays recorded until the template changes, which a change of the size may delay.
-        (SafetyCopy::Complete, asked) => return Ok((resolved, requested(asked))),
-        (SafetyCopy::Failed { at, why }, _) if now.duration_since(at) < RETRY => (asked, why),
-        (SafetyCopy::Failed { why, .. }, _) => (None, why),
-        (SafetyCopy::Awaited(why), asked) => (asked, why),
+        (BackupProgress::Complete, asked) => return Ok((resolved, requested(asked))),
+        (BackupProgress::Failed { at, why }, _) if now.duration_since(at) < RETRY => (asked, why),
+        (BackupProgress::Failed { why, .. }, _) => (None, why),
+        (BackupProgress::Awaited(why), asked) => (asked, why),
     };
     let until = format!(
         "a backup by EtcdBackupSchedule {} is complete. {state} To begin without one: `kubectl annotate --overwrite etcdcluster {} {UPGRADE_WITHOUT_BACKUP}={version}`",
@@ -93,7 +93,7 @@ pub(super) async fn ensure(
 
 /// The backup that an upgrade waits for.
 #[derive(Debug, PartialEq)]
-enum SafetyCopy {
+enum BackupProgress {
     Complete,
     Failed {
         at: Timestamp,
@@ -103,7 +103,7 @@ enum SafetyCopy {
     Awaited(String),
 }
 
-impl SafetyCopy {
+impl BackupProgress {
     fn of(name: &str, status: EtcdBackupStatus, now: Timestamp) -> Self {
         let doubtful = is_doubtful(&status);
         let message = status.message.map(|message| format!(" {message}")).unwrap_or_default();
@@ -127,40 +127,42 @@ async fn look(
     set: &StatefulSet,
     schedule: &EtcdBackupSchedule,
     asked: Timestamp,
-) -> Result<SafetyCopy, ReconcileError> {
+) -> Result<BackupProgress, ReconcileError> {
     let namespace = cluster.namespace().unwrap_or_default();
     let name = format!("{}-{}", schedule.name_any(), asked.as_second());
     let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
     if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
         let status = revive::status(&backup.0);
-        return Ok(SafetyCopy::of(&name, status, Timestamp::now()));
+        return Ok(BackupProgress::of(&name, status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
         // As after a mistake that was corrected: nobody has to wait for what is over.
-        return Ok(SafetyCopy::Failed {
+        return Ok(BackupProgress::Failed {
             at: Timestamp::UNIX_EPOCH,
             why: format!("Somebody has deleted EtcdBackup {name}; another one follows."),
         });
     }
-    let access = match Reach::new(&cluster.name_any(), Some(cluster), Some(set)) {
-        Reach::Open(access) => access,
-        Reach::Closed(cause) => return Ok(SafetyCopy::Awaited(cause.message)),
+    let access = match Reachability::new(&cluster.name_any(), Some(cluster), Some(set)) {
+        Reachability::Open(access) => access,
+        Reachability::Closed(cause) => return Ok(BackupProgress::Awaited(cause.message)),
     };
-    let setting = Setting {
+    let setting = JobSettings {
         access: &access,
         image: &context.backup_image,
         users: context.users,
     };
     // The schedule makes the EtcdBackup when it sees the Job.
     match create_job(&context.client, &namespace, job(schedule, &setting, name.clone())).await {
-        Err(error) if error.refused().is_some() => Ok(SafetyCopy::Awaited(format!("Its Job cannot be made: {error}."))),
-        created => created.map(|()| SafetyCopy::Awaited(format!("EtcdBackup {name} is about to begin."))),
+        Err(error) if error.refused().is_some() => {
+            Ok(BackupProgress::Awaited(format!("Its Job cannot be made: {error}.")))
+        }
+        created => created.map(|()| BackupProgress::Awaited(format!("EtcdBackup {name} is about to begin."))),
     }
 }
 
 /// True if there is a Job of this name that has ended, and that the schedule makes no EtcdBackup for any more.
 async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<bool, ReconcileError> {
-    let jobs: Api<Readable<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let job = jobs
         .get_metadata_opt(name)
         .await
@@ -169,7 +171,7 @@ async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<boo
 }
 
 /// The Job that the schedule's CronJob would make now.
-fn job(schedule: &EtcdBackupSchedule, setting: &Setting<'_>, name: String) -> Job {
+fn job(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>, name: String) -> Job {
     let template = cron_job::build(schedule, setting).spec.unwrap_or_default().job_template;
     let mut metadata = template.metadata.unwrap_or_default();
     metadata.name = Some(name);
@@ -246,7 +248,7 @@ mod tests {
 
     #[test]
     fn the_job_is_one_of_the_schedule_and_goes_with_it() {
-        let setting = Setting {
+        let setting = JobSettings {
             access: &access(2, true),
             image: "backup:1",
             users: Users::OfPod,
@@ -292,16 +294,17 @@ mod tests {
             message: message.map(str::to_owned),
             ..EtcdBackupStatus::default()
         };
-        let of = |status| SafetyCopy::of("nightly-100", status, at(7));
-        assert_eq!(of(status(BackupPhase::Completed, None)), SafetyCopy::Complete);
-        let SafetyCopy::Failed { at: failed, why } = of(status(BackupPhase::Failed, Some("The key is wrong."))) else {
+        let of = |status| BackupProgress::of("nightly-100", status, at(7));
+        assert_eq!(of(status(BackupPhase::Completed, None)), BackupProgress::Complete);
+        let BackupProgress::Failed { at: failed, why } = of(status(BackupPhase::Failed, Some("The key is wrong.")))
+        else {
             panic!("it has failed");
         };
         assert!(
             failed == at(7) && why.contains("quarter of an hour. The key is wrong."),
             "{why}"
         );
-        assert!(matches!(of(EtcdBackupStatus::default()), SafetyCopy::Awaited(_)));
+        assert!(matches!(of(EtcdBackupStatus::default()), BackupProgress::Awaited(_)));
     }
 
     #[test]

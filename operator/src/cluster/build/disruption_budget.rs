@@ -9,7 +9,7 @@ use crate::cluster::desired::DesiredCluster;
 /// Builds the PodDisruptionBudget. A member that is not ready may always be
 /// evicted if its data stays behind on a volume; nothing is lost with it.
 pub(super) fn build(cluster: &DesiredCluster) -> PodDisruptionBudget {
-    let unhealthy = if cluster.spec.claim.is_some() {
+    let unhealthy = if cluster.spec.pvc.is_some() {
         "AlwaysAllow"
     } else {
         "IfHealthyBudget"

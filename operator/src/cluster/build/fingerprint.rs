@@ -42,9 +42,9 @@ impl Dependent {
 
 /// The versions of a cluster's dependents; none of those that are not there.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Versions([Option<u64>; 7]);
+pub(crate) struct DependentVersions([Option<u64>; 7]);
 
-impl Versions {
+impl DependentVersions {
     /// Notes an object's version, or that it is gone; returns true if that is new.
     pub(crate) fn note(&mut self, which: Dependent, metadata: Option<&ObjectMeta>) -> bool {
         let version = metadata.map(version);
@@ -114,8 +114,8 @@ mod tests {
         }
     }
 
-    fn there() -> Versions {
-        let mut versions = Versions::default();
+    fn there() -> DependentVersions {
+        let mut versions = DependentVersions::default();
         for which in Dependent::ALL {
             assert!(versions.note(which, Some(&metadata("a", "1"))));
         }

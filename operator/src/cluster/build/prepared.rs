@@ -10,7 +10,7 @@ use muster_api::birth::{BirthRecord, key, transport_text};
 use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
 
 use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
-use crate::cluster::build::fingerprint::Versions;
+use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::Plan;
@@ -24,7 +24,7 @@ pub(crate) struct Prepared {
     pub(crate) dependents: Option<Dependents>,
     pub(crate) record: RecordWrite,
     /// The volume claims to make before the StatefulSet gets its replicas.
-    pub(crate) claims: Vec<PersistentVolumeClaim>,
+    pub(crate) pvcs: Vec<PersistentVolumeClaim>,
     pub(crate) set: SetWrite,
 }
 
@@ -74,19 +74,19 @@ pub(crate) fn prepare(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
     plan: &Plan,
-    versions: Option<Versions>,
+    versions: Option<DependentVersions>,
 ) -> Prepared {
     let mut dependents = super::dependents(cluster);
     if plan.rollout.evict.as_ref().is_some_and(|pod| !pod.ready) {
         disruption_budget::allow_unready(&mut dependents.budget);
     }
     let written = observed.set.as_ref().and_then(|set| set.annotations().get(DEPENDENTS));
-    let unchanged = |versions: Versions| versions.fingerprint(&dependents).as_ref() == written;
+    let unchanged = |versions: DependentVersions| versions.fingerprint(&dependents).as_ref() == written;
     let known = written.is_some() && versions.is_none_or(unchanged);
     Prepared {
         dependents: (!known).then_some(dependents),
         record: record_write(cluster, observed, plan),
-        claims: pvc::of_new_seats(cluster, observed, &plan.size),
+        pvcs: pvc::of_new_seats(cluster, observed, &plan.size),
         set: set_write(cluster, observed, plan),
     }
 }
@@ -96,7 +96,7 @@ fn record_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Pla
     let version = cluster
         .version_to_record
         .map(|version| (key::VERSION, Some(version.to_string())));
-    let transport = cluster.switch.to_note.map(|transport| {
+    let transport = cluster.switch.to_record.map(|transport| {
         let text = transport_text(transport);
         (key::TLS, text.map(str::to_owned))
     });
@@ -147,13 +147,13 @@ fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) 
         wanted.volume_claim_templates.clone_from(&live.volume_claim_templates);
         wanted.pod_management_policy.clone_from(&live.pod_management_policy);
     }
-    let noted = template_digest::to_note(live).is_none();
+    let noted = template_digest::to_record(live).is_none();
     if plan.template.is_some() && noted && stateful_set::same(live, &wanted) {
         return SetWrite::Keep(Box::new(live.clone()));
     }
     // Somebody who scales it meanwhile is not overwritten unseen.
     wanted.metadata.resource_version = live.resource_version();
-    let touched = plan.put_back.is_some() || !stateful_set::same_strategy(live, &wanted);
+    let touched = plan.revert.is_some() || !stateful_set::same_strategy(live, &wanted);
     let owners = managed_fields::taken_over(live.metadata.managed_fields.as_deref().unwrap_or_default());
     let wanted = Box::new(wanted);
     match owners.filter(|_| touched) {
@@ -190,7 +190,7 @@ mod tests {
     use crate::cluster::observe::PodView;
     use crate::cluster::plan::cleanup::CleanupPlan;
     use crate::cluster::plan::pod_template;
-    use crate::cluster::plan::pvc_expansion::GrowthPlan;
+    use crate::cluster::plan::pvc_expansion::ExpansionPlan;
     use crate::cluster::plan::rollout::RolloutPlan;
     use crate::cluster::plan::size::{SizePlan, SizeStep};
 
@@ -207,10 +207,10 @@ mod tests {
             record: RecordStep::Keep,
             origin: vec![],
             template: None,
-            put_back: None,
+            revert: None,
             rollout: RolloutPlan::default(),
-            claims: Vec::new(),
-            growth: GrowthPlan::default(),
+            pvcs: Vec::new(),
+            expansion: ExpansionPlan::default(),
             cleanup: CleanupPlan::default(),
         }
     }
@@ -232,7 +232,7 @@ mod tests {
             &plan.size,
             crate::cluster::build::template(&cluster, "agent:1"),
         );
-        let note = template_digest::to_note(&live).unwrap();
+        let note = template_digest::to_record(&live).unwrap();
         live.annotations_mut().insert(POD_TEMPLATE.into(), note);
         let owner = |manager: &str, operation: &str| json!({ "manager": manager, "operation": operation, "fieldsV1": { "f:spec": { "f:a": {} } } });
         let owners = json!([owner("muster-operator", "Apply"), owner("kubectl-edit", "Update")]);
@@ -243,13 +243,13 @@ mod tests {
             set: Some(live),
             record: None,
             pods: Vec::new(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,
         };
         plan.template = pod_template::kept(&observed, &cluster, &plan.size);
-        plan.put_back = pod_template::put_back(&observed);
+        plan.revert = pod_template::revert(&observed);
         set_write(&cluster, &observed, &plan)
     }
 
@@ -290,7 +290,7 @@ mod tests {
             set: None,
             record: None,
             pods: Vec::new(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,

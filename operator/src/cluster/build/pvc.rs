@@ -19,11 +19,11 @@ pub(super) fn of_new_seats(
     observed: &ObservedCluster,
     plan: &SizePlan,
 ) -> Vec<PersistentVolumeClaim> {
-    let (Some(set), Some(claim)) = (&observed.set, &cluster.spec.claim) else {
+    let (Some(set), Some(pvc)) = (&observed.set, &cluster.spec.pvc) else {
         return Vec::new();
     };
     let smaller = template_size(set)
-        .zip(quantity(&claim.size))
+        .zip(quantity(&pvc.size))
         .is_some_and(|(there, wanted)| there < wanted);
     let templates = set
         .spec
@@ -33,11 +33,9 @@ pub(super) fn of_new_seats(
     let Some(template) = templates.next().filter(|_| smaller) else {
         return Vec::new();
     };
-    let is_missing = |seat: &u32| observed.claims.iter().all(|claim| claim.seat != *seat);
+    let is_missing = |seat: &u32| observed.pvcs.iter().all(|pvc| pvc.seat != *seat);
     let seats = (replicas(set)..plan.replicas).filter(is_missing);
-    seats
-        .map(|seat| of_seat(cluster, template, seat, &claim.size))
-        .collect()
+    seats.map(|seat| of_seat(cluster, template, seat, &pvc.size)).collect()
 }
 
 fn of_seat(cluster: &DesiredCluster, template: &PersistentVolumeClaim, seat: u32, size: &str) -> PersistentVolumeClaim {
@@ -66,7 +64,7 @@ mod tests {
 
     use super::*;
     use crate::cluster::desired::tests::desired;
-    use crate::cluster::observe::ClaimView;
+    use crate::cluster::observe::PvcView;
     use crate::cluster::plan::size::SizeStep;
     use crate::cluster::{build, spec};
 
@@ -90,7 +88,7 @@ mod tests {
     }
 
     /// The claims that are made when three seats with volumes of 1 GiB become five.
-    fn made(size: &str, claims: Vec<ClaimView>) -> Vec<PersistentVolumeClaim> {
+    fn made(size: &str, pvcs: Vec<PvcView>) -> Vec<PersistentVolumeClaim> {
         let before = cluster("1Gi");
         let observed = ObservedCluster {
             cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(5)),
@@ -101,7 +99,7 @@ mod tests {
             )),
             record: None,
             pods: Vec::new(),
-            claims,
+            pvcs,
             revision: None,
             obstacles: BTreeMap::new(),
             legacy_selector: false,
@@ -111,24 +109,24 @@ mod tests {
 
     #[test]
     fn seats_to_come_have_the_new_size_and_are_else_what_the_stateful_set_makes() {
-        let claims = made("2Gi", Vec::new());
-        let names = claims.iter().map(|claim| claim.metadata.name.clone().unwrap());
+        let pvcs = made("2Gi", Vec::new());
+        let names = pvcs.iter().map(|pvc| pvc.metadata.name.clone().unwrap());
         assert_eq!(names.collect::<Vec<_>>(), ["data-db-3", "data-db-4"]);
-        let claim = serde_json::to_value(&claims[0]).unwrap();
+        let pvc = serde_json::to_value(&pvcs[0]).unwrap();
         let labels = serde_json::json!({ "team": "shop", "etcd.etcd.io/cluster": "db" });
-        assert_eq!(claim["metadata"]["labels"], labels);
-        assert_eq!(claim["metadata"]["annotations"], serde_json::json!({ "a": "b" }));
-        assert_eq!(claim["metadata"]["ownerReferences"], serde_json::Value::Null);
-        assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "2Gi");
-        assert_eq!(claim["spec"]["accessModes"], serde_json::json!(["ReadWriteOnce"]));
+        assert_eq!(pvc["metadata"]["labels"], labels);
+        assert_eq!(pvc["metadata"]["annotations"], serde_json::json!({ "a": "b" }));
+        assert_eq!(pvc["metadata"]["ownerReferences"], serde_json::Value::Null);
+        assert_eq!(pvc["spec"]["resources"]["requests"]["storage"], "2Gi");
+        assert_eq!(pvc["spec"]["accessModes"], serde_json::json!(["ReadWriteOnce"]));
     }
 
     #[test]
     fn the_stateful_set_makes_claims_of_its_own_size_itself() {
         assert_eq!(made("1024Mi", Vec::new()), []);
-        let there = ClaimView {
+        let there = PvcView {
             seat: 4,
-            ..ClaimView::default()
+            ..PvcView::default()
         };
         assert_eq!(made("2Gi", vec![there]).len(), 1);
     }

@@ -20,7 +20,7 @@ use super::{metadata, selector};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::SizePlan;
-use crate::cluster::spec::ClaimPlan;
+use crate::cluster::spec::PvcPlan;
 
 /// True if a StatefulSet already says what another one would, its owner included. Its template is compared by what it
 /// was built from, and with [`crate::k8s::template_digest`]; the fields that are not compared cannot change, or change no pod.
@@ -91,9 +91,9 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
             persistent_volume_claim_retention_policy: Some(retention()),
             volume_claim_templates: cluster
                 .spec
-                .claim
+                .pvc
                 .as_ref()
-                .map(|claim| vec![claim_template(claim, &cluster.spec.claim_metadata)]),
+                .map(|pvc| vec![pvc_template(pvc, &cluster.spec.pvc_metadata)]),
             template: template.pod,
             ..StatefulSetSpec::default()
         }),
@@ -126,7 +126,7 @@ fn retention() -> StatefulSetPersistentVolumeClaimRetentionPolicy {
     }
 }
 
-fn claim_template(claim: &ClaimPlan, additions: &AddedMetadata) -> PersistentVolumeClaim {
+fn pvc_template(pvc: &PvcPlan, additions: &AddedMetadata) -> PersistentVolumeClaim {
     let some = |map: &BTreeMap<String, String>| (!map.is_empty()).then(|| map.clone());
     PersistentVolumeClaim {
         metadata: ObjectMeta {
@@ -137,9 +137,9 @@ fn claim_template(claim: &ClaimPlan, additions: &AddedMetadata) -> PersistentVol
         },
         spec: Some(PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".into()]),
-            storage_class_name: claim.class.clone(),
+            storage_class_name: pvc.class.clone(),
             resources: Some(VolumeResourceRequirements {
-                requests: Some(BTreeMap::from([("storage".to_owned(), Quantity(claim.size.clone()))])),
+                requests: Some(BTreeMap::from([("storage".to_owned(), Quantity(pvc.size.clone()))])),
                 ..VolumeResourceRequirements::default()
             }),
             ..PersistentVolumeClaimSpec::default()

@@ -10,24 +10,24 @@ use kube::runtime::watcher::Event;
 use muster_api::names::CLAIM_TEMPLATE;
 
 use super::Cache;
-use super::part::Part;
+use super::part::CachedKind;
 use crate::cluster::cache::ClusterKey;
 
 /// Passes the events of a watch on to the store.
 pub(crate) struct Feed<K> {
-    watched: Arc<Cache>,
+    cache: Arc<Cache>,
     /// During a list: the objects that were here before and have not come again.
     left: BTreeSet<(String, String)>,
     listed: bool,
     kind: PhantomData<fn() -> K>,
 }
 
-impl<K: Part> Feed<K> {
+impl<K: CachedKind> Feed<K> {
     /// A feed whose first list the store waits for.
-    pub(crate) fn new(watched: &Arc<Cache>) -> Self {
-        watched.expect_list();
+    pub(crate) fn new(cache: &Arc<Cache>) -> Self {
+        cache.expect_list();
         Self {
-            watched: watched.clone(),
+            cache: cache.clone(),
             left: BTreeSet::new(),
             listed: false,
             kind: PhantomData,
@@ -38,14 +38,14 @@ impl<K: Part> Feed<K> {
     /// watches are complete: then every cluster is looked at.
     pub(crate) fn take(&mut self, event: Event<K>) -> Vec<ObjectRef<ClusterKey>> {
         let new = self.pass(event);
-        if self.watched.has_begun() { new } else { Vec::new() }
+        if self.cache.has_begun() { new } else { Vec::new() }
     }
 
     /// Passes an event on; returns the clusters of which it says something new.
     fn pass(&mut self, event: Event<K>) -> Vec<ObjectRef<ClusterKey>> {
         match event {
             Event::Init => {
-                self.left = self.watched.listed::<K>().into_iter().collect();
+                self.left = self.cache.listed::<K>().into_iter().collect();
                 Vec::new()
             }
             Event::InitApply(object) => {
@@ -59,7 +59,7 @@ impl<K: Part> Feed<K> {
                 let gone = std::mem::take(&mut self.left);
                 let gone = gone.into_iter().flat_map(|place| self.put(Some(place), None)).collect();
                 if !std::mem::replace(&mut self.listed, true) {
-                    self.watched.note_list();
+                    self.cache.note_list();
                 }
                 gone
             }
@@ -78,7 +78,7 @@ impl<K: Part> Feed<K> {
         };
         let mut changed = Vec::new();
         let mut put = |cluster: &str, object| {
-            if self.watched.put(&format!("{namespace}/{cluster}"), &name, object) {
+            if self.cache.put(&format!("{namespace}/{cluster}"), &name, object) {
                 changed.push(ObjectRef::new(cluster).within(namespace));
             }
         };
@@ -138,7 +138,7 @@ pub(super) fn named_after(name: &str) -> &str {
 }
 
 /// The cluster of an object, as `namespace/name`, and the object's own name.
-fn place(object: &impl Part) -> Option<(String, String)> {
+fn place(object: &impl CachedKind) -> Option<(String, String)> {
     Some((
         format!("{}/{}", object.namespace()?, object.cluster()?),
         object.name_any(),

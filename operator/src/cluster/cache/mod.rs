@@ -20,11 +20,11 @@ use muster_api::names::Names;
 use tokio::sync::Notify;
 
 use self::packed::Packed;
-use self::part::Part;
-use crate::cluster::build::fingerprint::Versions;
-use crate::cluster::observe::{ClaimView, PodView};
-use crate::k8s::conditions::Told;
-use crate::k8s::watch_health::Watches;
+use self::part::CachedKind;
+use crate::cluster::build::fingerprint::DependentVersions;
+use crate::cluster::observe::{PodView, PvcView};
+use crate::k8s::conditions::ConditionKey;
+use crate::k8s::watch_health::WatchHealth;
 use crate::runtime::http::ClusterSource;
 use crate::runtime::metrics::ClusterNumbers;
 
@@ -45,7 +45,7 @@ pub(crate) struct Cache {
     begun: AtomicBool,
     beginning: Notify,
     /// The state of the watches.
-    pub(crate) watches: Watches,
+    pub(crate) watches: WatchHealth,
 }
 
 /// The objects of one cluster.
@@ -54,7 +54,7 @@ pub(crate) struct ClusterEntry {
     cluster: Option<Packed<DynamicObject>>,
     /// True if the spec has changed since the operator acted on it last.
     changed: bool,
-    conditions: Vec<Told>,
+    conditions: Vec<ConditionKey>,
     set: Option<Packed<StatefulSet>>,
     /// The time of the last good backup, in seconds since 1970.
     backed_up: Option<i64>,
@@ -64,42 +64,42 @@ pub(crate) struct ClusterEntry {
     ca_rotation: Option<i64>,
     record: Option<Packed<ConfigMap>>,
     pods: Vec<PodView>,
-    claims: Vec<ClaimView>,
-    dependents: Versions,
+    pvcs: Vec<PvcView>,
+    dependents: DependentVersions,
 }
 
 /// One cluster, decoded. The EtcdCluster itself may be one that this release cannot read.
 #[derive(Debug, Clone)]
-pub(crate) struct SeenCluster {
+pub(crate) struct CachedCluster {
     pub(crate) cluster: DynamicObject,
     pub(crate) set: StatefulSet,
     pub(crate) record: ConfigMap,
     /// The pods, by seat.
     pub(crate) pods: Vec<PodView>,
-    pub(crate) claims: Vec<ClaimView>,
-    pub(crate) dependents: Versions,
+    pub(crate) pvcs: Vec<PvcView>,
+    pub(crate) dependents: DependentVersions,
 }
 
 impl Cache {
     /// Returns a cluster; none before every watch has brought its first list, or if one of its objects is missing.
-    pub(crate) fn seen(&self, cluster: &str) -> Option<SeenCluster> {
+    pub(crate) fn get(&self, cluster: &str) -> Option<CachedCluster> {
         if !self.is_complete() {
             return None;
         }
         // Decoded without the lock, which all watches and reconciliations need.
         let entry = self.lock().get(cluster)?.clone();
-        Some(SeenCluster {
+        Some(CachedCluster {
             cluster: entry.cluster?.unpack()?,
             set: entry.set?.unpack()?,
             record: entry.record?.unpack()?,
             pods: entry.pods,
-            claims: entry.claims,
+            pvcs: entry.pvcs,
             dependents: entry.dependents,
         })
     }
 
     /// The versions of a cluster's dependents; none before the first lists.
-    pub(crate) fn dependents(&self, cluster: &str) -> Option<Versions> {
+    pub(crate) fn dependents(&self, cluster: &str) -> Option<DependentVersions> {
         let known = || {
             self.lock()
                 .get(cluster)
@@ -139,7 +139,7 @@ impl Cache {
     }
 
     /// Puts an object into its place, or takes it out; returns true if that says something new.
-    fn put<K: Part>(&self, cluster: &str, name: &str, object: Option<K>) -> bool {
+    fn put<K: CachedKind>(&self, cluster: &str, name: &str, object: Option<K>) -> bool {
         let Some((_, cluster_name)) = cluster.split_once('/') else {
             return false;
         };
@@ -154,7 +154,7 @@ impl Cache {
     }
 
     /// The objects of a kind that are here: the cluster, and their name.
-    fn listed<K: Part>(&self) -> Vec<(String, String)> {
+    fn listed<K: CachedKind>(&self) -> Vec<(String, String)> {
         let clusters = self.lock();
         let of_cluster = |(cluster, entry): (&String, &ClusterEntry)| {
             let names = Names::new(cluster.split_once('/').map_or("", |(_, name)| name));

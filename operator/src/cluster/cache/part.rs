@@ -15,13 +15,13 @@ use serde::de::DeserializeOwned;
 use super::ClusterEntry;
 use super::packed::{Packed, trim};
 use crate::cluster::build::fingerprint::Dependent;
-use crate::cluster::observe::{ClaimView, PodView};
+use crate::cluster::observe::{PodView, PvcView};
 use crate::k8s::conditions::told;
 use crate::k8s::managed_fields;
 use crate::pki::CertificateState;
 
 /// A kind of object that is watched.
-pub(crate) trait Part: ResourceExt + Sized {
+pub(crate) trait CachedKind: ResourceExt + Sized {
     /// Puts the object of that name into its place, or takes it out; returns true if that says something new.
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool;
 
@@ -63,7 +63,7 @@ pub(crate) fn has_new_spec(cluster: &DynamicObject) -> bool {
     cluster.metadata.generation != cluster.data["status"]["observedGeneration"].as_i64()
 }
 
-impl Part for DynamicObject {
+impl CachedKind for DynamicObject {
     fn put(entry: &mut ClusterEntry, _: &Names, _: &str, object: Option<Self>) -> bool {
         let object = object.map(|mut object| {
             // Kept only while the operator has something to give up.
@@ -90,7 +90,7 @@ impl Part for DynamicObject {
     }
 }
 
-impl Part for StatefulSet {
+impl CachedKind for StatefulSet {
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         if name != names.stateful_set() {
             return false;
@@ -107,7 +107,7 @@ impl Part for StatefulSet {
     }
 }
 
-impl Part for ConfigMap {
+impl CachedKind for ConfigMap {
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         let packed = object.and_then(pack);
         name == names.birth_record() && replace(&mut entry.record, packed)
@@ -118,7 +118,7 @@ impl Part for ConfigMap {
     }
 }
 
-impl Part for Pod {
+impl CachedKind for Pod {
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         let Some(view) = object.and_then(|pod| PodView::of(names, &pod)) else {
             let before = entry.pods.len();
@@ -135,22 +135,22 @@ impl Part for Pod {
     }
 }
 
-impl Part for PartialObjectMeta<PersistentVolumeClaim> {
+impl CachedKind for PartialObjectMeta<PersistentVolumeClaim> {
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         let view = object.and_then(|mut object| {
             trim(&mut object.metadata);
-            ClaimView::of(names, &object.metadata)
+            PvcView::of(names, &object.metadata)
         });
         let Some(view) = view else {
-            let before = entry.claims.len();
-            entry.claims.retain(|claim| claim.name != name);
-            return entry.claims.len() != before;
+            let before = entry.pvcs.len();
+            entry.pvcs.retain(|pvc| pvc.name != name);
+            return entry.pvcs.len() != before;
         };
-        insert(&mut entry.claims, view, |claim| claim.seat)
+        insert(&mut entry.pvcs, view, |pvc| pvc.seat)
     }
 
     fn listed(entry: &ClusterEntry, _: &Names) -> Vec<String> {
-        entry.claims.iter().map(|claim| claim.name.clone()).collect()
+        entry.pvcs.iter().map(|pvc| pvc.name.clone()).collect()
     }
 }
 
@@ -197,7 +197,7 @@ impl DependentKind for NetworkPolicy {
     }
 }
 
-impl<K: DependentKind> Part for PartialObjectMeta<K>
+impl<K: DependentKind> CachedKind for PartialObjectMeta<K>
 where
     Self: ResourceExt,
 {

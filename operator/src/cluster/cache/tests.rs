@@ -36,11 +36,11 @@ fn cluster(generation: i64, status: Value) -> DynamicObject {
 }
 
 /// Takes an event; returns the names of the clusters to look at.
-fn take<K: Part>(feed: &mut Feed<K>, event: Event<K>) -> Vec<String> {
+fn take<K: CachedKind>(feed: &mut Feed<K>, event: Event<K>) -> Vec<String> {
     feed.take(event).into_iter().map(|cluster| cluster.name).collect()
 }
 
-fn list<K: Part>(feed: &mut Feed<K>, objects: Vec<K>) -> Vec<String> {
+fn list<K: CachedKind>(feed: &mut Feed<K>, objects: Vec<K>) -> Vec<String> {
     let mut changed = take(feed, Event::Init);
     for object in objects {
         changed.extend(take(feed, Event::InitApply(object)));
@@ -51,43 +51,43 @@ fn list<K: Part>(feed: &mut Feed<K>, objects: Vec<K>) -> Vec<String> {
 
 #[test]
 fn nothing_is_known_before_every_first_list_is_complete() {
-    let watched = Arc::new(Cache::default());
-    let (mut services, mut pods) = (Feed::new(&watched), Feed::new(&watched));
+    let cache = Arc::new(Cache::default());
+    let (mut services, mut pods) = (Feed::new(&cache), Feed::new(&cache));
     assert!(list(&mut services, vec![service("db", "1")]).is_empty());
-    assert_eq!(watched.dependents("ns/db"), None);
-    assert!(watched.beginning().now_or_never().is_none());
+    assert_eq!(cache.dependents("ns/db"), None);
+    assert!(cache.beginning().now_or_never().is_none());
     assert!(list(&mut pods, vec![pod(0, "True")]).is_empty());
-    assert!(watched.beginning().now_or_never().is_some());
-    assert!(watched.dependents("ns/db").is_some_and(|versions| !versions.is_empty()));
+    assert!(cache.beginning().now_or_never().is_some());
+    assert!(cache.dependents("ns/db").is_some_and(|versions| !versions.is_empty()));
 }
 
 #[test]
 fn a_list_that_never_comes_is_not_waited_for_and_nothing_is_taken_for_known() {
-    let watched = Arc::new(Cache::default());
-    let (mut services, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
+    let cache = Arc::new(Cache::default());
+    let (mut services, _pods) = (Feed::new(&cache), Feed::<Pod>::new(&cache));
     list(&mut services, vec![service("db", "1")]);
-    watched.begin();
-    assert!(watched.beginning().now_or_never().is_some());
-    assert!(watched.seen("ns/db").is_none());
+    cache.begin();
+    assert!(cache.beginning().now_or_never().is_some());
+    assert!(cache.get("ns/db").is_none());
     assert_eq!(take(&mut services, Event::Apply(service("db", "2"))), ["db"]);
 }
 
 #[test]
 fn only_an_event_that_says_something_new_leads_to_a_look() {
-    let watched = Arc::new(Cache::default());
-    let mut services = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut services = Feed::new(&cache);
     list(&mut services, vec![service("db", "1")]);
     assert!(take(&mut services, Event::Apply(service("db", "1"))).is_empty());
     assert_eq!(take(&mut services, Event::Apply(service("db", "2"))), ["db"]);
     assert!(take(&mut services, Event::Apply(service("db-by-hand", "3"))).is_empty());
     assert_eq!(take(&mut services, Event::Delete(service("db", "4"))), ["db"]);
-    assert!(watched.lock().is_empty(), "what is gone takes no memory");
+    assert!(cache.lock().is_empty(), "what is gone takes no memory");
 }
 
 #[test]
 fn a_deletion_that_was_missed_is_seen_in_the_next_list() {
-    let watched = Arc::new(Cache::default());
-    let mut services = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut services = Feed::new(&cache);
     list(&mut services, vec![service("db", "1"), service("db-peer", "1")]);
     assert_eq!(list(&mut services, vec![service("db", "1")]), ["db"]);
     assert!(list(&mut services, vec![service("db", "1")]).is_empty());
@@ -95,8 +95,8 @@ fn a_deletion_that_was_missed_is_seen_in_the_next_list() {
 
 #[test]
 fn the_names_of_a_list_are_there_before_its_end_and_those_that_went_are_gone() {
-    let watched = Arc::new(Cache::default());
-    let (mut clusters, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
+    let cache = Arc::new(Cache::default());
+    let (mut clusters, _pods) = (Feed::new(&cache), Feed::<Pod>::new(&cache));
     let mut names = |event| -> Vec<String> { clusters.names(event).iter().map(ToString::to_string).collect() };
     assert!(names(Event::Init).is_empty());
     assert_eq!(names(Event::InitApply(cluster(1, Value::Null))), ["Apply(db)"]);
@@ -107,8 +107,8 @@ fn the_names_of_a_list_are_there_before_its_end_and_those_that_went_are_gone() {
 
 #[test]
 fn an_object_that_gets_another_clusters_label_is_gone_from_the_one_that_it_is_named_after() {
-    let watched = Arc::new(Cache::default());
-    let mut pods = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut pods = Feed::new(&cache);
     list(&mut pods, vec![pod(0, "True")]);
     let mut relabelled = pod(0, "True");
     relabelled
@@ -128,20 +128,20 @@ fn an_object_that_gets_another_clusters_label_is_gone_from_the_one_that_it_is_na
 
 #[test]
 fn an_object_that_wears_one_label_after_another_takes_no_memory() {
-    let watched = Arc::new(Cache::default());
-    let mut services = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut services = Feed::new(&cache);
     for label in ["a", "b", "c"] {
         let mut strange = service("strange", "1");
         strange.labels_mut().insert("etcd.etcd.io/cluster".into(), label.into());
         assert!(take(&mut services, Event::Apply(strange)).is_empty());
     }
-    assert!(watched.lock().is_empty(), "{:?}", watched.lock().keys());
+    assert!(cache.lock().is_empty(), "{:?}", cache.lock().keys());
 }
 
 #[test]
 fn a_pod_that_is_not_ready_is_looked_at_whenever_it_changes() {
-    let watched = Arc::new(Cache::default());
-    let mut pods = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut pods = Feed::new(&cache);
     list(&mut pods, vec![pod(1, "True"), pod(0, "False")]);
     assert!(take(&mut pods, Event::Apply(pod(1, "True"))).is_empty());
     assert_eq!(take(&mut pods, Event::Apply(pod(0, "False"))), ["db"]);
@@ -151,37 +151,37 @@ fn a_pod_that_is_not_ready_is_looked_at_whenever_it_changes() {
 
 #[test]
 fn a_spec_that_the_operator_has_not_acted_on_is_known_at_once() {
-    let watched = Arc::new(Cache::default());
-    let (mut clusters, _pods) = (Feed::new(&watched), Feed::<Pod>::new(&watched));
+    let cache = Arc::new(Cache::default());
+    let (mut clusters, _pods) = (Feed::new(&cache), Feed::<Pod>::new(&cache));
     take(
         &mut clusters,
         Event::InitApply(cluster(4, json!({ "observedGeneration": 4 }))),
     );
-    assert!(!watched.has_changed("ns/db"));
+    assert!(!cache.has_changed("ns/db"));
     take(
         &mut clusters,
         Event::Apply(cluster(5, json!({ "observedGeneration": 4 }))),
     );
-    assert!(watched.has_changed("ns/db"));
+    assert!(cache.has_changed("ns/db"));
     take(&mut clusters, Event::Apply(cluster(1, Value::Null)));
-    assert!(watched.has_changed("ns/db"), "a new cluster");
+    assert!(cache.has_changed("ns/db"), "a new cluster");
 }
 
 #[test]
 fn conditions_are_counted_over_all_clusters() {
-    let watched = Arc::new(Cache::default());
-    let mut clusters = Feed::new(&watched);
+    let cache = Arc::new(Cache::default());
+    let mut clusters = Feed::new(&cache);
     let ready =
         |status: &str| json!({ "conditions": [{ "type": "Ready", "status": status, "reason": "MembersReady" }] });
     list(&mut clusters, vec![cluster(1, ready("True"))]);
-    let counted = |watched: &Cache| -> Vec<_> {
+    let counted = |cache: &Cache| -> Vec<_> {
         let mut numbers = ClusterNumbers::default();
-        watched.add_numbers(&mut numbers);
+        cache.add_numbers(&mut numbers);
         numbers.conditions.keys().map(|told| told.status).collect()
     };
-    assert_eq!(counted(&watched), ["True"]);
+    assert_eq!(counted(&cache), ["True"]);
     take(&mut clusters, Event::Apply(cluster(1, ready("False"))));
-    assert_eq!(counted(&watched), ["False"]);
+    assert_eq!(counted(&cache), ["False"]);
     take(&mut clusters, Event::Delete(cluster(1, Value::Null)));
-    assert!(counted(&watched).is_empty());
+    assert!(counted(&cache).is_empty());
 }

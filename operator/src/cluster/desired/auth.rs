@@ -4,13 +4,18 @@ use muster_api::auth::AuthWish;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::transport::Transport;
 
-use super::tls::Reached;
+use super::tls::MemberTransport;
 use crate::cluster::spec::ValidSpec;
 
 /// The request that the StatefulSet carries. `pods` is the transport of the pods that are created now.
-pub(super) fn request(spec: &ValidSpec, reached: Reached, pods: Transport, published: &EtcdClusterStatus) -> AuthWish {
+pub(super) fn request(
+    spec: &ValidSpec,
+    reached: MemberTransport,
+    pods: Transport,
+    published: &EtcdClusterStatus,
+) -> AuthWish {
     // Before the pods lose their certificates, the operator must learn whether authentication is off.
-    let loses_tls = !spec.transport.has_tls() && matches!(reached, Reached::ByPods(from) if from.has_tls());
+    let loses_tls = !spec.transport.has_tls() && matches!(reached, MemberTransport::ByPods(from) if from.has_tls());
     match spec.auth {
         // etcd identifies agents by their certificates, so agents without one would be locked out.
         Some(true) if pods != Transport::Tls => AuthWish::Nothing,

@@ -3,13 +3,13 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 
-use super::tls::Reached;
+use super::tls::MemberTransport;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::stateful_set::{revision, written_last};
+use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::ownership::controller;
 use crate::k8s::template;
-use crate::pki::{CLOCKS, CertificateState, Running, later, longest_pause};
+use crate::pki::{CLOCKS, CertificateState, PodTrust, later, longest_pause};
 
 /// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
 ///
@@ -28,12 +28,12 @@ pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Tim
 }
 
 /// The CAs that the running pods were started with.
-pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: Reached) -> Running {
+pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: MemberTransport) -> PodTrust {
     if reached.knows_no_tls() {
-        return Running::WithoutTls;
+        return PodTrust::WithoutTls;
     }
     if observed.pods.iter().all(|pod| pod.terminating) {
-        return Running::Nothing;
+        return PodTrust::Nothing;
     }
     let all_have = |revision: &str| {
         observed
@@ -44,11 +44,11 @@ pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: Reached) -> R
     let up_to_date = observed.set.as_ref().and_then(revision).is_some_and(all_have);
     trusted_by_template(observed)
         .filter(|_| up_to_date)
-        .map_or(Running::Unknown, Running::With)
+        .map_or(PodTrust::Unknown, PodTrust::With)
 }
 
 /// The digest of the CAs in the pod template that the operator wrote last.
 pub(super) fn trusted_by_template(observed: &ObservedCluster) -> Option<String> {
-    let template = written_last(observed.set.as_ref()?, observed.revision.as_ref())?;
+    let template = last_applied_template(observed.set.as_ref()?, observed.revision.as_ref())?;
     template::trust(&template).map(str::to_owned)
 }

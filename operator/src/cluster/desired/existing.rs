@@ -13,20 +13,20 @@ use muster_api::workload::PREDECESSORS;
 
 use super::downgrade::VersionPlan;
 use super::migration::MigrationState;
-use super::tls::Reached;
+use super::tls::MemberTransport;
 use super::version::DataVersion;
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::reported_version;
-use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
+use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 use crate::cluster::spec::{Invalid, ValidSpec, validate};
-use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::ownership::{self, ClusterIdentity};
 
 /// What is known about the data that a cluster has. The default is a new cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ExistingData {
     pub(crate) version: DataVersion,
     /// The transport by which its members are reached.
-    pub(crate) reached: Reached,
+    pub(crate) reached: MemberTransport,
     pub(super) migration: MigrationState,
     /// The IDs of the etcd clusters that this one has replaced in a recovery.
     pub(super) predecessors: Vec<HexId>,
@@ -44,7 +44,7 @@ impl ExistingData {
     /// Reads the state of the data from the objects that belong to the cluster.
     pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Self {
         let (name, uid) = (observed.cluster.name_any(), observed.cluster.uid().unwrap_or_default());
-        let cluster = Claimant { name: &name, uid: &uid };
+        let cluster = ClusterIdentity { name: &name, uid: &uid };
         let ours = |set: &&StatefulSet| ownership::check("StatefulSet", &set.metadata, cluster).is_ok();
         let set = observed.set.as_ref().filter(ours);
         // If the record is being deleted, so are the PVCs.
@@ -53,7 +53,7 @@ impl ExistingData {
         let formed = may_be_formed(record, published.cluster_id);
         Self {
             version: DataVersion::of(observed, published, set, record),
-            reached: Reached::of(
+            reached: MemberTransport::of(
                 set,
                 observed.revision.as_ref(),
                 record.filter(|_| formed),
@@ -126,10 +126,9 @@ fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<He
 }
 
 /// Whether there are signs of etcd data in PVCs or in orphaned pods. PVCs that go with an earlier EtcdCluster do not count.
-fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: Claimant<'_>) -> bool {
+fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: ClusterIdentity<'_>) -> bool {
     let keeps = observed.cluster.spec.storage.ephemeral.is_none();
-    let used =
-        |claim: &ClaimView| (claim.used_by.is_some() || claim.labelled && claim.bound) && !claim.is_going(cluster);
+    let used = |pvc: &PvcView| (pvc.used_by.is_some() || pvc.labelled && pvc.bound) && !pvc.is_going(cluster);
     let orphaned = |pod: &PodView| pod.orphaned && !pod.terminating;
-    published.cluster_id.is_some() || keeps && observed.claims.iter().any(used) || observed.pods.iter().any(orphaned)
+    published.cluster_id.is_some() || keeps && observed.pvcs.iter().any(used) || observed.pods.iter().any(orphaned)
 }

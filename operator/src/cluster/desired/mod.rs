@@ -137,7 +137,7 @@ impl DesiredCluster {
             migrating: existing.migration.in_progress,
             predecessors: existing.predecessors.clone(),
             versions,
-            version_to_record: existing.version.to_note(spec.version),
+            version_to_record: existing.version.to_record(spec.version),
             upgrade_backup,
             certificates: certificates.filter(|_| spec.tls.is_some() || switch.pods.has_tls()),
             trust: trust.filter(|_| switch.pods.has_tls()),

@@ -35,7 +35,7 @@ pub(crate) fn of_new(cluster: &EtcdCluster) -> Result<DesiredCluster, Invalid> {
         set: None,
         record: None,
         pods: Vec::new(),
-        claims: Vec::new(),
+        pvcs: Vec::new(),
         revision: None,
         obstacles: BTreeMap::new(),
         legacy_selector: false,

@@ -20,7 +20,7 @@ use muster_api::tls::{PlaintextClients, Tls};
 use muster_api::transport::{PeerListener, Transport};
 use muster_api::workload::{self, PEER_LISTENER};
 
-use crate::cluster::observe::stateful_set::{revision, written_last};
+use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::spec::ValidSpec;
 use crate::cluster::spec::invalid::{TransportSkip, UnknownTransport};
@@ -32,7 +32,7 @@ mod tests;
 
 /// The ways in which the members of a cluster's data may be reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reached {
+pub(crate) enum MemberTransport {
     /// There is no data. Pods that are about to make some are of this kind, and others are to be.
     NoData(Transport),
     /// By pods of this kind.
@@ -43,14 +43,14 @@ pub(crate) enum Reached {
     Unknown,
 }
 
-impl Default for Reached {
+impl Default for MemberTransport {
     /// A new cluster.
     fn default() -> Self {
         Self::NoData(Transport::Tls)
     }
 }
 
-impl Reached {
+impl MemberTransport {
     /// `former` is the revision of the pod template before somebody changed it. With `formed` there may be a cluster, and with
     /// `holds_data` there are signs of one.
     pub(crate) fn of(
@@ -61,7 +61,7 @@ impl Reached {
         formed: bool,
         holds_data: bool,
     ) -> Self {
-        let template = set.and_then(|set| written_last(set, former));
+        let template = set.and_then(|set| last_applied_template(set, former));
         let present = template.map(|template| template::transport(&template));
         if !formed {
             return Self::NoData(present.unwrap_or(Transport::Tls));
@@ -144,13 +144,13 @@ pub(crate) struct TransportPlan {
     /// The question for a newer member list that is to be on the StatefulSet.
     pub(crate) question: Option<String>,
     /// The kind of pods to note in the birth record, if it has another one.
-    pub(crate) to_note: Option<Transport>,
+    pub(crate) to_record: Option<Transport>,
 }
 
 /// The facts that a switch depends on, besides the observed objects.
 pub(super) struct SwitchInput<'a> {
     pub(super) spec: &'a ValidSpec,
-    pub(super) reached: Reached,
+    pub(super) reached: MemberTransport,
     pub(super) certificates: Option<&'a CertificateState>,
 }
 
@@ -161,11 +161,15 @@ pub(super) fn plan(
     published: &EtcdClusterStatus,
 ) -> TransportPlan {
     let (before, set) = match (input.reached, &observed.set) {
-        (Reached::NoData(_) | Reached::Unknown, _) => return without_pods(input, observed, input.spec.transport),
-        (Reached::ByPods(before), Some(set)) => (before, set),
-        (Reached::ByPods(from) | Reached::ByRecord(from), _) => return without_pods(input, observed, from),
+        (MemberTransport::NoData(_) | MemberTransport::Unknown, _) => {
+            return without_pods(input, observed, input.spec.transport);
+        }
+        (MemberTransport::ByPods(before), Some(set)) => (before, set),
+        (MemberTransport::ByPods(from) | MemberTransport::ByRecord(from), _) => {
+            return without_pods(input, observed, from);
+        }
     };
-    let scene = Scene {
+    let scene = Switch {
         input,
         before,
         wanted: input.spec.transport,
@@ -186,7 +190,7 @@ pub(super) fn plan(
         listener: scene.listener(all_serve),
         question: question.filter(|_| waits.is_some()),
         waits,
-        to_note: to_note(observed, pods),
+        to_record: to_record(observed, pods),
     }
 }
 
@@ -197,13 +201,13 @@ fn without_pods(input: &SwitchInput<'_>, observed: &ObservedCluster, from: Trans
     let listens = |listener| wanted.listeners().contains(listener);
     let follows = waits.is_none() && from.listeners().iter().all(listens);
     let pods = if follows { wanted } else { from };
-    let data = !matches!(input.reached, Reached::NoData(_));
+    let data = !matches!(input.reached, MemberTransport::NoData(_));
     TransportPlan {
         pods,
         listener: (data && from.has_tls()).then(|| UNKNOWN.to_owned()),
         waits,
         question: None,
-        to_note: to_note(observed, pods),
+        to_record: to_record(observed, pods),
     }
 }
 
@@ -214,7 +218,7 @@ fn awaits_certificates(input: &SwitchInput<'_>) -> Option<String> {
 }
 
 /// A cluster whose pods are of one kind, or are becoming so, and the kind that is wanted.
-struct Scene<'a> {
+struct Switch<'a> {
     input: &'a SwitchInput<'a>,
     before: Transport,
     wanted: Transport,
@@ -225,7 +229,7 @@ struct Scene<'a> {
     asks_for_users: Option<bool>,
 }
 
-impl Scene<'_> {
+impl Switch<'_> {
     /// The listener that agents have their members moved to.
     fn named(&self) -> Option<PeerListener> {
         self.annotation?.parse().ok()
@@ -298,7 +302,7 @@ impl Scene<'_> {
     }
 }
 
-fn to_note(observed: &ObservedCluster, pods: Transport) -> Option<Transport> {
+fn to_record(observed: &ObservedCluster, pods: Transport) -> Option<Transport> {
     let record = observed.record.as_ref()?.data.as_ref()?;
     let recorded = BirthRecord::from_data(record).ok()?.transport;
     (recorded != pods).then_some(pods)

@@ -21,10 +21,10 @@ use muster_api::workload::{PREDECESSORS, replicas};
 use super::downgrade::{MinorVersions, VersionPlan};
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::{may_be_member, reported_version};
-use crate::cluster::observe::stateful_set::{revision, template_version, written_last};
-use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
+use crate::cluster::observe::stateful_set::{last_applied_template, revision, template_version};
+use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 use crate::cluster::spec::{Invalid, ValidSpec};
-use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::ownership::{self, ClusterIdentity};
 use crate::k8s::template::{self, image};
 
 #[cfg(test)]
@@ -86,7 +86,7 @@ impl DataVersion {
         let seats = set.map_or(size, replicas);
         let taken_over = set.filter(|set| ownership::controller(&set.metadata).is_none());
         let planned = set.and_then(|set| {
-            let (image, options) = template::etcd_of(written_last(set, observed.revision.as_ref())?.as_ref())?;
+            let (image, options) = template::etcd_of(last_applied_template(set, observed.revision.as_ref())?.as_ref())?;
             Some((template_version(set)?, image, options))
         });
         Self {
@@ -219,7 +219,7 @@ impl DataVersion {
 
     /// The version to note in the birth record, if it has another one. `wanted` is the version of a StatefulSet that
     /// is about to be made: the first note is there before the first pod, since pods may never all be ready.
-    pub(crate) fn to_note(&self, wanted: Version) -> Option<Version> {
+    pub(crate) fn to_record(&self, wanted: Version) -> Option<Version> {
         let first = self.recorded.is_none() || (self.template.is_none() && self.data.is_none());
         let lowest = self.runs.map(|(lowest, _)| lowest);
         let note = lowest.or_else(|| first.then(|| self.unnamed().unwrap_or(wanted)));

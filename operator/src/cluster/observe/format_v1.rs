@@ -12,7 +12,7 @@ use muster_api::Names;
 use muster_api::names::CLUSTER_LABEL;
 
 /// True if a StatefulSet of format version 1 made this PVC: it has the labels of the selector, and no others.
-pub(crate) fn is_claim(metadata: &ObjectMeta, names: &Names) -> bool {
+pub(crate) fn is_pvc(metadata: &ObjectMeta, names: &Names) -> bool {
     metadata.labels.as_ref() == Some(&names.legacy_selector())
 }
 
@@ -70,7 +70,7 @@ mod tests {
                 set: Some(set),
                 record: Some(stored(&directory, "configmap")),
                 pods: Vec::new(),
-                claims: Vec::new(),
+                pvcs: Vec::new(),
                 revision: None,
                 obstacles: Default::default(),
             };

@@ -12,12 +12,12 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::names::{Names, selector_text};
 use muster_api::status::EtcdClusterStatus;
 
-pub(crate) use self::pvcs::ClaimView;
+pub(crate) use self::pvcs::PvcView;
 pub(crate) use self::volumes::VolumeView;
 use crate::k8s::diagnose::silence::{Silence, silence};
 use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, has_v1_labels};
 use crate::k8s::{decode, response_limits};
 
@@ -42,7 +42,7 @@ pub(crate) struct ObservedCluster {
     pub(crate) pods: Vec<PodView>,
     /// Its volume claims: those of its label, and by name those that its ready pods use; while it has no StatefulSet or
     /// no birth record, those of every seat.
-    pub(crate) claims: Vec<ClaimView>,
+    pub(crate) pvcs: Vec<PvcView>,
     /// The revision that its pods were made from, if they have outlived their StatefulSet; or that of its pod template
     /// before somebody changed it.
     pub(crate) revision: Option<ControllerRevision>,
@@ -92,9 +92,9 @@ pub(crate) async fn observe(
 ) -> Result<Option<ObservedCluster>, ReconcileError> {
     let names = Names::new(name);
     let clusters = decode::clusters(client, namespace);
-    let sets: Api<Readable<StatefulSet>> = Api::namespaced(client.clone(), namespace);
-    let records: Api<Readable<ConfigMap>> = Api::namespaced(client.clone(), namespace);
-    let pods: Api<Readable<Pod>> = Api::namespaced(client.clone(), namespace);
+    let sets: Api<Lenient<StatefulSet>> = Api::namespaced(client.clone(), namespace);
+    let records: Api<Lenient<ConfigMap>> = Api::namespaced(client.clone(), namespace);
+    let pods: Api<Lenient<Pod>> = Api::namespaced(client.clone(), namespace);
 
     let selected = ListParams::default().labels(&names.selector_text());
     let record = names.birth_record();
@@ -107,7 +107,7 @@ pub(crate) async fn observe(
             .map_err(ReconcileError::reading("birth record")),
         response_limits::list(&pods, &selected, |pod| seen(&names, pod.0)).map_err(ReconcileError::reading("pods")),
     )?;
-    let (set, record) = (set.map(Readable::into_inner), record.map(Readable::into_inner));
+    let (set, record) = (set.map(Lenient::into_inner), record.map(Lenient::into_inner));
     let Some(cluster) = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none()) else {
         return Ok(None);
     };
@@ -123,21 +123,21 @@ pub(crate) async fn observe(
     let (mut pods, found): (Vec<PodView>, Vec<Pod>) = found.into_iter().unzip();
     pods.sort_by_key(|pod| pod.seat);
     let all = set.is_none() || record.is_none();
-    let mut claims = if all || cluster.spec.storage.ephemeral.is_none() {
+    let mut pvcs = if all || cluster.spec.storage.ephemeral.is_none() {
         pvcs::read(client, namespace, &names, &pods, all || has_selector, was_legacy).await?
     } else {
         Vec::new()
     };
-    volumes::read(client, &cluster, set.as_ref(), &mut claims).await?;
+    volumes::read(client, &cluster, set.as_ref(), &mut pvcs).await?;
     let revision = revision::read(client, namespace, set.as_ref(), &pods).await?;
     let obstacles = match &set {
         Some(set) => {
-            let sight = obstacles::Sight {
+            let sight = obstacles::ObstacleInput {
                 cluster: &cluster,
                 names: &names,
                 set,
                 pods: &found,
-                claims: &claims,
+                pvcs: &pvcs,
                 now: Timestamp::now(),
             };
             obstacles::read(client, namespace, &sight).await
@@ -149,7 +149,7 @@ pub(crate) async fn observe(
         set,
         record,
         pods,
-        claims,
+        pvcs,
         revision,
         obstacles,
         legacy_selector,
@@ -158,7 +158,7 @@ pub(crate) async fn observe(
 
 /// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need its selector.
 async fn with_legacy_pods(
-    api: &Api<Readable<Pod>>,
+    api: &Api<Lenient<Pod>>,
     names: &Names,
     mut pods: Vec<(PodView, Pod)>,
     has_selector: bool,

@@ -12,7 +12,7 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::names::Names;
 use muster_api::workload::replicas;
 
-use super::ClaimView;
+use super::PvcView;
 use crate::k8s::conditions::{READY, previous};
 use crate::k8s::diagnose::read::{Events, of_pod};
 use crate::k8s::diagnose::{Obstacle, event, pod};
@@ -22,17 +22,17 @@ use crate::k8s::error::named;
 mod tests;
 
 /// The objects that the obstacles of a cluster are told from.
-pub(super) struct Sight<'a> {
+pub(super) struct ObstacleInput<'a> {
     pub(super) cluster: &'a EtcdCluster,
     pub(super) names: &'a Names,
     pub(super) set: &'a StatefulSet,
     pub(super) pods: &'a [Pod],
-    pub(super) claims: &'a [ClaimView],
+    pub(super) pvcs: &'a [PvcView],
     pub(super) now: Timestamp,
 }
 
 /// Reads the obstacles of the seats that the StatefulSet and the EtcdCluster want, by seat.
-pub(super) async fn read(client: &Client, namespace: &str, sight: &Sight<'_>) -> BTreeMap<u32, Obstacle> {
+pub(super) async fn read(client: &Client, namespace: &str, sight: &ObstacleInput<'_>) -> BTreeMap<u32, Obstacle> {
     let events = Events::new(client, namespace, named(sight.cluster));
     let wanted = replicas(sight.set).min(sight.cluster.spec.size.max(0) as u32);
     let pod = |seat: u32| sight.pods.iter().find(|pod| pod.name_any() == sight.names.pod(seat));
@@ -53,9 +53,9 @@ pub(super) async fn read(client: &Client, namespace: &str, sight: &Sight<'_>) ->
     found.filter_map(|(seat, obstacle)| Some((seat, obstacle?))).collect()
 }
 
-impl Sight<'_> {
+impl ObstacleInput<'_> {
     async fn of_pod(&self, events: &Events, seat: u32, pod: &Pod) -> Option<Obstacle> {
-        let claim = self.claims.iter().find(|claim| claim.seat == seat && !claim.bound);
+        let pvc = self.pvcs.iter().find(|pvc| pvc.seat == seat && !pvc.bound);
         match pod.metadata.deletion_timestamp {
             Some(_) => pod::stuck(pod, self.now),
             None if pod::is_ready(pod) => None,
@@ -63,7 +63,7 @@ impl Sight<'_> {
                 of_pod(
                     events,
                     pod,
-                    claim.map(|pvc| (pvc.name.as_str(), pvc.uid.as_str())),
+                    pvc.map(|pvc| (pvc.name.as_str(), pvc.uid.as_str())),
                     self.now,
                 )
                 .await

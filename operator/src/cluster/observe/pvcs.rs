@@ -15,8 +15,8 @@ use super::PodView;
 use super::volumes::VolumeView;
 use crate::cluster::observe::format_v1;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
-use crate::k8s::ownership::{self, Claimant};
+use crate::k8s::lenient::Lenient;
+use crate::k8s::ownership::{self, ClusterIdentity};
 use crate::k8s::response_limits;
 
 /// The annotation that the volume controller writes once a claim is bound to a volume.
@@ -24,7 +24,7 @@ const BOUND: &str = "pv.kubernetes.io/bind-completed";
 
 /// A volume claim of the cluster's name.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct ClaimView {
+pub(crate) struct PvcView {
     pub(crate) name: String,
     pub(crate) seat: u32,
     pub(crate) uid: String,
@@ -47,7 +47,7 @@ pub(crate) struct ClaimView {
     pub(crate) volume: Option<Box<VolumeView>>,
 }
 
-impl ClaimView {
+impl PvcView {
     /// A view of a claim; none if its name is not that of a seat's claim.
     pub(crate) fn of(names: &Names, metadata: &ObjectMeta) -> Option<Self> {
         let name = metadata.name.clone()?;
@@ -71,7 +71,7 @@ impl ClaimView {
 
     /// True if it is being deleted, or is about to be with an owner that is gone: an earlier EtcdCluster of the name, or
     /// its StatefulSet, while there is none. Another owner may live for ever, and the claim with it.
-    pub(crate) fn is_going(&self, cluster: Claimant<'_>) -> bool {
+    pub(crate) fn is_going(&self, cluster: ClusterIdentity<'_>) -> bool {
         let set = |owner: &OwnerReference| ownership::is_stateful_set(owner, cluster.name);
         let gone = |owner: &OwnerReference| cluster.succeeds(owner) || set(owner);
         self.deleted || self.owners.iter().any(gone)
@@ -95,37 +95,37 @@ pub(super) async fn read(
     pods: &[PodView],
     all: bool,
     was_legacy: bool,
-) -> Result<Vec<ClaimView>, ReconcileError> {
-    let api: Api<Readable<PartialObjectMeta<PersistentVolumeClaim>>> = Api::namespaced(client.clone(), namespace);
+) -> Result<Vec<PvcView>, ReconcileError> {
+    let api: Api<Lenient<PartialObjectMeta<PersistentVolumeClaim>>> = Api::namespaced(client.clone(), namespace);
     let labelled = ListParams::default().labels(&names.selector_text());
     let view = |metadata: &ObjectMeta| {
-        let mut view = ClaimView::of(names, metadata)?;
-        view.legacy = was_legacy && format_v1::is_claim(metadata, names);
+        let mut view = PvcView::of(names, metadata)?;
+        view.legacy = was_legacy && format_v1::is_pvc(metadata, names);
         view.labelled |= view.legacy;
         Some(view)
     };
-    let listed = response_limits::list(&api, &labelled, |claim| view(claim.meta())).await;
-    let mut claims = listed.map_err(ReconcileError::reading("volume claims"))?;
-    let unseen = unseen(&claims, pods, all);
+    let listed = response_limits::list(&api, &labelled, |pvc| view(pvc.meta())).await;
+    let mut pvcs = listed.map_err(ReconcileError::reading("volume claims"))?;
+    let unseen = unseen(&pvcs, pods, all);
     let wanted: Vec<String> = unseen.map(|seat| names.claim(seat)).collect();
     let found = try_join_all(wanted.iter().map(|name| api.get_opt(name))).await;
     let found = found.map_err(ReconcileError::reading("volume claims"))?;
-    claims.extend(found.iter().flatten().filter_map(|claim| view(claim.meta())));
-    Ok(claims)
+    pvcs.extend(found.iter().flatten().filter_map(|pvc| view(pvc.meta())));
+    Ok(pvcs)
 }
 
 /// The seats whose claims are to be read by name.
-fn unseen(claims: &[ClaimView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
+fn unseen(pvcs: &[PvcView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
     let ready = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.ready);
-    let seen = |seat: &u32| claims.iter().any(|claim| claim.seat == *seat);
+    let seen = |seat: &u32| pvcs.iter().any(|pvc| pvc.seat == *seat);
     (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || ready(seat)))
 }
 
 /// True if the StatefulSet made the claim. No other StatefulSet of its name can have been there at that time.
-pub(crate) fn was_made_by(set: &StatefulSet, claim: &ClaimView) -> bool {
-    let (set, claimed) = (&set.metadata.creation_timestamp, &claim.created);
+pub(crate) fn was_made_by(set: &StatefulSet, pvc: &PvcView) -> bool {
+    let (set, claimed) = (&set.metadata.creation_timestamp, &pvc.created);
     let both = set.as_ref().zip(claimed.as_ref());
-    both.is_some_and(|(set, claim)| set <= claim)
+    both.is_some_and(|(set, pvc)| set <= pvc)
 }
 
 #[cfg(test)]
@@ -134,38 +134,38 @@ mod tests {
 
     use super::*;
 
-    fn view(metadata: serde_json::Value) -> Option<ClaimView> {
-        ClaimView::of(&Names::new("db"), &serde_json::from_value(metadata).unwrap())
+    fn view(metadata: serde_json::Value) -> Option<PvcView> {
+        PvcView::of(&Names::new("db"), &serde_json::from_value(metadata).unwrap())
     }
 
     #[test]
     fn a_claim_tells_its_seat_its_volume_and_the_cluster_that_used_it() {
-        let claim = view(json!({
+        let pvc = view(json!({
             "name": "data-db-2", "uid": "c",
             "labels": { "etcd.etcd.io/cluster": "db" },
             "annotations": { BOUND: "yes", CLAIM_CLUSTER: "00000000000000ab" },
         }));
-        let claim = claim.unwrap();
-        assert_eq!((claim.seat, claim.labelled, claim.bound), (2, true, true));
-        assert_eq!(claim.used_by, Some(HexId(0xab)));
+        let pvc = pvc.unwrap();
+        assert_eq!((pvc.seat, pvc.labelled, pvc.bound), (2, true, true));
+        assert_eq!(pvc.used_by, Some(HexId(0xab)));
     }
 
     #[test]
     fn a_claim_of_somebody_else_has_no_label_of_ours_and_no_mark() {
         let labels = json!({ "app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "db" });
-        let claim = view(json!({ "name": "data-db-2", "uid": "c", "labels": labels })).unwrap();
-        assert!(!claim.labelled && !claim.bound && claim.used_by.is_none());
+        let pvc = view(json!({ "name": "data-db-2", "uid": "c", "labels": labels })).unwrap();
+        assert!(!pvc.labelled && !pvc.bound && pvc.used_by.is_none());
         assert_eq!(view(json!({ "name": "data-other-2", "uid": "c" })), None);
     }
 
-    fn owned_by(version: &str, kind: &str, name: &str, uid: &str) -> ClaimView {
+    fn owned_by(version: &str, kind: &str, name: &str, uid: &str) -> PvcView {
         let owner = json!({ "apiVersion": version, "kind": kind, "name": name, "uid": uid });
         view(json!({ "name": "data-db-0", "uid": "c", "ownerReferences": [owner] })).unwrap()
     }
 
     #[test]
     fn a_claim_goes_with_an_owner_that_is_gone_and_with_no_other() {
-        let db = Claimant {
+        let db = ClusterIdentity {
             name: "db",
             uid: "mine",
         };
@@ -178,8 +178,8 @@ mod tests {
             ("operator.example.com/v1", "EtcdCluster", "db", "1", false),
             ("backup.example.com/v1", "Backup", "db", "1", false),
         ] {
-            let claim = owned_by(version, kind, name, uid);
-            assert_eq!(claim.is_going(db), goes, "{version} {kind} {name} {uid}");
+            let pvc = owned_by(version, kind, name, uid);
+            assert_eq!(pvc.is_going(db), goes, "{version} {kind} {name} {uid}");
         }
         let deleted = json!({ "name": "data-db-0", "uid": "c", "deletionTimestamp": "2026-01-01T00:00:00Z" });
         assert!(view(deleted).unwrap().is_going(db));
@@ -193,14 +193,14 @@ mod tests {
 
     #[test]
     fn claims_without_labels_are_read_by_name_and_only_those_that_matter() {
-        let claims = [view(json!({ "name": "data-db-0", "uid": "c" })).unwrap()];
+        let pvcs = [view(json!({ "name": "data-db-0", "uid": "c" })).unwrap()];
         let pod = |seat, ready| PodView {
             seat,
             ready,
             ..PodView::default()
         };
         let pods = [pod(0, true), pod(1, true), pod(2, false)];
-        let unseen = |all| unseen(&claims, &pods, all).collect::<Vec<_>>();
+        let unseen = |all| unseen(&pvcs, &pods, all).collect::<Vec<_>>();
         assert_eq!(unseen(false), [1]);
         assert_eq!(unseen(true), [1, 2, 3, 4, 5, 6, 7, 8]);
     }

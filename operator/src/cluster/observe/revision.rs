@@ -5,7 +5,7 @@ use kube::{Api, Client};
 
 use super::PodView;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 use crate::k8s::template_digest;
 
 /// Reads the revision of pods without a StatefulSet, or that of the template before somebody changed it. Nothing is
@@ -23,11 +23,11 @@ pub(super) async fn read(
     if written == Some(None) {
         return Ok(None);
     }
-    let revisions: Api<Readable<ControllerRevision>> = Api::namespaced(client.clone(), namespace);
+    let revisions: Api<Lenient<ControllerRevision>> = Api::namespaced(client.clone(), namespace);
     for name in candidates(set, pods) {
         let found = revisions.get_opt(&name).await;
         let found = found.map_err(ReconcileError::reading("revision of the pod template"))?;
-        let found = found.map(Readable::into_inner);
+        let found = found.map(Lenient::into_inner);
         let fits = |found: &ControllerRevision| match written.flatten() {
             Some(written) => template_digest::is_of(found, written),
             None => true,

@@ -11,12 +11,12 @@ use muster_api::version::Version;
 use muster_api::workload::VERSION;
 
 use crate::cluster::observe::stateful_set;
-use crate::cluster::spec::ClaimPlan;
+use crate::cluster::spec::PvcPlan;
 use crate::k8s::template::image;
 use crate::k8s::template_digest;
 
 /// The template as the operator wrote it last; none if somebody has changed it, and no revision has what it was.
-pub(crate) fn written_last<'a>(
+pub(crate) fn last_applied_template<'a>(
     live: &'a StatefulSet,
     former: Option<&ControllerRevision>,
 ) -> Option<Cow<'a, PodTemplateSpec>> {
@@ -40,16 +40,16 @@ pub(crate) fn template_version(set: &StatefulSet) -> Option<Version> {
 }
 
 /// The volume claims that a StatefulSet makes for its seats.
-pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<ClaimPlan> {
+pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<PvcPlan> {
     let templates = spec.volume_claim_templates.iter().flatten();
-    let data = |claim: &&PersistentVolumeClaim| claim.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
+    let data = |pvc: &&PersistentVolumeClaim| pvc.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
     let template = templates.into_iter().find(data)?;
     let spec = template.spec.as_ref()?;
     let requests = spec
         .resources
         .as_ref()
         .and_then(|resources| resources.requests.as_ref());
-    Some(ClaimPlan {
+    Some(PvcPlan {
         size: requests?.get("storage")?.0.clone(),
         class: spec.storage_class_name.clone(),
     })

@@ -10,13 +10,13 @@ use muster_api::bounds::DEFAULT_VOLUME_SIZE;
 use muster_api::cluster::{EtcdCluster, Storage};
 use muster_api::quantity;
 
-use super::ClaimView;
+use super::PvcView;
 use crate::cluster::observe::pvcs;
 use crate::cluster::observe::stateful_set::template_size;
 use crate::k8s::diagnose::event;
 use crate::k8s::diagnose::read::Events;
 use crate::k8s::error::{ReconcileError, named};
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 
 /// A volume and what is asked for, as the claim has them.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -34,11 +34,11 @@ pub(crate) struct VolumeView {
 }
 
 impl VolumeView {
-    fn of(claim: &PersistentVolumeClaim) -> Option<Self> {
+    fn of(pvc: &PersistentVolumeClaim) -> Option<Self> {
         let size =
             |sizes: &std::collections::BTreeMap<String, Quantity>| sizes.get("storage").map(|size| size.0.clone());
-        let resources = claim.spec.as_ref()?.resources.as_ref()?;
-        let (asked, status) = (size(resources.requests.as_ref()?)?, claim.status.as_ref()?);
+        let resources = pvc.spec.as_ref()?.resources.as_ref()?;
+        let (asked, status) = (size(resources.requests.as_ref()?)?, pvc.status.as_ref()?);
         let has = size(status.capacity.as_ref()?)?;
         let conditions = || {
             status
@@ -71,26 +71,26 @@ pub(super) async fn read(
     client: &Client,
     cluster: &EtcdCluster,
     set: Option<&StatefulSet>,
-    claims: &mut [ClaimView],
+    pvcs: &mut [PvcView],
 ) -> Result<(), ReconcileError> {
     let Some(wanted) = wanted_bytes(&cluster.spec.storage) else {
         return Ok(());
     };
     let namespace = cluster.namespace().unwrap_or_default();
-    let api: Api<Readable<PersistentVolumeClaim>> = Api::namespaced(client.clone(), &namespace);
+    let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(client.clone(), &namespace);
     let events = Events::new(client, &namespace, named(cluster));
     let (api, events) = (&api, &events);
-    let unsure = claims.iter_mut().filter(|claim| may_be_small(claim, set, wanted));
-    let reads = unsure.map(|claim| async move {
-        let whole = api.get_opt(&claim.name).await?;
-        claim.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
+    let unsure = pvcs.iter_mut().filter(|pvc| may_be_small(pvc, set, wanted));
+    let reads = unsure.map(|pvc| async move {
+        let whole = api.get_opt(&pvc.name).await?;
+        pvc.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
         // Not every release of Kubernetes says it in the claim.
-        if let Some(volume) = claim
+        if let Some(volume) = pvc
             .volume
             .as_mut()
             .filter(|volume| volume.grows() && volume.failure.is_none())
         {
-            volume.failure = event::not_grown(&events.of(Some(claim.uid.clone())).await);
+            volume.failure = event::not_grown(&events.of(Some(pvc.uid.clone())).await);
         }
         Ok(())
     });
@@ -106,13 +106,13 @@ pub(crate) fn wanted_bytes(storage: &Storage) -> Option<f64> {
 
 /// True if the volume of a claim may have less than `wanted`, for all that is known without reading the whole claim. While
 /// there is no StatefulSet, nobody asks.
-pub(crate) fn may_be_small(claim: &ClaimView, set: Option<&StatefulSet>, wanted: f64) -> bool {
-    let Some(set) = set.filter(|_| claim.bound && !claim.deleted) else {
+pub(crate) fn may_be_small(pvc: &PvcView, set: Option<&StatefulSet>, wanted: f64) -> bool {
+    let Some(set) = set.filter(|_| pvc.bound && !pvc.deleted) else {
         return false;
     };
     let enough = |size: Option<f64>| size.is_some_and(|size| size >= wanted);
-    let made_so = || pvcs::was_made_by(set, claim) && enough(template_size(set));
-    !(enough(claim.noted_size) || made_so())
+    let made_so = || pvcs::was_made_by(set, pvc) && enough(template_size(set));
+    !(enough(pvc.noted_size) || made_so())
 }
 
 #[cfg(test)]
@@ -122,11 +122,11 @@ mod tests {
     use super::*;
 
     fn volume(conditions: Value) -> VolumeView {
-        let claim = json!({
+        let pvc = json!({
             "spec": { "resources": { "requests": { "storage": "2Gi" } } },
             "status": { "capacity": { "storage": "1Gi" }, "conditions": conditions },
         });
-        VolumeView::of(&serde_json::from_value(claim).unwrap()).unwrap()
+        VolumeView::of(&serde_json::from_value(pvc).unwrap()).unwrap()
     }
 
     #[test]

@@ -52,7 +52,7 @@ impl<'a> RecordInput<'a> {
             record: observed.record.as_ref(),
             set_exists: observed.set.is_some(),
             cluster_id: published.cluster_id,
-            older_data: !observed.pods.is_empty() || !observed.claims.is_empty(),
+            older_data: !observed.pods.is_empty() || !observed.pvcs.is_empty(),
         }
     }
 }
@@ -108,7 +108,7 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
             advice,
         });
     }
-    ownership::check("ConfigMap", &record.metadata, cluster.spec.claimant())?;
+    ownership::check("ConfigMap", &record.metadata, cluster.spec.identity())?;
     let recorded = record
         .data
         .as_ref()

@@ -8,13 +8,13 @@ use muster_api::workload;
 use super::size::{SizePlan, SizeStep};
 use super::size_input::member_seats;
 use crate::cluster::desired::DesiredCluster;
-use crate::cluster::observe::{ClaimView, ObservedCluster, PodView};
+use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 
 /// The things to remove, and the question that comes before.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct CleanupPlan {
     /// The volume claims to delete.
-    pub(crate) claims: Vec<ClaimView>,
+    pub(crate) pvcs: Vec<PvcView>,
     /// The question for a newer member list that is to be on the StatefulSet.
     pub(crate) question: Option<String>,
     /// The entries to take back from `status.seats`.
@@ -33,10 +33,10 @@ pub(crate) fn plan(
         published,
         size,
     };
-    let (claims, question) = left.claims();
+    let (pvcs, question) = left.pvcs();
     let seats = seat_entries(&cluster.spec.names, &published.seats, size.replicas, &observed.pods);
     CleanupPlan {
-        claims,
+        pvcs,
         question,
         seats: seats.into_iter().cloned().collect(),
     }
@@ -56,13 +56,13 @@ impl Leftovers<'_> {
     /// The published members may be of any age: the agent that publishes them may be cut off from the API server. So
     /// the operator asks first, once no pod of the seats in question is left, and deletes nothing before the members
     /// are published with its question. No clock is compared, and no time-out decides.
-    fn claims(&self) -> (Vec<ClaimView>, Option<String>) {
+    fn pvcs(&self) -> (Vec<PvcView>, Option<String>) {
         let Some(set) = &self.observed.set else {
             return Default::default();
         };
         let question = workload::question_for(set);
         let asked = question.is_some() && workload::question(set) == question.as_deref();
-        let left = self.claims_left();
+        let left = self.leftover_pvcs();
         if left.is_empty() {
             // A question that still holds stays: it is withdrawn with the next write.
             return (left, question.filter(|_| asked));
@@ -73,25 +73,25 @@ impl Leftovers<'_> {
 
     /// The claims of seats that were scaled away: the cluster used them, their members are not in the published list,
     /// and no pod above the replicas is left. None while the cluster sleeps.
-    fn claims_left(&self) -> Vec<ClaimView> {
+    fn leftover_pvcs(&self) -> Vec<PvcView> {
         let (plan, pods) = (self.size, &self.observed.pods);
         let members = member_seats(&self.cluster.spec.names, &self.published.members);
         let cluster_id = self.published.cluster_id;
         let settled = plan.step == SizeStep::Keep && plan.replicas > 0;
         let pods_left = pods.iter().any(|pod| pod.seat >= plan.replicas);
-        let known = cluster_id.is_some() && !members.is_empty() && self.cluster.spec.claim.is_some();
+        let known = cluster_id.is_some() && !members.is_empty() && self.cluster.spec.pvc.is_some();
         if self.cluster.spec.when_scaled == Retention::Retain || !settled || pods_left || !known {
             return Vec::new();
         }
-        let left = |claim: &&ClaimView| {
-            claim.seat >= plan.replicas
-                && claim.labelled
-                && claim.used_by == cluster_id
-                && !claim.deleted
-                && !claim.is_owned_by_others(self.cluster.spec.owner_uid())
-                && !members.contains(&claim.seat)
+        let left = |pvc: &&PvcView| {
+            pvc.seat >= plan.replicas
+                && pvc.labelled
+                && pvc.used_by == cluster_id
+                && !pvc.deleted
+                && !pvc.is_owned_by_others(self.cluster.spec.owner_uid())
+                && !members.contains(&pvc.seat)
         };
-        self.observed.claims.iter().filter(left).cloned().collect()
+        self.observed.pvcs.iter().filter(left).cloned().collect()
     }
 }
 
@@ -121,14 +121,14 @@ mod tests {
     const ID: Option<HexId> = Some(HexId(7));
 
     /// A claim that the cluster has used.
-    fn claim(seat: u32) -> ClaimView {
-        ClaimView {
+    fn pvc(seat: u32) -> PvcView {
+        PvcView {
             name: format!("data-db-{seat}"),
             seat,
             labelled: true,
             bound: true,
             used_by: ID,
-            ..ClaimView::default()
+            ..PvcView::default()
         }
     }
 
@@ -148,7 +148,7 @@ mod tests {
         replicas: u32,
         members: Vec<u32>,
         pods: Vec<PodView>,
-        claims: Vec<ClaimView>,
+        pvcs: Vec<PvcView>,
         /// The generation of the StatefulSet when the operator asked.
         asked_at: Option<i64>,
         /// The generation in the answer.
@@ -163,7 +163,7 @@ mod tests {
             replicas: 1,
             members: vec![0],
             pods: vec![pod(0)],
-            claims: vec![claim(0), claim(1), claim(2)],
+            pvcs: vec![pvc(0), pvc(1), pvc(2)],
             asked_at: Some(4),
             answered_at: Some(4),
         }
@@ -189,7 +189,7 @@ mod tests {
                 set: Some(set),
                 record: None,
                 pods: self.pods.clone(),
-                claims: self.claims.clone(),
+                pvcs: self.pvcs.clone(),
                 revision: None,
                 obstacles: Default::default(),
                 legacy_selector: false,
@@ -225,7 +225,7 @@ mod tests {
         fn goes(&self) -> (Vec<u32>, bool) {
             let plan = self.plan();
             let asks = plan.question == Some("set/4".into());
-            (plan.claims.iter().map(|claim| claim.seat).collect(), asks)
+            (plan.pvcs.iter().map(|pvc| pvc.seat).collect(), asks)
         }
     }
 
@@ -289,23 +289,23 @@ mod tests {
 
     #[test]
     fn a_claim_that_the_cluster_never_used_stays() {
-        let foreign = ClaimView {
+        let foreign = PvcView {
             used_by: None,
-            ..claim(1)
+            ..pvc(1)
         };
-        let earlier = ClaimView {
+        let earlier = PvcView {
             used_by: Some(HexId(6)),
-            ..claim(2)
+            ..pvc(2)
         };
-        let owned = ClaimView {
+        let owned = PvcView {
             owners: vec![OwnerReference {
                 uid: "another".into(),
                 ..OwnerReference::default()
             }],
-            ..claim(3)
+            ..pvc(3)
         };
         let others = Case {
-            claims: vec![claim(0), foreign, earlier, owned],
+            pvcs: vec![pvc(0), foreign, earlier, owned],
             ..answered()
         };
         assert_eq!(others.goes().0, [0; 0]);
@@ -353,7 +353,7 @@ mod tests {
     #[test]
     fn a_question_stays_until_the_replicas_change() {
         let done = Case {
-            claims: vec![claim(0)],
+            pvcs: vec![pvc(0)],
             ..answered()
         };
         assert_eq!(done.goes(), (vec![], true));

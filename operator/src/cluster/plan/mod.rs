@@ -24,8 +24,8 @@ use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;
 use self::origin::RecordNotes;
 use self::pod_template::Template;
-use self::pvc_expansion::GrowthPlan;
-use self::pvcs::ClaimUpdate;
+use self::pvc_expansion::ExpansionPlan;
+use self::pvcs::PvcUpdate;
 use self::rollout::{RolloutInput, RolloutPlan};
 use self::size::SizePlan;
 use crate::cluster::desired::DesiredCluster;
@@ -58,11 +58,11 @@ pub(crate) struct Plan {
     /// The pod template that stays; none if this release builds a new one.
     pub(crate) template: Option<Template>,
     /// The sentence about a pod template that somebody has changed and that is put back.
-    pub(crate) put_back: Option<String>,
+    pub(crate) revert: Option<String>,
     pub(crate) rollout: RolloutPlan,
     /// The changes of volume claims' metadata.
-    pub(crate) claims: Vec<ClaimUpdate>,
-    pub(crate) growth: GrowthPlan,
+    pub(crate) pvcs: Vec<PvcUpdate>,
+    pub(crate) expansion: ExpansionPlan,
     pub(crate) cleanup: CleanupPlan,
 }
 
@@ -86,14 +86,14 @@ pub(crate) fn plan(
     takeover::check(observed, &cluster.spec)?;
     let record = birth_record::plan(cluster, RecordInput::new(observed, published, cluster))?;
 
-    let mut origin = origin::to_note(cluster, observed.record.as_ref(), published.cluster_id.is_some());
+    let mut origin = origin::to_record(cluster, observed.record.as_ref(), published.cluster_id.is_some());
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
     let size_input = size_input::size_input(cluster, observed, published);
     let size = size::plan(&size_input);
     let template = pod_template::kept(observed, cluster, &size);
     let rollout = rollout::plan(&RolloutInput::new(observed, published, cluster, &size), &size);
-    let claims = pvcs::plan(cluster, observed, published);
-    let growth = pvc_expansion::plan(cluster, observed, published, &size);
+    let pvcs = pvcs::plan(cluster, observed, published);
+    let expansion = pvc_expansion::plan(cluster, observed, published, &size);
     let mut cleanup = cleanup::plan(cluster, observed, published, &size);
     // It is the same one.
     cleanup.question = cleanup.question.or_else(|| cluster.switch.question.clone());
@@ -103,10 +103,10 @@ pub(crate) fn plan(
         record,
         origin,
         template,
-        put_back: pod_template::put_back(observed),
+        revert: pod_template::revert(observed),
         rollout,
-        claims,
-        growth,
+        pvcs,
+        expansion,
         cleanup,
     })
 }

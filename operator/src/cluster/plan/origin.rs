@@ -22,7 +22,7 @@ const OF_CLUSTER: [&str; 9] = [
 
 /// The keys to write so that the record has the origin that the spec asks for. The record may have outlived an earlier
 /// EtcdCluster of this name. `serves` is true if a cluster ID is published.
-pub(crate) fn to_note(cluster: &DesiredCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
+pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
     let Some(data) = record.and_then(|record| record.data.as_ref()) else {
         return RecordNotes::new();
     };
@@ -200,7 +200,7 @@ mod tests {
             data: Some(pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()),
             ..ConfigMap::default()
         };
-        let notes = to_note(&cluster, Some(&record), serves).into_iter();
+        let notes = to_record(&cluster, Some(&record), serves).into_iter();
         let notes = notes.map(|(key, value)| value.map_or_else(|| format!("-{key}"), |value| format!("{key}={value}")));
         notes.collect::<Vec<_>>().join(" ")
     }

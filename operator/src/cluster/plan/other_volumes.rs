@@ -7,13 +7,13 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::stateful_set;
-use crate::cluster::spec::ClaimPlan;
+use crate::cluster::spec::PvcPlan;
 
 /// The sentence about a StatefulSet that makes such volumes; none if it does not.
 pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<String> {
     let (there, wanted) = (
         stateful_set::pvc_template(set.spec.as_ref()?)?,
-        cluster.spec.claim.as_ref()?,
+        cluster.spec.pvc.as_ref()?,
     );
     (!there.can_become(wanted)).then(|| {
         format!(
@@ -25,7 +25,7 @@ pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<St
     })
 }
 
-fn in_words(ClaimPlan { size, class }: &ClaimPlan) -> String {
+fn in_words(PvcPlan { size, class }: &PvcPlan) -> String {
     match class {
         Some(class) => format!("{size} of the class {class}"),
         None => format!("{size} of the default class"),

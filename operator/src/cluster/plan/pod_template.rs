@@ -18,7 +18,7 @@ use muster_api::workload::{self, AGENT_IMAGE, POD_PLAN};
 use super::size::SizePlan;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::stateful_set::{self, written_last};
+use crate::cluster::observe::stateful_set::{self, last_applied_template};
 use crate::k8s::managed_fields::others_in_template;
 use crate::k8s::template::AGENT;
 use crate::k8s::template_digest;
@@ -51,7 +51,7 @@ pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &
 }
 
 /// The sentence about a template that somebody has changed and that is put back, if one is.
-pub(crate) fn put_back(observed: &ObservedCluster) -> Option<String> {
+pub(crate) fn revert(observed: &ObservedCluster) -> Option<String> {
     let live = observed.set.as_ref()?;
     template_digest::changed_from(live)?;
     let others = others_in_template(live.metadata.managed_fields.as_deref().unwrap_or_default());
@@ -89,7 +89,7 @@ fn of_set(
     } else {
         stateful_set::template_version(live)?.to_string()
     };
-    let pod = written_last(live, former)?.into_owned();
+    let pod = last_applied_template(live, former)?.into_owned();
     ((same_plan && !renewed) || resizes).then_some(Template {
         pod,
         fingerprint,
@@ -169,7 +169,7 @@ mod tests {
             )),
             record: None,
             pods: Vec::new(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,
@@ -247,7 +247,7 @@ mod tests {
     fn edited() -> (ObservedCluster, PodTemplateSpec) {
         let mut observed = observed("3.5.21");
         let set = observed.set.as_mut().unwrap();
-        let note = template_digest::to_note(set).unwrap();
+        let note = template_digest::to_record(set).unwrap();
         set.annotations_mut().insert(POD_TEMPLATE.into(), note);
         let template = &mut set.spec.as_mut().unwrap().template;
         let before = template.clone();
@@ -300,7 +300,7 @@ mod tests {
             let kept = kept(&observed, &cluster("3.5.21"), &plan(replicas)).unwrap();
             assert_eq!(kept.pod, before);
         }
-        let sentence = put_back(&observed).unwrap();
+        let sentence = revert(&observed).unwrap();
         assert!(sentence.contains("StatefulSet db was changed"), "{sentence}");
         assert!(kept(&observed, &cluster("3.5.35"), &plan(3)).is_none());
     }

@@ -17,11 +17,11 @@ use super::size::SizePlan;
 use super::{pvcs, size_input};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::volumes::may_be_small;
-use crate::cluster::observe::{ClaimView, ObservedCluster, VolumeView};
+use crate::cluster::observe::{ObservedCluster, PvcView, VolumeView};
 
 /// The volumes that are smaller than the spec says.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct GrowthPlan {
+pub(crate) struct ExpansionPlan {
     /// True if some claims have yet to show that their volumes are large enough.
     pub(crate) is_open: bool,
     /// The claim to ask for more now.
@@ -32,7 +32,7 @@ pub(crate) struct GrowthPlan {
 /// A larger size for a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SizeRequest {
-    pub(crate) claim: String,
+    pub(crate) pvc: String,
     /// The resource version that it was decided on.
     pub(crate) resource_version: Option<String>,
     pub(crate) size: String,
@@ -54,11 +54,11 @@ impl SmallVolumes {
             true => "If its driver can grow volumes, set allowVolumeExpansion: true in the storage class. If not,",
             false => "It is tried again. If it is not to be,",
         };
-        let (claim, size, words) = (&request.claim, &self.size, words.trim_end_matches('.'));
+        let (pvc, size, words) = (&request.pvc, &self.size, words.trim_end_matches('.'));
         Self {
             reason: Reason::VolumeGrowthRefused,
             message: format!(
-                "Kubernetes refuses to grow {claim} to {}: {words}. {advice} set spec.storage.size back to {size}.",
+                "Kubernetes refuses to grow {pvc} to {}: {words}. {advice} set spec.storage.size back to {size}.",
                 request.size
             ),
             size: size.clone(),
@@ -72,51 +72,49 @@ pub(crate) fn plan(
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     size: &SizePlan,
-) -> GrowthPlan {
-    let Some(claim) = &cluster.spec.claim else {
-        return GrowthPlan::default();
+) -> ExpansionPlan {
+    let Some(pvc) = &cluster.spec.pvc else {
+        return ExpansionPlan::default();
     };
-    let Some(bytes) = quantity(&claim.size) else {
-        return GrowthPlan::default();
+    let Some(bytes) = quantity(&pvc.size) else {
+        return ExpansionPlan::default();
     };
     let members = size_input::member_seats(&cluster.spec.names, &published.members);
     let wanted = |seat| seat < size.replicas || (size.replicas == 0 && members.contains(&seat));
-    let used = |claim: &ClaimView| claim.used_by.is_some() && claim.used_by == published.cluster_id;
-    let unsure = observed.claims.iter().filter(|claim| {
-        let ours = pvcs::is_known(claim, cluster) && used(claim) && wanted(claim.seat);
-        ours && may_be_small(claim, observed.set.as_ref(), bytes)
+    let used = |pvc: &PvcView| pvc.used_by.is_some() && pvc.used_by == published.cluster_id;
+    let unsure = observed.pvcs.iter().filter(|pvc| {
+        let ours = pvcs::is_known(pvc, cluster) && used(pvc) && wanted(pvc.seat);
+        ours && may_be_small(pvc, observed.set.as_ref(), bytes)
     });
-    let unsure: Vec<&ClaimView> = unsure.collect();
-    let small = unsure
-        .iter()
-        .filter_map(|claim| Some((*claim, claim.volume.as_deref()?)));
+    let unsure: Vec<&PvcView> = unsure.collect();
+    let small = unsure.iter().filter_map(|pvc| Some((*pvc, pvc.volume.as_deref()?)));
     let mut small: Vec<_> = small.filter(|(_, volume)| volume.has < bytes).collect();
     // The leader's comes last.
-    small.sort_by_key(|(claim, _)| {
-        let leads = published.leader == Some(cluster.spec.names.pod(claim.seat));
-        (leads, std::cmp::Reverse(claim.seat))
+    small.sort_by_key(|(pvc, _)| {
+        let leads = published.leader == Some(cluster.spec.names.pod(pvc.seat));
+        (leads, std::cmp::Reverse(pvc.seat))
     });
-    let growth = Growth {
+    let expansion = Expansion {
         cluster,
         observed,
         size,
-        wanted: &claim.size,
+        wanted: &pvc.size,
         bytes,
         small,
     };
-    let next = growth.next().filter(|_| !cluster.spec.paused);
-    GrowthPlan {
+    let next = expansion.next().filter(|_| !cluster.spec.paused);
+    ExpansionPlan {
         is_open: !unsure.is_empty(),
-        small: growth.told(next),
-        ask: next.map(|claim| SizeRequest {
-            claim: claim.name.clone(),
-            resource_version: claim.resource_version.clone(),
-            size: growth.wanted.to_owned(),
+        small: expansion.told(next),
+        ask: next.map(|pvc| SizeRequest {
+            pvc: pvc.name.clone(),
+            resource_version: pvc.resource_version.clone(),
+            size: expansion.wanted.to_owned(),
         }),
     }
 }
 
-struct Growth<'a> {
+struct Expansion<'a> {
     cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
     size: &'a SizePlan,
@@ -124,20 +122,20 @@ struct Growth<'a> {
     wanted: &'a str,
     bytes: f64,
     /// The claims whose volumes are too small, in the order in which they grow.
-    small: Vec<(&'a ClaimView, &'a VolumeView)>,
+    small: Vec<(&'a PvcView, &'a VolumeView)>,
 }
 
-impl<'a> Growth<'a> {
+impl<'a> Expansion<'a> {
     /// The claim to ask for more now.
-    fn next(&self) -> Option<&'a ClaimView> {
+    fn next(&self) -> Option<&'a PvcView> {
         // Another size than the wanted one is of an earlier spec.
         let asked = |volume: &VolumeView| volume.asked == self.bytes;
         let mut waiting = self
             .small
             .iter()
             .filter(|(_, volume)| !asked(volume))
-            .map(|(claim, _)| *claim);
-        let unready = waiting.clone().find(|claim| !self.is_ready(claim.seat));
+            .map(|(pvc, _)| *pvc);
+        let unready = waiting.clone().find(|pvc| !self.is_ready(pvc.seat));
         let calm =
             self.small.iter().all(|(_, volume)| !asked(volume)) && (0..self.size.size).all(|seat| self.is_ready(seat));
         unready.or_else(|| waiting.next().filter(|_| calm))
@@ -149,18 +147,18 @@ impl<'a> Growth<'a> {
     }
 
     /// The state of the volumes, if some are too small.
-    fn told(&self, next: Option<&ClaimView>) -> Option<SmallVolumes> {
+    fn told(&self, next: Option<&PvcView>) -> Option<SmallVolumes> {
         let smallest = self.small.iter().min_by(|a, b| a.1.has.total_cmp(&b.1.has))?;
         let growing = || self.small.iter().filter(|(_, volume)| volume.asked == self.bytes);
-        let failed = growing().find_map(|(claim, volume)| Some((claim, volume.failure.as_deref()?)));
+        let failed = growing().find_map(|(pvc, volume)| Some((pvc, volume.failure.as_deref()?)));
         let (wanted, count) = (self.wanted, self.small.len());
         let (reason, message) = match (failed, next, growing().next()) {
             _ if self.cluster.spec.paused => {
                 let message = format!("Volumes are to grow to {wanted}. This waits, as spec.paused is true.");
                 (Reason::VolumesGrowing, message)
             }
-            (Some((claim, words)), ..) => {
-                let (name, words) = (&claim.name, words.trim_end_matches('.'));
+            (Some((pvc, words)), ..) => {
+                let (name, words) = (&pvc.name, words.trim_end_matches('.'));
                 let message = format!("{name} does not grow to {wanted}, and is tried again by Kubernetes: {words}.");
                 (Reason::VolumeGrowthFailed, message)
             }
@@ -171,7 +169,7 @@ impl<'a> Growth<'a> {
                 (Reason::VolumesGrowing, message)
             }
             (None, next, growing) => {
-                let now = next.or(growing.map(|(claim, _)| *claim))?;
+                let now = next.or(growing.map(|(pvc, _)| *pvc))?;
                 (
                     Reason::VolumesGrowing,
                     self.progress(now, growing.map(|(_, volume)| *volume)),
@@ -186,8 +184,8 @@ impl<'a> Growth<'a> {
     }
 
     /// The sentence about the volume that grows now.
-    fn progress(&self, claim: &ClaimView, volume: Option<&VolumeView>) -> String {
-        let (name, wanted, pod) = (&claim.name, self.wanted, self.cluster.spec.names.pod(claim.seat));
+    fn progress(&self, pvc: &PvcView, volume: Option<&VolumeView>) -> String {
+        let (name, wanted, pod) = (&pvc.name, self.wanted, self.cluster.spec.names.pod(pvc.seat));
         let follow = match self.small.len() {
             0 | 1 => String::new(),
             count => format!(" {} more follow, one at a time.", count - 1),

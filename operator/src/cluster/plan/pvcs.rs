@@ -18,12 +18,12 @@ use muster_api::status::EtcdClusterStatus;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::pvcs::was_made_by;
-use crate::cluster::observe::{ClaimView, ObservedCluster};
+use crate::cluster::observe::{ObservedCluster, PvcView};
 use crate::k8s::ownership;
 
 /// A change of a claim's metadata.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct ClaimUpdate {
+pub(crate) struct PvcUpdate {
     pub(crate) name: String,
     /// The resource version that the change was decided on.
     pub(crate) resource_version: Option<String>,
@@ -42,9 +42,9 @@ pub(crate) fn plan(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
-) -> Vec<ClaimUpdate> {
+) -> Vec<PvcUpdate> {
     // Claims of that name are of an earlier cluster then.
-    if cluster.spec.claim.is_none() {
+    if cluster.spec.pvc.is_none() {
         return Vec::new();
     }
     let marks = Marks {
@@ -53,15 +53,15 @@ pub(crate) fn plan(
         cluster_id: published.cluster_id,
         told: published.when_deleted.as_deref() == Some(Retention::Delete.name()),
     };
-    let ours = |claim: &&ClaimView| is_known(claim, cluster) && claim.bound && !claim.deleted;
-    let claims = observed.claims.iter().filter(ours);
-    claims.filter_map(|claim| marks.update(claim)).collect()
+    let ours = |pvc: &&PvcView| is_known(pvc, cluster) && pvc.bound && !pvc.deleted;
+    let pvcs = observed.pvcs.iter().filter(ours);
+    pvcs.filter_map(|pvc| marks.update(pvc)).collect()
 }
 
 /// True if the claim was not made by hand.
-pub(super) fn is_known(claim: &ClaimView, cluster: &DesiredCluster) -> bool {
+pub(super) fn is_known(pvc: &PvcView, cluster: &DesiredCluster) -> bool {
     let owned = |owner: &OwnerReference| owner.uid == cluster.spec.owner_uid();
-    claim.labelled || claim.owners.iter().any(owned)
+    pvc.labelled || pvc.owners.iter().any(owned)
 }
 
 struct Marks<'a> {
@@ -75,19 +75,19 @@ struct Marks<'a> {
 
 impl Marks<'_> {
     /// The change that a bound claim needs, if any.
-    fn update(&self, claim: &ClaimView) -> Option<ClaimUpdate> {
-        let used = self.is_in_use(claim) || claim.owners.iter().any(|owner| self.is_set(owner));
+    fn update(&self, pvc: &PvcView) -> Option<PvcUpdate> {
+        let used = self.is_in_use(pvc) || pvc.owners.iter().any(|owner| self.is_set(owner));
         let ours = used
-            || claim.owners.iter().any(|owner| self.is_cluster(owner))
-            || (self.cluster_id.is_some() && claim.used_by == self.cluster_id);
-        let owners = self.owners(claim, ours);
-        let mark = self.cluster_id.filter(|id| used && claim.used_by != Some(*id));
-        let size = self.grown(claim).filter(|_| ours);
-        let label = claim.legacy.then(|| self.cluster.spec.names.to_string());
-        let changed = label.is_some() || owners != claim.owners || mark.is_some() || size.is_some();
-        changed.then(|| ClaimUpdate {
-            name: claim.name.clone(),
-            resource_version: claim.resource_version.clone(),
+            || pvc.owners.iter().any(|owner| self.is_cluster(owner))
+            || (self.cluster_id.is_some() && pvc.used_by == self.cluster_id);
+        let owners = self.owners(pvc, ours);
+        let mark = self.cluster_id.filter(|id| used && pvc.used_by != Some(*id));
+        let size = self.grown(pvc).filter(|_| ours);
+        let label = pvc.legacy.then(|| self.cluster.spec.names.to_string());
+        let changed = label.is_some() || owners != pvc.owners || mark.is_some() || size.is_some();
+        changed.then(|| PvcUpdate {
+            name: pvc.name.clone(),
+            resource_version: pvc.resource_version.clone(),
             owners,
             used_by: mark,
             size,
@@ -96,25 +96,25 @@ impl Marks<'_> {
     }
 
     /// The wanted size, if the volume has it and only the whole claim says so.
-    fn grown(&self, claim: &ClaimView) -> Option<String> {
-        let size = &self.cluster.spec.claim.as_ref()?.size;
-        let (bytes, volume) = (quantity(size)?, claim.volume.as_ref()?);
+    fn grown(&self, pvc: &PvcView) -> Option<String> {
+        let size = &self.cluster.spec.pvc.as_ref()?.size;
+        let (bytes, volume) = (quantity(size)?, pvc.volume.as_ref()?);
         (volume.has >= bytes).then(|| size.clone())
     }
 
     /// True if a pod of the cluster uses the claim, and the name is no accident.
-    fn is_in_use(&self, claim: &ClaimView) -> bool {
+    fn is_in_use(&self, pvc: &PvcView) -> bool {
         let set = self.observed.set.as_ref();
-        let pod = self.observed.pods.iter().find(|pod| pod.seat == claim.seat);
-        pod.is_some_and(|pod| pod.ready || set.is_some_and(|set| was_made_by(set, claim)))
+        let pod = self.observed.pods.iter().find(|pod| pod.seat == pvc.seat);
+        pod.is_some_and(|pod| pod.ready || set.is_some_and(|set| was_made_by(set, pvc)))
     }
 
     /// The owners that a claim is to have. Those of others stay.
-    fn owners(&self, claim: &ClaimView, ours: bool) -> Vec<OwnerReference> {
-        let owned = claim.owners.iter().any(|owner| self.is_cluster(owner));
+    fn owners(&self, pvc: &PvcView, ours: bool) -> Vec<OwnerReference> {
+        let owned = pvc.owners.iter().any(|owner| self.is_cluster(owner));
         let ends_with_cluster = self.cluster.spec.when_deleted == Retention::Delete && ours && (self.told || owned);
         let kept = |owner: &&OwnerReference| !self.is_set(owner) && (ends_with_cluster || !self.is_cluster(owner));
-        let mut owners: Vec<OwnerReference> = claim.owners.iter().filter(kept).cloned().collect();
+        let mut owners: Vec<OwnerReference> = pvc.owners.iter().filter(kept).cloned().collect();
         if ends_with_cluster && !owned {
             owners.extend(self.cluster.spec.owner.clone().map(|owner| OwnerReference {
                 controller: None,
@@ -171,14 +171,14 @@ mod tests {
     }
 
     /// The claim of seat 0, bound, as the StatefulSet made it at second 10.
-    fn claim() -> ClaimView {
-        ClaimView {
+    fn pvc() -> PvcView {
+        PvcView {
             name: "data-db-0".into(),
             resource_version: Some("5".into()),
             created: at(10),
             labelled: true,
             bound: true,
-            ..ClaimView::default()
+            ..PvcView::default()
         }
     }
 
@@ -191,7 +191,7 @@ mod tests {
     }
 
     /// A cluster whose StatefulSet is of second 10.
-    fn observed(claim: ClaimView, pods: Vec<PodView>) -> ObservedCluster {
+    fn observed(pvc: PvcView, pods: Vec<PodView>) -> ObservedCluster {
         let mut set = StatefulSet::default();
         set.metadata.creation_timestamp = at(10);
         ObservedCluster {
@@ -199,7 +199,7 @@ mod tests {
             set: Some(set),
             record: None,
             pods,
-            claims: vec![claim],
+            pvcs: vec![pvc],
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,
@@ -222,7 +222,7 @@ mod tests {
 
     #[test]
     fn a_claim_that_a_pod_uses_is_marked_and_with_delete_owned_by_the_etcd_cluster() {
-        let running = observed(claim(), pod(false));
+        let running = observed(pvc(), pod(false));
         let update = plan(&valid(Retention::Retain), &running, &published(Retention::Retain))
             .pop()
             .unwrap();
@@ -241,70 +241,67 @@ mod tests {
 
     #[test]
     fn no_claim_ends_with_the_etcd_cluster_before_the_status_says_so() {
-        let owned = |claim: ClaimView, told| {
+        let owned = |pvc: PvcView, told| {
             let update = plan(
                 &valid(Retention::Delete),
-                &observed(claim.clone(), pod(true)),
+                &observed(pvc.clone(), pod(true)),
                 &published(told),
             );
             !update
                 .into_iter()
                 .map(|update| update.owners)
                 .next()
-                .unwrap_or(claim.owners)
+                .unwrap_or(pvc.owners)
                 .is_empty()
         };
-        assert!(!owned(claim(), Retention::Retain));
-        assert!(owned(claim(), Retention::Delete));
+        assert!(!owned(pvc(), Retention::Retain));
+        assert!(owned(pvc(), Retention::Delete));
         // An earlier release said nothing in the status.
-        let before = ClaimView {
+        let before = PvcView {
             owners: vec![reference("EtcdCluster", "cluster")],
-            ..claim()
+            ..pvc()
         };
         assert!(owned(before, Retention::Retain));
     }
 
     #[test]
     fn a_claim_whose_volume_is_not_there_yet_is_the_schedulers() {
-        let unbound = ClaimView {
-            bound: false,
-            ..claim()
-        };
+        let unbound = PvcView { bound: false, ..pvc() };
         assert_eq!(owners(Retention::Delete, &observed(unbound.clone(), pod(true))), None);
-        let given_away = ClaimView {
+        let given_away = PvcView {
             owners: vec![reference("StatefulSet", "set")],
             ..unbound
         };
         assert_eq!(owners(Retention::Delete, &observed(given_away, vec![])), None);
-        assert_eq!(owners(Retention::Delete, &observed(claim(), vec![])), None);
+        assert_eq!(owners(Retention::Delete, &observed(pvc(), vec![])), None);
     }
 
     #[test]
     fn a_claim_of_somebody_else_is_nobodys_until_a_member_serves_from_it() {
-        let earlier = ClaimView {
+        let earlier = PvcView {
             created: at(9),
-            ..claim()
+            ..pvc()
         };
-        let unlabelled = ClaimView {
+        let unlabelled = PvcView {
             labelled: false,
-            ..claim()
+            ..pvc()
         };
-        for (claim, served) in [(earlier, Some(vec!["cluster".into()])), (unlabelled, None)] {
-            assert_eq!(owners(Retention::Delete, &observed(claim.clone(), vec![])), None);
-            assert_eq!(owners(Retention::Delete, &observed(claim.clone(), pod(false))), None);
-            assert_eq!(owners(Retention::Delete, &observed(claim, pod(true))), served);
+        for (pvc, served) in [(earlier, Some(vec!["cluster".into()])), (unlabelled, None)] {
+            assert_eq!(owners(Retention::Delete, &observed(pvc.clone(), vec![])), None);
+            assert_eq!(owners(Retention::Delete, &observed(pvc.clone(), pod(false))), None);
+            assert_eq!(owners(Retention::Delete, &observed(pvc, pod(true))), served);
         }
     }
 
     #[test]
     fn what_was_written_is_not_written_again() {
         for retention in [Retention::Retain, Retention::Delete] {
-            let before = observed(claim(), pod(true));
+            let before = observed(pvc(), pod(true));
             let update = plan(&valid(retention), &before, &published(retention)).pop().unwrap();
-            let after = ClaimView {
+            let after = PvcView {
                 owners: update.owners,
                 used_by: update.used_by,
-                ..claim()
+                ..pvc()
             };
             assert_eq!(owners(retention, &observed(after, pod(true))), None);
         }
@@ -312,10 +309,10 @@ mod tests {
 
     #[test]
     fn a_hibernating_cluster_gets_and_gives_back_its_claims_too() {
-        let used = ClaimView { used_by: ID, ..claim() };
+        let used = PvcView { used_by: ID, ..pvc() };
         let asleep = observed(used.clone(), vec![]);
         assert_eq!(owners(Retention::Delete, &asleep), Some(vec!["cluster".into()]));
-        let owned = ClaimView {
+        let owned = PvcView {
             owners: vec![reference("EtcdCluster", "cluster")],
             ..used
         };
@@ -324,9 +321,9 @@ mod tests {
 
     #[test]
     fn a_claim_of_an_earlier_etcd_cluster_stays_unowned() {
-        let older = ClaimView {
+        let older = PvcView {
             used_by: Some(HexId(6)),
-            ..claim()
+            ..pvc()
         };
         assert_eq!(owners(Retention::Delete, &observed(older, vec![])), None);
     }
@@ -334,11 +331,11 @@ mod tests {
     #[test]
     fn the_stateful_set_of_an_earlier_release_owns_a_claim_no_more() {
         for set in ["set", "a set that was deleted"] {
-            let claim = ClaimView {
+            let pvc = PvcView {
                 owners: vec![reference("StatefulSet", set), reference("Backup", "other")],
-                ..claim()
+                ..pvc()
             };
-            let asleep = observed(claim, vec![]);
+            let asleep = observed(pvc, vec![]);
             assert_eq!(owners(Retention::Retain, &asleep), Some(vec!["other".into()]));
             let kept = owners(Retention::Delete, &asleep).unwrap();
             assert_eq!(kept, ["other", "cluster"]);

@@ -45,7 +45,7 @@ pub(crate) fn when_settled(
         renewal.map(|at| until(at, now)),
         awaits_certificates.then_some(SLOW),
         (awaits_auth || awaits_backup).then_some(UNWATCHED),
-        (plan.growth.small.is_some() && !spec.paused).then_some(STUCK),
+        (plan.expansion.small.is_some() && !spec.paused).then_some(STUCK),
     ];
     delays.into_iter().flatten().min()
 }
@@ -111,7 +111,7 @@ mod tests {
             set: None,
             record: None,
             pods: vec![pod],
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: BTreeMap::new(),
             legacy_selector: false,

@@ -6,18 +6,18 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::cluster::Retention;
 
-use super::pvcs::ClaimUpdate;
+use super::pvcs::PvcUpdate;
 use crate::cluster::observe::ObservedCluster;
 
 /// The objects to give up.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Release {
-    pub(crate) claims: Vec<ClaimUpdate>,
+pub(crate) struct RetainPlan {
+    pub(crate) pvcs: Vec<PvcUpdate>,
     /// The birth record: its metadata, with the owners that it is to have. The Secrets are given up with it.
     pub(crate) record: Option<ObjectMeta>,
 }
 
-impl Release {
+impl RetainPlan {
     /// Plans the release; it is empty while the spec does not keep the data.
     pub(crate) fn plan(observed: &ObservedCluster) -> Self {
         let (spec, metadata) = (&observed.cluster.spec, &observed.cluster.metadata);
@@ -27,15 +27,15 @@ impl Release {
         if spec.storage.ephemeral.is_some() || spec.storage.when_deleted() == Retention::Delete {
             return Self::default();
         }
-        let claims = observed.claims.iter().filter(|claim| !claim.deleted);
+        let pvcs = observed.pvcs.iter().filter(|pvc| !pvc.deleted);
         let record = observed.record.as_ref().map(|record| &record.metadata);
         Self {
-            claims: claims
-                .filter_map(|claim| {
-                    Some(ClaimUpdate {
-                        name: claim.name.clone(),
-                        resource_version: claim.resource_version.clone(),
-                        owners: without(&claim.owners, uid)?,
+            pvcs: pvcs
+                .filter_map(|pvc| {
+                    Some(PvcUpdate {
+                        name: pvc.name.clone(),
+                        resource_version: pvc.resource_version.clone(),
+                        owners: without(&pvc.owners, uid)?,
                         used_by: None,
                         size: None,
                         label: None,
@@ -70,7 +70,7 @@ mod tests {
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
-    use crate::cluster::observe::ClaimView;
+    use crate::cluster::observe::PvcView;
 
     fn owned() -> Vec<OwnerReference> {
         let owner = |uid: &str| OwnerReference {
@@ -92,10 +92,10 @@ mod tests {
             set: None,
             record: Some(record),
             pods: Vec::new(),
-            claims: vec![ClaimView {
+            pvcs: vec![PvcView {
                 labelled: true,
                 owners: owned(),
-                ..ClaimView::default()
+                ..PvcView::default()
             }],
             revision: None,
             obstacles: Default::default(),
@@ -108,16 +108,16 @@ mod tests {
         let paused = |spec: &mut EtcdClusterSpec| spec.paused = true;
         let wrong = |spec: &mut EtcdClusterSpec| spec.version = Some("1".into());
         for change in [paused, wrong] {
-            let release = Release::plan(&observed(change));
+            let release = RetainPlan::plan(&observed(change));
             let uids = |owners: &[OwnerReference]| owners.iter().map(|owner| owner.uid.clone()).collect::<Vec<_>>();
-            assert_eq!(uids(&release.claims[0].owners), ["backup"]);
+            assert_eq!(uids(&release.pvcs[0].owners), ["backup"]);
             assert_eq!(uids(&release.record.unwrap().owner_references.unwrap()), ["backup"]);
         }
         let deletes = |spec: &mut EtcdClusterSpec| spec.storage.when_deleted = Some(Retention::Delete);
-        assert!(Release::plan(&observed(deletes)).is_empty());
+        assert!(RetainPlan::plan(&observed(deletes)).is_empty());
         let mut free = observed(paused);
-        free.claims[0].owners.clear();
+        free.pvcs[0].owners.clear();
         free.record = None;
-        assert!(Release::plan(&free).is_empty());
+        assert!(RetainPlan::plan(&free).is_empty());
     }
 }

@@ -79,7 +79,7 @@ pub(crate) enum DataInPods {
 
 impl DataInPods {
     fn of(record: Option<&ConfigMap>, published: &EtcdClusterStatus, cluster: &DesiredCluster) -> Self {
-        if cluster.spec.claim.is_some() || !may_be_formed(record, published.cluster_id) {
+        if cluster.spec.pvc.is_some() || !may_be_formed(record, published.cluster_id) {
             return Self::None;
         }
         let given_up = crate::cluster::observe::birth_record::given_up(record);

@@ -11,7 +11,7 @@ use kube::ResourceExt;
 
 use crate::cluster::observe::stateful_set::pvc_template;
 use crate::cluster::observe::{ObservedCluster, format_v1};
-use crate::cluster::spec::{ClaimPlan, ValidSpec};
+use crate::cluster::spec::{PvcPlan, ValidSpec};
 use crate::k8s::ownership::{self, Blocked};
 
 /// Refuses the StatefulSet of somebody else, and waits for volume claims of an earlier cluster to go.
@@ -20,17 +20,17 @@ use crate::k8s::ownership::{self, Blocked};
 /// The StatefulSet is not the cluster's or does not fit its spec, or something is still being deleted.
 pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(), Blocked> {
     if let Some(set) = &observed.set {
-        ownership::check("StatefulSet", &set.metadata, cluster.claimant())?;
+        ownership::check("StatefulSet", &set.metadata, cluster.identity())?;
         let problem = problem(set, observed.record.as_ref(), cluster, observed.legacy_selector);
         return problem.map_or(Ok(()), |problem| {
             let name = set.name_any();
             Err(Blocked::Unfit { name, problem })
         });
     }
-    match observed.claims.iter().find(|claim| claim.is_going(cluster.claimant())) {
-        Some(claim) => Err(Blocked::Predecessor {
+    match observed.pvcs.iter().find(|pvc| pvc.is_going(cluster.identity())) {
+        Some(pvc) => Err(Blocked::Predecessor {
             kind: "PersistentVolumeClaim",
-            name: claim.name.clone(),
+            name: pvc.name.clone(),
         }),
         None => Ok(()),
     }
@@ -72,25 +72,25 @@ fn problem(
             names.birth_record()
         ));
     }
-    let claim = pvc_template(spec);
-    let same = match (&claim, &cluster.claim) {
+    let pvc = pvc_template(spec);
+    let same = match (&pvc, &cluster.pvc) {
         (Some(there), Some(wanted)) => there.can_become(wanted),
         (there, wanted) => there == wanted,
     };
     (!same).then(|| {
         format!(
             "it has other storage than the spec, and Kubernetes does not change that. Delete this EtcdCluster, which owns nothing yet, and create it with {}",
-            storage(claim.as_ref())
+            storage(pvc.as_ref())
         )
     })
 }
 
 /// The field `spec.storage` that asks for such claims.
-fn storage(claim: Option<&ClaimPlan>) -> String {
-    match claim {
+fn storage(pvc: Option<&PvcPlan>) -> String {
+    match pvc {
         None => "spec.storage.ephemeral: {}".to_owned(),
-        Some(ClaimPlan { size, class: None }) => format!("spec.storage.size: {size}"),
-        Some(ClaimPlan {
+        Some(PvcPlan { size, class: None }) => format!("spec.storage.size: {size}"),
+        Some(PvcPlan {
             size,
             class: Some(class),
         }) => format!("spec.storage.size: {size} and spec.storage.storageClassName: {class}"),
@@ -111,7 +111,7 @@ mod tests {
     use crate::cluster::build::{self, birth_record};
     use crate::cluster::desired::DesiredCluster;
     use crate::cluster::desired::tests::desired;
-    use crate::cluster::observe::ClaimView;
+    use crate::cluster::observe::PvcView;
     use crate::cluster::plan::size;
     use crate::cluster::plan::size_input::SizeInput;
     use crate::cluster::spec;
@@ -143,7 +143,7 @@ mod tests {
             set: Some(build::stateful_set(&plain, &size, build::template(&plain, "agent:1"))),
             record: Some(birth_record::build(&plain, &BirthRecord::formed("", HexId(7)))),
             pods: Vec::new(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,
@@ -210,14 +210,14 @@ mod tests {
     #[test]
     fn a_claim_is_waited_for_only_if_it_goes() {
         let beside = |owner: OwnerReference| {
-            let claim = ClaimView {
+            let pvc = PvcView {
                 name: "data-db-0".into(),
                 owners: vec![owner],
-                ..ClaimView::default()
+                ..PvcView::default()
             };
             let observed = ObservedCluster {
                 set: None,
-                claims: vec![claim],
+                pvcs: vec![pvc],
                 ..left()
             };
             check(&observed, &cluster(|_| ()).spec)

@@ -5,7 +5,7 @@
 
 use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::plan::retain::Release;
+use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::status::{Outcome, report, report_released, report_unreleased};
 use crate::k8s::error::ReconcileError;
 use crate::runtime::context::Context;
@@ -55,7 +55,7 @@ pub(super) async fn with_error(
 }
 
 async fn release(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {
-    let release = Release::plan(observed);
+    let release = RetainPlan::plan(observed);
     if release.is_empty() {
         return Ok(());
     }

@@ -21,11 +21,11 @@ fn stored(spec: &Value) -> Value {
 }
 
 /// The answer to a read.
-fn found(path: &str, spec: &Value, claims: &Value) -> Option<Value> {
+fn found(path: &str, spec: &Value, pvcs: &Value) -> Option<Value> {
     match path {
         CLUSTER => Some(stored(spec)),
         _ if path.ends_with("/pods") => Some(json!({ "metadata": {}, "items": [] })),
-        _ if path.ends_with("/persistentvolumeclaims") => Some(json!({ "metadata": {}, "items": claims })),
+        _ if path.ends_with("/persistentvolumeclaims") => Some(json!({ "metadata": {}, "items": pvcs })),
         _ => None,
     }
 }
@@ -57,7 +57,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
 }
 
 /// Reconciles a cluster with these volume claims once, which the API server refuses to change.
-async fn reconciled(spec: Value, claims: Value) -> (Result<Action, ReconcileError>, Vec<Write>) {
+async fn reconciled(spec: Value, pvcs: Value) -> (Result<Action, ReconcileError>, Vec<Write>) {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let context = context(Client::new(service, "ns"));
     let key: ClusterKey = serde_json::from_value(stored(&spec)).unwrap();
@@ -68,7 +68,7 @@ async fn reconciled(spec: Value, claims: Value) -> (Result<Action, ReconcileErro
             let body = request.into_body().collect_bytes().await.unwrap();
             let body: Value = serde_json::from_slice(&body).unwrap_or_default();
             let answer = match method {
-                Method::GET => found(&path, &spec, &claims),
+                Method::GET => found(&path, &spec, &pvcs),
                 _ if path.contains("/persistentvolumeclaims/") => None,
                 _ if path == format!("{CLUSTER}/status") => Some(stored(&spec)),
                 _ => Some(body.clone()),
@@ -120,11 +120,11 @@ async fn a_paused_cluster_gets_no_write_but_its_status() {
 
 /// The last status that is written for a cluster whose claim cannot be given up.
 async fn status_of_unreleased(spec: Value) -> Value {
-    let claims = json!([{ "metadata": {
+    let pvcs = json!([{ "metadata": {
         "name": "data-db-0", "uid": "c", "resourceVersion": "1", "labels": { "etcd.etcd.io/cluster": "db" },
         "ownerReferences": [{ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "name": "db", "uid": "u" }],
     } }]);
-    let (done, mut written) = reconciled(spec, claims).await;
+    let (done, mut written) = reconciled(spec, pvcs).await;
     let error = done.unwrap_err().to_string();
     assert!(error.contains("mark volume claim data-db-0"), "{error}");
     let (_, path, body) = written.pop().unwrap();

@@ -74,7 +74,7 @@ impl<'a> Writes<'a> {
     pub(super) async fn run(&self, prepared: Prepared) -> Result<bool, ReconcileError> {
         let applied = self.apply_objects(prepared).await?;
         // After the StatefulSet, which may still own PVCs, and before the status says that the retention policy is in effect.
-        self.target.mark_claims(&self.plan.claims).await?;
+        self.target.mark_pvcs(&self.plan.pvcs).await?;
         let small_volumes = self.expand_pvc().await?;
         let replacement = self.evict_pod(&applied).await;
         self.repair_backups().await;
@@ -118,12 +118,12 @@ impl<'a> Writes<'a> {
 
     /// Expands the next PVC. Returns what the status says about volumes that are too small.
     async fn expand_pvc(&self) -> Result<Option<SmallVolumes>, ReconcileError> {
-        let small = self.plan.growth.small.clone();
+        let small = self.plan.expansion.small.clone();
         // A PVC that was just marked has another resource version.
-        let Some(request) = self.plan.growth.ask.as_ref().filter(|_| self.plan.claims.is_empty()) else {
+        let Some(request) = self.plan.expansion.ask.as_ref().filter(|_| self.plan.pvcs.is_empty()) else {
             return Ok(small);
         };
-        let refusal = self.target.grow(request).await?;
+        let refusal = self.target.expand_pvc(request).await?;
         Ok(small.map(|small| match refusal {
             Some(message) => small.refused(request, &message),
             None => small,
@@ -201,7 +201,7 @@ impl<'a> Writes<'a> {
             .state
             .timers(self.cluster, |timers| timers.pod_missing(missing, Instant::now()))
         {
-            true => self.target.miss_pods(applied.set()).await,
+            true => self.target.wake_controller(applied.set()).await,
             false => Ok(()),
         }
     }
@@ -209,7 +209,7 @@ impl<'a> Writes<'a> {
     /// Whether PVCs are too small and not known to be stuck. Stuck ones are polled rarely: all clusters may share the cause.
     fn pvcs_are_expanding(&self) -> bool {
         let reported = previous(self.cluster, VOLUMES_TOO_SMALL);
-        self.plan.growth.small.is_some()
+        self.plan.expansion.small.is_some()
             && reported.is_none_or(|reported| reported.reason == Reason::VolumesGrowing.name())
     }
 
@@ -240,7 +240,7 @@ impl<'a> Writes<'a> {
         let before = self.observed.set.as_ref().and_then(|set| set.metadata.generation);
         let Some(note) = self
             .plan
-            .put_back
+            .revert
             .as_ref()
             .filter(|_| applied.set().metadata.generation != before)
         else {

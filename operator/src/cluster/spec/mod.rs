@@ -26,7 +26,7 @@ use muster_api::version::{self, Version, VersionError};
 use muster_api::{HexId, options, quantity};
 use serde::Serialize;
 
-use crate::k8s::ownership::{Claimant, controller};
+use crate::k8s::ownership::{ClusterIdentity, controller};
 use crate::k8s::platform::Users;
 use crate::k8s::template_digest::digest;
 use crate::pki::settings::TlsPlan;
@@ -65,9 +65,9 @@ pub(crate) struct ValidSpec {
     /// When running pods get a new agent image.
     pub(crate) agent_update: AgentUpdate,
     /// The PVC of each seat; `None` with ephemeral storage.
-    pub(crate) claim: Option<ClaimPlan>,
+    pub(crate) pvc: Option<PvcPlan>,
     /// Additional labels and annotations of the PVCs.
-    pub(crate) claim_metadata: AddedMetadata,
+    pub(crate) pvc_metadata: AddedMetadata,
     /// Additions to the client Service.
     pub(crate) service: ServiceTemplate,
     /// Additional labels and annotations of the agents' ServiceAccount.
@@ -121,13 +121,13 @@ pub(crate) struct PodOptions {
 
 /// A seat's volume claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ClaimPlan {
+pub(crate) struct PvcPlan {
     pub(crate) size: String,
     /// The storage class, if not the default.
     pub(crate) class: Option<String>,
 }
 
-impl ClaimPlan {
+impl PvcPlan {
     /// True if volumes like these can become those of the other: they grow, and do not shrink.
     pub(crate) fn can_become(&self, other: &Self) -> bool {
         let both = quantity(&self.size).zip(quantity(&other.size));
@@ -180,8 +180,8 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
             ephemeral: spec.storage.ephemeral.clone(),
         },
         agent_update: agent.update,
-        claim: claim(&spec.storage)?,
-        claim_metadata: spec.storage.metadata.clone().unwrap_or_default(),
+        pvc: pvc(&spec.storage)?,
+        pvc_metadata: spec.storage.metadata.clone().unwrap_or_default(),
         service: spec.service.clone().unwrap_or_default(),
         account_metadata: spec.service_account.clone().unwrap_or_default().metadata,
         max_unavailable: budget.and_then(|budget| budget.max_unavailable).unwrap_or(1),
@@ -232,7 +232,7 @@ impl ValidSpec {
 
     /// Whether the data is deleted with the EtcdCluster.
     pub(crate) fn ends_with_owner(&self) -> bool {
-        self.claim.is_none() || self.when_deleted == Retention::Delete
+        self.pvc.is_none() || self.when_deleted == Retention::Delete
     }
 
     /// The owner of objects that live as long as the data; `None` if the data outlives the EtcdCluster.
@@ -246,8 +246,8 @@ impl ValidSpec {
     }
 
     /// The identity of the EtcdCluster for ownership checks.
-    pub(crate) fn claimant(&self) -> Claimant<'_> {
-        Claimant {
+    pub(crate) fn identity(&self) -> ClusterIdentity<'_> {
+        ClusterIdentity {
             name: self.names.cluster(),
             uid: self.owner_uid(),
         }
@@ -275,10 +275,10 @@ fn image(spec: &EtcdClusterSpec, version: Version) -> Result<String, Invalid> {
     }
 }
 
-fn claim(storage: &Storage) -> Result<Option<ClaimPlan>, Invalid> {
+fn pvc(storage: &Storage) -> Result<Option<PvcPlan>, Invalid> {
     if storage.ephemeral.is_none() {
         let size = storage.size.clone().unwrap_or_else(|| DEFAULT_VOLUME_SIZE.to_owned());
-        return Ok(Some(ClaimPlan {
+        return Ok(Some(PvcPlan {
             size,
             class: storage.storage_class_name.clone(),
         }));

@@ -25,8 +25,8 @@ fn a_spec_that_names_only_a_size_is_complete() {
         format!("gcr.io/etcd-development/etcd:v{}", version::DEFAULT)
     );
     assert_eq!(
-        valid.spec.claim,
-        Some(ClaimPlan {
+        valid.spec.pvc,
+        Some(PvcPlan {
             size: "8Gi".into(),
             class: None
         })
@@ -102,7 +102,7 @@ fn what_can_never_work_is_refused() {
 #[test]
 fn ephemeral_storage_has_no_claim_and_ends_with_the_cluster() {
     let valid = check(|spec| spec.storage.ephemeral = Some(Ephemeral::default())).unwrap();
-    assert_eq!(valid.spec.claim, None);
+    assert_eq!(valid.spec.pvc, None);
     assert!(valid.spec.ends_with_owner());
     let both = check(|spec| {
         spec.storage.ephemeral = Some(Ephemeral::default());
@@ -254,14 +254,14 @@ fn the_fingerprint_of_a_plain_cluster_never_changes() {
 
 #[test]
 fn volumes_become_larger_ones_however_their_sizes_are_written() {
-    let claim = |size: &str| ClaimPlan {
+    let pvc = |size: &str| PvcPlan {
         size: size.into(),
         class: None,
     };
     for (one, other) in [("1024Mi", "1Gi"), ("8Gi", "8Gi"), ("1000k", "1M"), ("0.5Ki", "512")] {
-        assert!(claim(one).can_become(&claim(other)), "{one} {other}");
-        assert!(claim(other).can_become(&claim(one)), "{other} {one}");
+        assert!(pvc(one).can_become(&pvc(other)), "{one} {other}");
+        assert!(pvc(other).can_become(&pvc(one)), "{other} {one}");
     }
-    assert!(claim("1G").can_become(&claim("1Gi")));
-    assert!(!claim("1Gi").can_become(&claim("1G")));
+    assert!(pvc("1G").can_become(&pvc("1Gi")));
+    assert!(!pvc("1Gi").can_become(&pvc("1G")));
 }

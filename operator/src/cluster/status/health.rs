@@ -83,7 +83,7 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
     let progress = progress.map(|progress| progress.held_up_by(&hindrances));
     let trouble = input.trouble(quorum, progress.is_some());
     let cause = input.cause(trouble.as_ref());
-    let stalled = trouble.as_ref().filter(|trouble| trouble.waits_for_person());
+    let stalled = trouble.as_ref().filter(|trouble| trouble.waits_for_user());
     let stalled = stalled.map(|trouble| Finding::new(STALLED, true, trouble.reason, trouble.message.clone()));
     let phase = input.phase(quorum, trouble.as_ref(), progress.as_ref());
     let lost = match quorum {
@@ -186,7 +186,7 @@ impl<'a> HealthInput<'a> {
             obstacles: &observed.obstacles,
             refusal: None,
             awaited_snapshot: None,
-            small_volumes: plan.growth.small.clone(),
+            small_volumes: plan.expansion.small.clone(),
             other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: version::mismatch(observed, published),
             hold: plan.rollout.hold,
@@ -294,7 +294,7 @@ impl<'a> HealthInput<'a> {
         let finding = |reason, message: &str| Finding::new(READY, false, reason, message);
         match (trouble, progress) {
             (_, None) if self.sleeps() => {
-                let data = match self.cluster.spec.claim {
+                let data = match self.cluster.spec.pvc {
                     Some(_) => "The cluster has no pods, and all its data is kept.",
                     None => "The cluster has no pods. Its storage is ephemeral, so its data went with them.",
                 };

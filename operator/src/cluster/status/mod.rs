@@ -257,7 +257,7 @@ fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
     if storage.ephemeral.is_some() {
         return None;
     }
-    let mut owners = observed.claims.iter().flat_map(|claim| &claim.owners);
+    let mut owners = observed.pvcs.iter().flat_map(|pvc| &pvc.owners);
     let owned = owners.any(|owner| Some(&owner.uid) == observed.cluster.metadata.uid.as_ref());
     if storage.when_deleted() == Retention::Retain || applied || owned {
         return Some(storage.when_deleted().name().to_owned());

@@ -13,7 +13,7 @@ use tracing::Level;
 
 use super::{Outcome, is_current, render, render_unreadable};
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::plan::retain::Release;
+use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::status::events;
 use crate::k8s::conditions::{BACKED_UP, STALLED};
 use crate::k8s::decode::Unreadable;
@@ -55,7 +55,7 @@ pub(crate) async fn report_unreleased(
     error: &ReconcileError,
 ) -> Result<(), ReconcileError> {
     let status = render(observed, &outcome.unreleased(error), &Time(Timestamp::now()));
-    let owned = !Release::plan(observed).claims.is_empty();
+    let owned = !RetainPlan::plan(observed).pvcs.is_empty();
     let status = EtcdClusterStatus {
         observed_generation: observed.published().observed_generation,
         when_deleted: match owned {

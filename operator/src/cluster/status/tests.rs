@@ -36,7 +36,7 @@ fn observed() -> ObservedCluster {
         set: Some(set.unwrap()),
         record: None,
         pods: (0..3).map(pod).collect(),
-        claims: Vec::new(),
+        pvcs: Vec::new(),
         revision: None,
         obstacles: BTreeMap::new(),
         legacy_selector: false,

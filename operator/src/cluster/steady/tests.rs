@@ -19,7 +19,7 @@ use super::*;
 use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::build::{birth_record, dependents};
 use crate::cluster::desired::tests::{defaults, of_new, of_observed};
-use crate::cluster::observe::{ClaimView, PodView};
+use crate::cluster::observe::{PodView, PvcView};
 use crate::k8s::template_digest;
 use crate::pki::CertificateState;
 
@@ -33,8 +33,8 @@ fn version(resource_version: &str) -> ObjectMeta {
     }
 }
 
-fn versions() -> Versions {
-    let mut versions = Versions::default();
+fn versions() -> DependentVersions {
+    let mut versions = DependentVersions::default();
     for which in Dependent::ALL {
         versions.note(which, Some(&version("1")));
     }
@@ -69,7 +69,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         set: None,
         record: None,
         pods: Vec::new(),
-        claims: Vec::new(),
+        pvcs: Vec::new(),
         revision: None,
         obstacles: BTreeMap::new(),
         legacy_selector: false,
@@ -81,7 +81,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
     };
     let fingerprint = versions().fingerprint(&dependents(&valid)).unwrap();
     set.annotations_mut().insert(DEPENDENTS.into(), fingerprint);
-    let note = template_digest::to_note(&set).unwrap();
+    let note = template_digest::to_record(&set).unwrap();
     set.annotations_mut().insert(POD_TEMPLATE.into(), note);
     set.metadata.uid = Some("set".into());
     set.metadata.creation_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
@@ -99,11 +99,11 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
 }
 
 /// A cluster after its last reconciliation, changed by `change` before that.
-fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
+fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
     let mut cluster = published();
     let (set, record) = objects(&cluster);
     change(&mut cluster);
-    let mut seen = SeenCluster {
+    let mut seen = CachedCluster {
         cluster: dynamic(&cluster),
         set,
         record,
@@ -115,14 +115,14 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
             node: Some("node".into()),
             ..PodView::default()
         }],
-        claims: vec![ClaimView {
+        pvcs: vec![PvcView {
             name: "data-db-0".into(),
             uid: "c".into(),
             created: Some(Time(Timestamp::UNIX_EPOCH)),
             labelled: true,
             bound: true,
             used_by: Some(ID),
-            ..ClaimView::default()
+            ..PvcView::default()
         }],
         dependents: versions(),
     };
@@ -132,7 +132,7 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> SeenCluster {
         set: Some(seen.set.clone()),
         record: Some(seen.record.clone()),
         pods: seen.pods.clone(),
-        claims: seen.claims.clone(),
+        pvcs: seen.pvcs.clone(),
         revision: None,
         obstacles: BTreeMap::new(),
         legacy_selector: false,
@@ -161,17 +161,17 @@ fn dynamic(cluster: &EtcdCluster) -> DynamicObject {
 }
 
 /// True if a settled cluster is at rest after that change.
-fn rests(change: impl FnOnce(&mut SeenCluster)) -> bool {
+fn rests(change: impl FnOnce(&mut CachedCluster)) -> bool {
     let mut seen = settled(|_| ());
     change(&mut seen);
-    at_rest(seen, defaults("agent:1"), Timestamp::now())
+    is_steady(seen, defaults("agent:1"), Timestamp::now())
 }
 
 #[test]
 fn a_cluster_that_is_where_it_should_be_is_at_rest() {
     assert!(rests(|_| ()));
     // A new release of the operator restarts no pod.
-    assert!(at_rest(settled(|_| ()), defaults("agent:2"), Timestamp::now()));
+    assert!(is_steady(settled(|_| ()), defaults("agent:2"), Timestamp::now()));
     let rolling = |cluster: &mut EtcdCluster| {
         let update = AgentUpdate::Rolling;
         cluster.spec.agent = Some(AgentSettings {
@@ -180,7 +180,7 @@ fn a_cluster_that_is_where_it_should_be_is_at_rest() {
         });
     };
     assert!(
-        !at_rest(settled(rolling), defaults("agent:2"), Timestamp::now()),
+        !is_steady(settled(rolling), defaults("agent:2"), Timestamp::now()),
         "unless it is to have the newest agent"
     );
 }
@@ -207,8 +207,8 @@ fn every_change_of_an_object_ends_the_rest() {
 
 #[test]
 fn a_claim_without_its_mark_ends_the_rest_and_so_does_one_that_is_not_seen() {
-    assert!(!rests(|seen| seen.claims[0].used_by = None));
-    assert!(!rests(|seen| seen.claims.clear()));
+    assert!(!rests(|seen| seen.pvcs[0].used_by = None));
+    assert!(!rests(|seen| seen.pvcs.clear()));
 }
 
 #[test]
@@ -222,10 +222,10 @@ fn a_status_that_says_something_else_ends_the_rest() {
 #[test]
 fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
     let invalid = |cluster: &mut EtcdCluster| cluster.spec.size = 12;
-    assert!(at_rest(settled(invalid), defaults("agent:1"), Timestamp::now()));
+    assert!(is_steady(settled(invalid), defaults("agent:1"), Timestamp::now()));
     let mut untold = settled(invalid);
     untold.cluster.data["status"]["conditions"] = json!([]);
-    assert!(!at_rest(untold, defaults("agent:1"), Timestamp::now()));
+    assert!(!is_steady(untold, defaults("agent:1"), Timestamp::now()));
 }
 
 /// Nor does one end the operator, which would be for all clusters.
@@ -241,7 +241,7 @@ fn no_annotation_of_the_operators_passes_for_another() {
         // The agent in the pods may be of any release.
         let mut known = ANNOTATIONS.iter().filter(|key| **key != AGENT_IMAGE);
         let changed = known.find(|key| seen.set.annotations().get(**key) != good.set.annotations().get(**key));
-        let rests = at_rest(seen, defaults("agent:1"), Timestamp::now());
+        let rests = is_steady(seen, defaults("agent:1"), Timestamp::now());
         prop_assert!(!rests || changed.is_none(), "{changed:?}");
         Ok(())
     });

@@ -8,10 +8,10 @@ use kube::Api;
 use kube::api::{DynamicObject, ListParams, ObjectMeta, WatchEvent, WatchParams};
 
 use crate::cluster::cache::part::has_new_spec;
-use crate::k8s::lenient::Readable;
+use crate::k8s::lenient::Lenient;
 
 /// The clusters that get a new spec from now on. Failures are not told: the first watch brings the same, and tells its own.
-pub(super) fn new_specs(api: Api<Readable<DynamicObject>>) -> impl Stream<Item = ObjectMeta> + Send {
+pub(super) fn new_specs(api: Api<Lenient<DynamicObject>>) -> impl Stream<Item = ObjectMeta> + Send {
     let watch = async move {
         let first = api.list(&ListParams::default().limit(1)).await.ok()?;
         let now = first.metadata.resource_version?;
@@ -21,7 +21,7 @@ pub(super) fn new_specs(api: Api<Readable<DynamicObject>>) -> impl Stream<Item =
     let events = events.take_while(|event| future::ready(event.is_ok()));
     events.filter_map(|event| {
         future::ready(match event {
-            Ok(WatchEvent::Added(Readable(cluster)) | WatchEvent::Modified(Readable(cluster))) => {
+            Ok(WatchEvent::Added(Lenient(cluster)) | WatchEvent::Modified(Lenient(cluster))) => {
                 has_new_spec(&cluster).then_some(cluster.metadata)
             }
             _ => None,

@@ -115,7 +115,7 @@ fn act_on(cluster: EtcdCluster) {
         set: None,
         record: None,
         pods: Vec::new(),
-        claims: Vec::new(),
+        pvcs: Vec::new(),
         revision: None,
         obstacles: Default::default(),
         legacy_selector: false,

@@ -98,13 +98,13 @@ pub(crate) fn not_set_up(events: &[Event], now: Timestamp) -> Option<Obstacle> {
 }
 
 /// Returns the obstacle that keeps a volume claim without volume, from the claim's Events.
-pub(crate) fn not_provisioned(events: &[Event], claim: &str, now: Timestamp) -> Option<Obstacle> {
+pub(crate) fn not_provisioned(events: &[Event], pvc: &str, now: Timestamp) -> Option<Obstacle> {
     let of = |event: &&Event| event.reason.as_deref().is_some_and(|word| NO_VOLUME.contains(&word));
     let failed = newest_first(events)
         .into_iter()
         .find(of)
         .filter(|event| lasts(event, now))?;
-    let what = format!("volume claim {claim} gets no volume");
+    let what = format!("volume claim {pvc} gets no volume");
     Some(Obstacle::new(
         Reason::ProvisioningFailed,
         introduced(&what, words(failed)),

@@ -10,7 +10,7 @@ use kube::{Api, Client, ResourceExt};
 use muster_api::Reason;
 
 use crate::k8s::diagnose::{Obstacle, event, pod};
-use crate::k8s::error::{named, said};
+use crate::k8s::error::{error_message, named};
 
 /// Age at which a pod should have a volume and a sandbox.
 pub(crate) const SET_UP: SignedDuration = SignedDuration::from_secs(4);
@@ -95,7 +95,7 @@ impl Events {
             .limit(MOST);
         let problem = match tokio::time::timeout(PATIENCE, self.api.list(&of_object)).await {
             Ok(Ok(events)) => return events.items,
-            Ok(Err(error)) => said(&error),
+            Ok(Err(error)) => error_message(&error),
             Err(_) => "no answer in time".to_owned(),
         };
         tracing::debug!(cluster = self.cluster, problem, "Events cannot be read");

@@ -87,11 +87,11 @@ fn template(kind: Transport) -> Template {
     build::template(&valid, "agent")
 }
 
-fn reached(observed: &ObservedCluster) -> Reached {
+fn reached(observed: &ObservedCluster) -> MemberTransport {
     let ObservedCluster {
         set, revision, record, ..
     } = observed;
-    Reached::of(set.as_ref(), revision.as_ref(), record.as_ref(), &[], true, true)
+    MemberTransport::of(set.as_ref(), revision.as_ref(), record.as_ref(), &[], true, true)
 }
 
 /// A cluster of three members.
@@ -170,7 +170,7 @@ impl World {
             set: self.set_exists.then_some(set),
             record: Some(birth_record::build(&valid, &record)),
             pods: pods.collect(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             obstacles: Default::default(),
             legacy_selector: false,
@@ -207,7 +207,7 @@ impl World {
             return;
         }
         let next = switched(wanted, wanted.has_tls().then(noted), &observed, &published).switch;
-        self.recorded = next.to_note.unwrap_or(self.recorded);
+        self.recorded = next.to_record.unwrap_or(self.recorded);
         if interrupted {
             return;
         }
@@ -278,16 +278,16 @@ impl World {
 fn a_template_that_somebody_changed_says_nothing_about_the_members() {
     let (mut observed, _) = World::at_rest(Transport::Tls).observed();
     let set = observed.set.as_mut().unwrap();
-    let note = template_digest::to_note(set).unwrap();
+    let note = template_digest::to_record(set).unwrap();
     set.annotations_mut().insert(POD_TEMPLATE.into(), note);
     let before = set.spec.as_ref().unwrap().template.clone();
     set.spec.as_mut().unwrap().template = template(Transport::Plain).pod;
-    assert_eq!(reached(&observed), Reached::ByRecord(Transport::Tls));
+    assert_eq!(reached(&observed), MemberTransport::ByRecord(Transport::Tls));
     observed.revision = Some(ControllerRevision {
         data: Some(RawExtension(json!({ "spec": { "template": before } }))),
         ..ControllerRevision::default()
     });
-    assert_eq!(reached(&observed), Reached::ByPods(Transport::Tls));
+    assert_eq!(reached(&observed), MemberTransport::ByPods(Transport::Tls));
 }
 
 #[test]
@@ -308,20 +308,21 @@ fn pods_go_on_in_plain_text_until_there_are_certificates() {
 #[test]
 fn without_a_template_the_record_says_how_members_are_reached_and_then_their_urls() {
     let (observed, published) = World::at_rest(Transport::Plain).observed();
-    let by =
-        |record: Option<&ConfigMap>, members: &[MemberStatus]| Reached::of(None, None, record, members, true, true);
-    let plain = Reached::ByRecord(Transport::Plain);
+    let by = |record: Option<&ConfigMap>, members: &[MemberStatus]| {
+        MemberTransport::of(None, None, record, members, true, true)
+    };
+    let plain = MemberTransport::ByRecord(Transport::Plain);
     assert_eq!(by(observed.record.as_ref(), &[]), plain);
     assert_eq!(by(None, &published.members), plain);
     for kind in KINDS {
         let (_, published) = World::at_rest(kind).observed();
-        assert_eq!(by(None, &published.members), Reached::ByRecord(kind));
+        assert_eq!(by(None, &published.members), MemberTransport::ByRecord(kind));
     }
-    assert_eq!(by(None, &[]), Reached::Unknown);
-    assert_eq!(Reached::Unknown.unnamed(), Err(UnknownTransport));
+    assert_eq!(by(None, &[]), MemberTransport::Unknown);
+    assert_eq!(MemberTransport::Unknown.unnamed(), Err(UnknownTransport));
     assert_eq!(
-        Reached::of(None, None, None, &[], true, false),
-        Reached::default(),
+        MemberTransport::of(None, None, None, &[], true, false),
+        MemberTransport::default(),
         "a new cluster"
     );
 }
@@ -329,7 +330,7 @@ fn without_a_template_the_record_says_how_members_are_reached_and_then_their_url
 #[test]
 fn a_cluster_that_is_about_to_be_founded_keeps_the_kind_of_its_pods() {
     let (observed, _) = World::at_rest(Transport::Plain).observed();
-    let reached = |set| Reached::of(set, None, None, &[], false, true).unnamed();
+    let reached = |set| MemberTransport::of(set, None, None, &[], false, true).unnamed();
     assert_eq!(reached(observed.set.as_ref()), Ok(None));
     assert_eq!(reached(None), Ok(Some(Tls::default())));
 }

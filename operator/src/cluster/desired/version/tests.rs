@@ -99,7 +99,7 @@ fn running(version: &str) -> Case {
             set: Some(serde_json::from_value(set).unwrap()),
             record: Some(record(&cluster, &formed)),
             pods: pods.collect(),
-            claims: Vec::new(),
+            pvcs: Vec::new(),
             revision: None,
             cluster,
             legacy_selector: false,
@@ -150,7 +150,7 @@ impl Case {
     }
 
     fn noted(&self) -> Option<Version> {
-        self.existing().version.to_note(v(DEFAULT))
+        self.existing().version.to_record(v(DEFAULT))
     }
 }
 
@@ -203,7 +203,7 @@ fn a_new_cluster_has_the_default_of_this_release_and_may_have_any_version() {
         new.observed.record = unfounded.map(|unfounded| record(&new.observed.cluster, &unfounded));
         assert_eq!(new.validated(None), Ok(v(DEFAULT)));
         assert_eq!(new.validated(Some("3.5.21")), Ok(v("3.5.21")));
-        assert_eq!(new.existing().version.to_note(v("3.5.21")), Some(v("3.5.21")));
+        assert_eq!(new.existing().version.to_record(v("3.5.21")), Some(v("3.5.21")));
     }
 }
 
@@ -217,7 +217,7 @@ fn the_version_of_a_cluster_that_a_person_gave_up_binds_nobody() {
     let mut case = running("3.6.16").made_again();
     case.observed.record = Some(record(&case.observed.cluster, &given_up));
     assert_eq!(case.validated(Some("3.5.21")), Ok(v("3.5.21")));
-    assert_eq!(case.existing().version.to_note(v("3.5.21")), Some(v("3.5.21")));
+    assert_eq!(case.existing().version.to_record(v("3.5.21")), Some(v("3.5.21")));
 }
 
 #[test]

@@ -16,32 +16,32 @@ use crate::k8s::conditions::Finding;
 const NOW: &str = "2026-11-27T12:00:00Z";
 
 /// A cluster `q` of one seat, with a claim that is bound and no pod.
-struct Bench {
+struct Fixture {
     cluster: EtcdCluster,
     pods: Vec<Pod>,
-    claims: Vec<ClaimView>,
+    pvcs: Vec<PvcView>,
     /// The Events by the UID of their object; none if the API server refuses to list them.
     events: Option<BTreeMap<&'static str, Vec<Value>>>,
 }
 
-fn bench() -> Bench {
+fn bench() -> Fixture {
     let mut cluster = EtcdCluster::new("q", EtcdClusterSpec::of_size(1));
     cluster.metadata.namespace = Some("ns".into());
-    let claim = ClaimView {
+    let pvc = PvcView {
         name: "data-q-0".into(),
         uid: "claim".into(),
         bound: true,
-        ..ClaimView::default()
+        ..PvcView::default()
     };
-    Bench {
+    Fixture {
         cluster,
         pods: Vec::new(),
-        claims: vec![claim],
+        pvcs: vec![pvc],
         events: Some(BTreeMap::new()),
     }
 }
 
-impl Bench {
+impl Fixture {
     fn with_pod(mut self, created: &str, status: Value) -> Self {
         let metadata = json!({ "name": "q-0", "uid": "pod", "creationTimestamp": created });
         self.pods = vec![serde_json::from_value(json!({ "metadata": metadata, "status": status })).unwrap()];
@@ -71,12 +71,12 @@ impl Bench {
             }
         };
         let set = json!({ "metadata": { "name": "q", "uid": "set" }, "spec": { "replicas": 1, "selector": {}, "template": {} } });
-        let sight = Sight {
+        let sight = ObstacleInput {
             cluster: &self.cluster,
             names: &Names::new("q"),
             set: &serde_json::from_value(set).unwrap(),
             pods: &self.pods,
-            claims: &self.claims,
+            pvcs: &self.pvcs,
             now: NOW.parse().unwrap(),
         };
         let mut found = tokio::select! {
@@ -144,7 +144,7 @@ async fn a_refusal_of_before_the_cluster_was_whole_does_not_count() {
 #[tokio::test]
 async fn events_that_may_not_be_read_cost_words_and_nothing_else() {
     let mut bench = bench().with_pod("2026-11-27T11:50:00Z", unschedulable());
-    bench.claims[0].bound = false;
+    bench.pvcs[0].bound = false;
     bench.events = None;
     let (obstacle, asked) = bench.look().await;
     assert_eq!(obstacle.unwrap().reason, Reason::Unschedulable);
@@ -162,7 +162,7 @@ async fn a_claim_without_volume_comes_before_the_scheduler_which_does_not_know_w
             .with_event("claim", "ProvisioningFailed", words);
     let (obstacle, asked) = bench.look().await;
     assert_eq!((obstacle.unwrap().reason, asked.len()), (Reason::Unschedulable, 0));
-    bench.claims[0].bound = false;
+    bench.pvcs[0].bound = false;
     assert_eq!(bench.look().await.0.unwrap().reason, Reason::ProvisioningFailed);
 }
 

@@ -48,7 +48,7 @@ impl Case {
         let before = valid("1Gi");
         let mut set = build::stateful_set(&before, &steady(3), build::template(&before, "agent:1"));
         set.metadata.creation_timestamp = at(10);
-        let claim = |seat| ClaimView {
+        let pvc = |seat| PvcView {
             name: format!("data-db-{seat}"),
             seat,
             resource_version: Some("5".into()),
@@ -57,7 +57,7 @@ impl Case {
             bound: true,
             used_by: Some(HexId(7)),
             volume: Some(Box::new(volume(1.0, 1.0))),
-            ..ClaimView::default()
+            ..PvcView::default()
         };
         let pod = |seat| PodView {
             name: format!("db-{seat}"),
@@ -72,7 +72,7 @@ impl Case {
                 set: Some(set),
                 record: None,
                 pods: (0..3).map(pod).collect(),
-                claims: (0..3).map(claim).collect(),
+                pvcs: (0..3).map(pvc).collect(),
                 revision: None,
                 obstacles: BTreeMap::new(),
                 legacy_selector: false,
@@ -86,18 +86,18 @@ impl Case {
         }
     }
 
-    fn plan(&self) -> GrowthPlan {
+    fn plan(&self) -> ExpansionPlan {
         plan(&self.cluster, &self.observed, &self.published, &self.size)
     }
 
     /// The claim that is asked for more, and what is told.
     fn asks(&self) -> (Option<String>, Option<Reason>) {
         let plan = self.plan();
-        (plan.ask.map(|ask| ask.claim), plan.small.map(|small| small.reason))
+        (plan.ask.map(|ask| ask.pvc), plan.small.map(|small| small.reason))
     }
 
     fn volume(&mut self, seat: usize) -> &mut VolumeView {
-        self.observed.claims[seat].volume.as_mut().unwrap()
+        self.observed.pvcs[seat].volume.as_mut().unwrap()
     }
 }
 
@@ -113,15 +113,15 @@ fn volume(has: f64, asked: f64) -> VolumeView {
 
 #[test]
 fn volumes_of_the_right_size_are_not_even_looked_at() {
-    assert_eq!(Case::new("1Gi").plan(), GrowthPlan::default());
+    assert_eq!(Case::new("1Gi").plan(), ExpansionPlan::default());
     let mut case = Case::new("2Gi");
-    for claim in &mut case.observed.claims {
-        claim.noted_size = Some(2.0 * GIB);
+    for pvc in &mut case.observed.pvcs {
+        pvc.noted_size = Some(2.0 * GIB);
     }
-    assert_eq!(case.plan(), GrowthPlan::default());
+    assert_eq!(case.plan(), ExpansionPlan::default());
     // A StatefulSet that was made again says nothing about older claims.
     let mut case = Case::new("1Gi");
-    case.observed.claims[1].created = at(9);
+    case.observed.pvcs[1].created = at(9);
     assert!(case.plan().is_open);
 }
 
@@ -160,16 +160,16 @@ fn the_volume_of_a_member_that_is_down_grows_first_and_no_other() {
 #[test]
 fn a_claim_that_the_cluster_has_not_used_is_never_asked_for_more() {
     for change in [
-        (|claim| claim.used_by = None) as fn(&mut ClaimView),
-        |claim| claim.used_by = Some(HexId(8)),
-        |claim| claim.labelled = false,
-        |claim| claim.bound = false,
-        |claim| claim.deleted = true,
-        |claim| claim.seat = 3,
+        (|pvc| pvc.used_by = None) as fn(&mut PvcView),
+        |pvc| pvc.used_by = Some(HexId(8)),
+        |pvc| pvc.labelled = false,
+        |pvc| pvc.bound = false,
+        |pvc| pvc.deleted = true,
+        |pvc| pvc.seat = 3,
     ] {
         let mut case = Case::new("2Gi");
-        case.observed.claims.iter_mut().for_each(change);
-        assert_eq!(case.plan(), GrowthPlan::default());
+        case.observed.pvcs.iter_mut().for_each(change);
+        assert_eq!(case.plan(), ExpansionPlan::default());
     }
 }
 
@@ -188,7 +188,7 @@ fn a_growth_that_fails_is_told_in_the_words_of_who_tried_and_stops_the_others() 
         small.message
     );
     // A smaller wish may work.
-    case.cluster.spec.claim.as_mut().unwrap().size = "1.5Gi".into();
+    case.cluster.spec.pvc.as_mut().unwrap().size = "1.5Gi".into();
     assert_eq!(case.asks().0.as_deref(), Some("data-db-1"));
 }
 
@@ -241,7 +241,7 @@ fn volumes_that_cannot_grow_into_the_wanted_ones_are_left_to_a_person() {
         ("1Gi", Some("fast"), true),
     ] {
         let mut case = Case::new(size);
-        case.cluster.spec.claim.as_mut().unwrap().class = class.map(str::to_owned);
+        case.cluster.spec.pvc.as_mut().unwrap().class = class.map(str::to_owned);
         let told = crate::cluster::plan::other_volumes::outdated(&case.cluster, case.observed.set.as_ref().unwrap());
         assert_eq!(told.is_some(), outdated, "{size} {class:?}");
     }

@@ -322,7 +322,7 @@ fn a_cluster_that_hibernates_is_what_was_asked_for() {
             .message
     };
     assert!(message(health).contains("all its data is kept"));
-    case.cluster.spec.claim = None;
+    case.cluster.spec.pvc = None;
     assert!(message(case.assess()).contains("its data went with them"));
     case.pods = at_rest(1).pods;
     let health = case.assess();
@@ -492,7 +492,7 @@ fn the_advice_for_lost_certificates_never_stops_pods_that_hold_the_data() {
         let mut case = at_rest(3);
         let noted = "a b 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z 2027-01-15T08:00:00Z peer";
         case.cluster.certificates = Some(noted.parse().unwrap());
-        case.cluster.spec.claim = case.cluster.spec.claim.filter(|_| !ephemeral);
+        case.cluster.spec.pvc = case.cluster.spec.pvc.filter(|_| !ephemeral);
         case.assess().finding(STALLED).unwrap().message.clone()
     };
     assert!(advice(false).contains("--replicas=0"));

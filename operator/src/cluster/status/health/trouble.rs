@@ -17,7 +17,7 @@ pub(super) struct Trouble {
 
 impl Trouble {
     /// True if nothing gets better before a person has decided or corrected something.
-    pub(super) fn waits_for_person(&self) -> bool {
+    pub(super) fn waits_for_user(&self) -> bool {
         matches!(
             self.reason,
             Reason::SeatRefused | Reason::BirthRecordDamaged | Reason::CertificatesLost | Reason::RolloutHeld
@@ -151,7 +151,7 @@ impl HealthInput<'_> {
         let lost = noted.stuck.iter().map(|certificate| names.certificate(*certificate));
         let lost: Vec<String> = lost.chain([names.authority()]).collect();
         let scale = format!("{} scale etcdcluster {names}", self.kubectl());
-        let remedy = match self.cluster.spec.claim {
+        let remedy = match self.cluster.spec.pvc {
             Some(_) => format!(
                 "All data is kept if every pod gets new certificates at once, which stops the cluster meanwhile: {scale} --replicas=0, and when the pods are gone {scale} --replicas={}.",
                 self.plan.size

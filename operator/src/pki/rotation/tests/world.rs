@@ -15,7 +15,7 @@ pub(super) struct World {
     ahead: Duration,
     pub(super) seen: Inventory,
     /// All authorities that there ever were.
-    made: BTreeMap<AuthorityId, Life>,
+    made: BTreeMap<CaId, Validity>,
     pub(super) pods: Vec<Pod>,
 }
 
@@ -23,9 +23,9 @@ pub(super) struct World {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pod {
     /// The authorities that etcd was started with.
-    pub(super) trusts: BTreeSet<AuthorityId>,
+    pub(super) trusts: BTreeSet<CaId>,
     /// The authority that signed the certificate which it shows.
-    pub(super) shows: AuthorityId,
+    pub(super) shows: CaId,
     /// The moment at which that certificate ends, or its authority.
     pub(super) until: Timestamp,
 }
@@ -85,8 +85,8 @@ impl World {
         })
     }
 
-    fn life(&self, of: Duration) -> Life {
-        Life {
+    fn life(&self, of: Duration) -> Validity {
+        Validity {
             begins: self.now,
             ends: later(self.now, of),
         }
