@@ -1,125 +1,159 @@
-# Generated: make generate
+# Default values of the Muster chart. values.schema.json and README.md describe the same values.
+
 global:
-  # A registry for all three images, in place of the registry of each, for example
-  # registry.example.com/muster.
+  # Registry for all three images, for example registry.example.com/muster. Overrides the registry
+  # of each image.
   imageRegistry: ""
+
 image:
-  # Registry of the operator's image.
+  # Registry of the operator image.
   registry: registry.invalid/muster
-  # Name of this image in its registry.
+  # Repository of the operator image.
   repository: operator
-  # Tag of this image. Empty means the release of the chart.
+  # Tag of the operator image. Defaults to the chart's appVersion.
   tag: ""
-  # Digest of this image, in place of its tag: sha256:…
+  # Digest of the operator image (sha256:...). Overrides the tag.
   digest: ""
-  # When a node pulls the operator's image: Always, IfNotPresent or Never. Empty leaves it to
-  # Kubernetes.
+  # Pull policy of the operator image: Always, IfNotPresent or Never. If empty, the Kubernetes
+  # default applies.
   pullPolicy: ""
+
 agent:
   image:
-    # Registry of the agent's image in the pods of new clusters. Other clusters keep theirs until
-    # their spec changes, or has agent.update: Rolling.
+    # Registry of the agent image, which runs in the etcd pods. An existing cluster keeps its agent
+    # image until its spec changes, unless spec.agent.update is Rolling.
     registry: registry.invalid/muster
-    # Name of this image in its registry.
+    # Repository of the agent image.
     repository: agent
-    # Tag of this image. Empty means the release of the chart.
+    # Tag of the agent image. Defaults to the chart's appVersion.
     tag: ""
-    # Digest of this image, in place of its tag: sha256:…
+    # Digest of the agent image (sha256:...). Overrides the tag.
     digest: ""
+
 backup:
   image:
-    # Registry of the image of the Jobs that back clusters up and restore them.
+    # Registry of the backup image, which runs in backup and restore Jobs.
     registry: registry.invalid/muster
-    # Name of this image in its registry.
+    # Repository of the backup image.
     repository: backup
-    # Tag of this image. Empty means the release of the chart.
+    # Tag of the backup image. Defaults to the chart's appVersion.
     tag: ""
-    # Digest of this image, in place of its tag: sha256:…
+    # Digest of the backup image (sha256:...). Overrides the tag.
     digest: ""
-# The name of image in one, with registry and tag. It takes the place of the parts.
+
+# Full reference of the operator image. Overrides global.imageRegistry and the registry, repository,
+# tag and digest under image.
 operatorImage: ""
-# The name of agent.image in one, with registry and tag. It takes the place of the parts.
+
+# Full reference of the agent image. Overrides global.imageRegistry and the registry, repository,
+# tag and digest under agent.image.
 agentImage: ""
-# The name of backup.image in one, with registry and tag. It takes the place of the parts.
+
+# Full reference of the backup image. Overrides global.imageRegistry and the registry, repository,
+# tag and digest under backup.image.
 backupImage: ""
-# Secrets with the credentials for the operator's image, such as [{name: SECRET}], in the namespace of
-# the release. An EtcdCluster has spec.imagePullSecrets of its own.
+
+# Pull secrets for the operator image, in the release namespace, for example [{name: SECRET}]. For
+# etcd pods, set spec.imagePullSecrets in the EtcdCluster.
 imagePullSecrets: []
-# The namespaces whose EtcdClusters the operator looks after. It gets a Role in each of them, and no
-# right anywhere else. An empty list means all namespaces.
+
+# Namespaces in which the operator manages EtcdClusters. The chart creates a Role in each of them
+# instead of a ClusterRole, and omits the admission policies. If empty, the operator watches all
+# namespaces.
 watchNamespaces: []
-# Number of operators. One works, and another takes over if it fails.
+
+# Number of operator pods. One is the leader; the others are on standby.
 replicas: 1
+
 podDisruptionBudget:
-  # How many of several operators may be evicted at a time, as a number or in percent. A single one
-  # has no PodDisruptionBudget, so that nodes can be drained.
+  # Number or percentage of operator pods that can be evicted at a time. The chart creates the
+  # PodDisruptionBudget only if replicas is greater than 1.
   maxUnavailable: 1
+
 log:
-  # Log level, or directives such as info,muster_operator=debug. Empty means info.
+  # Log level, or filter directives such as info,muster_operator=debug. Defaults to info.
   level: ""
-  # Format of log lines: text or json. Empty means text.
+  # Log format: text or json. Defaults to text.
   format: ""
-# DNS domain of the Kubernetes cluster, for the names in certificates. Empty means the one that the
-# operator's pod has.
+
+# DNS domain of the Kubernetes cluster, used for the names in certificates. Defaults to the domain
+# of the operator's pod.
 clusterDomain: ""
-# Further arguments of the operator.
+
+# Additional command-line arguments for the operator.
 extraArgs: []
-# Further environment variables of the operator: [{name: NAME, value: VALUE}].
+
+# Additional environment variables for the operator, for example [{name: NAME, value: VALUE}].
 extraEnv: []
-# Resources of the operator's container.
+
+# Resource requests and limits of the operator container.
 resources:
   limits:
     memory: 256Mi
   requests:
     cpu: 10m
     memory: 32Mi
-# Security context of the operator's pod.
+
+# Security context of the operator pod.
 podSecurityContext:
   runAsNonRoot: true
   seccompProfile:
     type: RuntimeDefault
-# Security context of the operator's container.
+
+# Security context of the operator container.
 securityContext:
   allowPrivilegeEscalation: false
   capabilities:
     drop:
-    - ALL
+      - ALL
   readOnlyRootFilesystem: true
-# Annotations of the operator's pod.
+
+# Annotations of the operator pod.
 podAnnotations: {}
-# Further labels of the operator's pod.
+
+# Additional labels of the operator pod.
 podLabels: {}
-# Labels that the operator's node must have.
+
+# Node selector of the operator pod.
 nodeSelector: {}
-# Taints of nodes that the operator tolerates.
+
+# Tolerations of the operator pod.
 tolerations: []
-# Affinity of the operator's pod to nodes and to other pods.
+
+# Affinity rules of the operator pod.
 affinity: {}
-# How several operators are spread over nodes and zones.
+
+# Topology spread constraints of the operator pod.
 topologySpreadConstraints: []
-# PriorityClass of the operator's pod.
+
+# PriorityClass of the operator pod.
 priorityClassName: ""
+
 serviceAccount:
-  # Annotations of the operator's service account. Its name is always muster-operator: the admission
-  # policies know it by that.
+  # Annotations of the operator's ServiceAccount. Its name is always muster-operator, because the
+  # admission policies match that name.
   annotations: {}
+
 networkPolicy:
-  # A NetworkPolicy for the operator's pod, which serves metrics and nothing else.
+  # Create a NetworkPolicy that allows ingress to the operator pod only on the metrics port.
   enabled: false
-  # Who may ask the operator for metrics, in the form of a NetworkPolicy's from. An empty list means
-  # everybody.
+  # Peers that can scrape the operator's metrics, in the format of a NetworkPolicy's from field. If
+  # empty, all sources are allowed.
   metricsFrom: []
+
 crds:
-  # Whether the definitions of EtcdCluster, EtcdBackup and EtcdBackupSchedule are a part of the
-  # release. Set it to false if somebody else applies them, or for a second operator.
+  # Install and upgrade the EtcdCluster, EtcdBackup and EtcdBackupSchedule CRDs with the release.
+  # Set to false if you apply them separately, or for a second operator.
   install: true
-  # Whether the definitions stay when the release is uninstalled. With them Kubernetes deletes every
-  # EtcdCluster.
+  # Keep the CRDs when the release is uninstalled. Deleting the CRDs deletes every EtcdCluster.
   keep: true
+
 monitoring:
-  # PodMonitors: which pods Prometheus asks. They need the definitions of the Prometheus Operator.
+  # Create PodMonitors for etcd, the agents and the operator. Requires the Prometheus Operator's
+  # CRDs.
   podMonitors: false
-  # A PrometheusRule with the alerts. It needs the definitions of the Prometheus Operator.
+  # Create a PrometheusRule with the alerts. Requires the Prometheus Operator's CRDs.
   alerts: false
-  # Labels by which your Prometheus finds these objects, for example {release: kube-prometheus-stack}.
+  # Labels by which your Prometheus selects the PodMonitors and the PrometheusRule, for example
+  # {release: kube-prometheus-stack}.
   labels: {}

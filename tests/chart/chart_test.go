@@ -1,312 +1,219 @@
-// Renders the Helm chart with Go's own templates: which objects it has for which values. Helm itself takes minutes to build
-// (`make chart`), so of its additional functions those that the chart uses are here.
 package chart
 
 import (
-	"encoding/json"
-	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"text/template"
 )
 
-const chart = "../../deploy/chart"
+const (
+	// Kubernetes versions without and with admission policies.
+	older = "v1.29.4"
+	newer = "v1.30.0"
 
-type capabilities struct {
-	KubeVersion struct{ Version string }
+	deployment     = "Deployment muster-system/muster-operator"
+	serviceAccount = "ServiceAccount muster-system/muster-operator"
+	pod            = "spec.template.spec."
+	container      = pod + "containers."
+)
+
+// The objects of every installation.
+var everywhere = []string{
+	serviceAccount,
+	"Role muster-system/muster-operator-lease",
+	"RoleBinding muster-system/muster-operator-lease",
+	deployment,
 }
 
-// schema is what is read of values.schema.json: the defaults are those of values.yaml.
-type schema struct {
-	Default    any
-	Properties map[string]schema
-}
-
-func (s schema) values() any {
-	if s.Properties == nil {
-		return s.Default
-	}
-	values := map[string]any{}
-	for name, field := range s.Properties {
-		values[name] = field.values()
-	}
-	return values
-}
-
-// values returns the defaults with changes, each named by its path.
-func values(t *testing.T, changes map[string]any) map[string]any {
+// manifests returns the objects of files in deploy/.
+func manifests(t *testing.T, names ...string) objects {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(chart, "values.schema.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var root schema
-	if err := json.Unmarshal(text, &root); err != nil {
-		t.Fatal(err)
-	}
-	all := root.values().(map[string]any)
-	for path, value := range changes {
-		names := strings.Split(path, ".")
-		last := len(names) - 1
-		place := all
-		for _, name := range names[:last] {
-			place = place[name].(map[string]any)
-		}
-		if _, known := place[names[last]]; !known {
-			t.Fatalf("there is no value %s", path)
-		}
-		place[names[last]] = value
+	all := objects{}
+	for _, name := range names {
+		maps.Copy(all, parseObjects(t, read(t, deploy+"/"+name)))
 	}
 	return all
 }
 
-func functions(parsed *template.Template) template.FuncMap {
-	return template.FuncMap{
-		"include": func(name string, data any) (string, error) {
-			var text strings.Builder
-			err := parsed.ExecuteTemplate(&text, name, data)
-			return text.String(), err
-		},
-		"hasPrefix": func(prefix, text string) bool { return strings.HasPrefix(text, prefix) },
-		"int":       func(number any) (int, error) { return intOf(fmt.Sprint(number)) },
-		"join": func(separator string, words []any) string {
-			texts := []string{}
-			for _, word := range words {
-				texts = append(texts, fmt.Sprint(word))
-			}
-			return strings.Join(texts, separator)
-		},
-		"list": func(items ...any) []any { return items },
-		"toJson": func(value any) (string, error) {
-			text, err := json.Marshal(value)
-			return string(text), err
-		},
-		// All versions here have two digits in the second place.
-		"semverCompare": func(least, version string) bool {
-			return version >= "v"+strings.TrimSuffix(strings.TrimPrefix(least, ">="), "-0")
-		},
-	}
-}
-
-func intOf(text string) (number int, err error) {
-	_, err = fmt.Sscan(text, &number)
-	return number, err
-}
-
-// render returns the objects as "Kind NAMESPACE/NAME", and the whole text. It leaves the definitions out.
-func render(t *testing.T, kubernetes string, changes map[string]any) ([]string, string) {
+// withoutCRDs is render without the CRDs, which are slow to parse.
+func withoutCRDs(t *testing.T, kubernetes string, changes tree) (objects, string) {
 	t.Helper()
-	changed := map[string]any{"crds.install": false}
+	changed := tree{"crds.install": false}
 	maps.Copy(changed, changes)
-	known := capabilities{}
-	known.KubeVersion.Version = kubernetes
-	data := map[string]any{
-		"Chart":        map[string]any{"AppVersion": "1.2.3"},
-		"Release":      map[string]any{"Name": "muster", "Namespace": "muster-system"},
-		"Values":       values(t, changed),
-		"Capabilities": known,
-	}
-	files, err := filepath.Glob(filepath.Join(chart, "templates", "*"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no templates: %v", err)
-	}
-	parsed := template.New("chart").Option("missingkey=error")
-	parsed = template.Must(parsed.Funcs(functions(parsed)).ParseFiles(files...))
-	var found []string
-	var all strings.Builder
-	for _, file := range files {
-		var text strings.Builder
-		if err := parsed.ExecuteTemplate(&text, filepath.Base(file), data); err != nil {
-			t.Fatal(err)
-		}
-		if filepath.Ext(file) == ".yaml" {
-			found = append(found, objects(text.String())...)
-		}
-		all.WriteString(text.String())
-	}
-	slices.Sort(found)
-	return found, all.String()
+	return render(t, kubernetes, changed)
 }
 
-func objects(text string) []string {
-	field := func(document, name string) string {
-		found := regexp.MustCompile(`(?m)^ *` + name + `: "?([^"\n]*)"?$`).FindStringSubmatch(document)
-		if found == nil {
-			return ""
-		}
-		return found[1]
-	}
-	metadata := regexp.MustCompile(`(?m)^metadata:\n(?:  .*\n)+`)
-	var found []string
-	for _, document := range regexp.MustCompile(`(?m)^---$`).Split(text, -1) {
-		if kind := field(document, "kind"); kind != "" {
-			own := metadata.FindString(document)
-			found = append(found, kind+" "+field(own, "namespace")+"/"+field(own, "name"))
+// env returns the value of an environment variable of the operator.
+func env(found objects, name string) any {
+	for _, variable := range get(found[deployment], container+"env").([]any) {
+		if get(variable, "name") == name {
+			return get(variable, "value")
 		}
 	}
-	return found
+	return nil
 }
 
-func expect(t *testing.T, found []string, expected ...string) {
+func contains(t *testing.T, text, part string) {
 	t.Helper()
-	if expected = slices.Sorted(slices.Values(expected)); !slices.Equal(found, expected) {
-		t.Errorf("found %q, expected %q", found, expected)
+	if !strings.Contains(text, part) {
+		t.Errorf("%q is missing in:\n%s", part, text)
 	}
 }
 
-// The objects of every installation.
-var everywhere = []string{
-	"ServiceAccount muster-system/muster-operator",
-	"Role muster-system/muster-operator-lease",
-	"RoleBinding muster-system/muster-operator-lease",
-	"Deployment muster-system/muster-operator",
-}
-
-func contains(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("%s is missing", part)
+func TestTheDefaultsRenderThePlainManifests(t *testing.T) {
+	expected := manifests(t, "crd.yaml", "policy.yaml", "operator.yaml")
+	// The chart adds two things: an annotation that keeps the CRDs, and an empty list of namespaces, which means all.
+	for _, object := range expected {
+		if object["kind"] == "CustomResourceDefinition" {
+			object["metadata"].(tree)["annotations"] = tree{"helm.sh/resource-policy": "keep"}
 		}
 	}
+	operator := get(expected[deployment], pod+"containers").([]any)[0].(tree)
+	operator["env"] = append(operator["env"].([]any), tree{"name": "MUSTER_NAMESPACES", "value": ""})
+
+	found, notes := render(t, newer, nil)
+	equalObjects(t, found, expected)
+	contains(t, notes, "The operator manages the EtcdClusters in all namespaces.")
+	contains(t, notes, "The etcd clusters keep running")
 }
 
-func TestAllNamespacesTakeAClusterRole(t *testing.T) {
-	found, text := render(t, "v1.29.4", nil)
-	expect(t, found, append([]string{
-		"ClusterRole /muster-operator", "ClusterRoleBinding /muster-operator",
-	}, everywhere...)...)
-	contains(t, text, "The operator looks after the EtcdClusters of all namespaces.", "replicas: 1\n")
-}
-
-func TestNewerVersionsOfKubernetesGetThePoliciesToo(t *testing.T) {
-	older, _ := render(t, "v1.29.4", nil)
-	newer, _ := render(t, "v1.30.0", nil)
-	parts := []string{"clusters", "deletions", "objects", "roles", "bindings", "pods", "jobs", "cronjobs", "backups", "claims", "new-claims", "evictions"}
-	for _, part := range parts {
-		older = append(older, "ValidatingAdmissionPolicy /muster-operator-"+part)
-		older = append(older, "ValidatingAdmissionPolicyBinding /muster-operator-"+part)
-	}
-	expect(t, newer, older...)
+func TestOlderVersionsOfKubernetesGetNoPolicies(t *testing.T) {
+	found, _ := withoutCRDs(t, older, nil)
+	expect(t, found, append([]string{"ClusterRole /muster-operator", "ClusterRoleBinding /muster-operator"}, everywhere...)...)
 }
 
 func TestSomeNamespacesTakeRolesOnly(t *testing.T) {
-	found, text := render(t, "v1.35.0", map[string]any{"watchNamespaces": []any{"shop", "billing"}})
+	found, notes := withoutCRDs(t, newer, tree{"watchNamespaces": []any{"shop", "billing"}})
 	expect(t, found, append([]string{
 		"Role shop/muster-operator", "RoleBinding shop/muster-operator",
 		"Role billing/muster-operator", "RoleBinding billing/muster-operator",
 	}, everywhere...)...)
-	contains(t, text, `value: "shop,billing"`, "of these namespaces: shop, billing.")
+	equal(t, "MUSTER_NAMESPACES", env(found, "MUSTER_NAMESPACES"), "shop,billing")
+	contains(t, notes, "in these namespaces: shop, billing.")
+
+	// The plain manifest leaves the namespaces to kubectl.
+	plain := manifests(t, "one-namespace.yaml")
+	role, binding := plain["Role /muster-operator"], plain["RoleBinding /muster-operator"]
+	role["metadata"].(tree)["namespace"] = "shop"
+	binding["metadata"].(tree)["namespace"] = "shop"
+	binding["subjects"].([]any)[0].(tree)["namespace"] = "muster-system"
+	equal(t, "Role", found["Role shop/muster-operator"], role)
+	equal(t, "RoleBinding", found["RoleBinding shop/muster-operator"], binding)
 }
 
 func TestAnImageHasTheFirstNameThatIsGiven(t *testing.T) {
-	_, text := render(t, "v1.29.4", nil)
-	inNoRegistry := "Its image is in no registry."
-	contains(t, text, `image: "registry.invalid/muster/operator:1.2.3"`, `value: "registry.invalid/muster/agent:1.2.3"`, inNoRegistry)
-	_, text = render(t, "v1.29.4", map[string]any{
+	noRegistry := "No image registry is set."
+	_, notes := withoutCRDs(t, older, nil)
+	contains(t, notes, noRegistry)
+	found, notes := withoutCRDs(t, older, tree{
 		"global.imageRegistry":    "registry.example.com/muster",
 		"image.tag":               "1.2.4",
 		"agent.image.digest":      "sha256:12",
 		"backupImage":             "mirror.example.com/backup:1",
 		"backup.image.repository": "unused",
 	})
-	contains(t, text,
-		`image: "registry.example.com/muster/operator:1.2.4"`,
-		`value: "registry.example.com/muster/agent@sha256:12"`,
-		`value: "mirror.example.com/backup:1"`)
-	if strings.Contains(text, inNoRegistry) {
-		t.Error("the notes miss a registry that is there")
+	equal(t, "operator", get(found[deployment], container+"image"), "registry.example.com/muster/operator:1.2.4")
+	equal(t, "agent", env(found, "MUSTER_AGENT_IMAGE"), "registry.example.com/muster/agent@sha256:12")
+	equal(t, "backup", env(found, "MUSTER_BACKUP_IMAGE"), "mirror.example.com/backup:1")
+	if strings.Contains(notes, noRegistry) {
+		t.Error("the notes ask for a registry although one is set")
 	}
 }
 
 func TestSeveralOperatorsGetAPodDisruptionBudget(t *testing.T) {
-	one, _ := render(t, "v1.29.4", nil)
-	two, text := render(t, "v1.29.4", map[string]any{"replicas": 2.0})
-	expect(t, two, append(one, "PodDisruptionBudget muster-system/muster-operator")...)
-	contains(t, text, "maxUnavailable: 1", "replicas: 2")
-	without, _ := render(t, "v1.29.4", map[string]any{"replicas": 2.0, "podDisruptionBudget.maxUnavailable": nil})
-	expect(t, without, one...)
+	const budget = "PodDisruptionBudget muster-system/muster-operator"
+	one, _ := withoutCRDs(t, older, nil)
+	two, _ := withoutCRDs(t, older, tree{"replicas": 2.0})
+	expect(t, two, append(one.names(), budget)...)
+	equal(t, "replicas", get(two[deployment], "spec.replicas"), 2.0)
+	equal(t, budget, two[budget]["spec"], tree{
+		"maxUnavailable":             1.0,
+		"selector":                   get(two[deployment], "spec.selector"),
+		"unhealthyPodEvictionPolicy": "AlwaysAllow",
+	})
+	without, _ := withoutCRDs(t, older, tree{"replicas": 2.0, "podDisruptionBudget.maxUnavailable": nil})
+	expect(t, without, one.names()...)
 }
 
 func TestANetworkPolicyLetsThoseInWhoAreNamed(t *testing.T) {
-	without, _ := render(t, "v1.29.4", nil)
-	with, text := render(t, "v1.29.4", map[string]any{
-		"networkPolicy.enabled":     true,
-		"networkPolicy.metricsFrom": []any{map[string]any{"podSelector": map[string]any{}}},
+	const policy = "NetworkPolicy muster-system/muster-operator"
+	peers := []any{tree{"podSelector": tree{}}}
+	without, _ := withoutCRDs(t, older, nil)
+	with, _ := withoutCRDs(t, older, tree{"networkPolicy.enabled": true, "networkPolicy.metricsFrom": peers})
+	expect(t, with, append(without.names(), policy)...)
+	port := get(with[deployment], container+"ports.name")
+	equal(t, policy, with[policy]["spec"], tree{
+		"podSelector": get(with[deployment], "spec.selector"),
+		"policyTypes": []any{"Ingress"},
+		"ingress":     []any{tree{"from": peers, "ports": []any{tree{"port": port}}}},
 	})
-	expect(t, with, append(without, "NetworkPolicy muster-system/muster-operator")...)
-	contains(t, text, `  - from: [{"podSelector":{}}]`)
 }
 
 func TestThePodHasWhatIsAskedFor(t *testing.T) {
-	_, text := render(t, "v1.29.4", map[string]any{
-		"imagePullSecrets":  []any{map[string]any{"name": "registry"}},
-		"podLabels":         map[string]any{"team": "storage"},
-		"nodeSelector":      map[string]any{"disk": "fast"},
-		"priorityClassName": "system-cluster-critical",
-		"log.level":         "debug",
-		"extraArgs":         []any{"--listen=[::]:8080"},
-		"extraEnv":          []any{map[string]any{"name": "A", "value": "B"}},
+	found, _ := withoutCRDs(t, older, tree{
+		"podLabels":     tree{"team": "storage", "app.kubernetes.io/name": "other"},
+		"log.level":     "debug",
+		"log.format":    "json",
+		"clusterDomain": "example.com",
+		"extraArgs":     []any{"--listen=[::]:8080"},
+		"extraEnv":      []any{tree{"name": "A", "value": "1"}},
 	})
-	contains(t, text,
-		`imagePullSecrets: [{"name":"registry"}]`,
-		"      labels:\n        \"team\": \"storage\"\n        app.kubernetes.io/name: muster-operator\n",
-		`      nodeSelector: {"disk":"fast"}`,
-		`      priorityClassName: "system-cluster-critical"`,
-		"        - run\n        - \"--log=debug\"\n        - \"--listen=[::]:8080\"\n",
-		`        - {"name":"A","value":"B"}`)
+	equal(t, "labels", get(found[deployment], "spec.template.metadata.labels"),
+		tree{"team": "storage", "app.kubernetes.io/name": "muster-operator"})
+	equal(t, "args", get(found[deployment], container+"args"),
+		[]any{"run", "--log=debug", "--log-format=json", "--cluster-domain=example.com", "--listen=[::]:8080"})
+	equal(t, "env", env(found, "A"), "1")
 }
 
-func TestPlacementAndLimitsReachTheObjects(t *testing.T) {
-	for value, field := range map[string]string{
-		"affinity": "affinity", "resources": "resources", "tolerations": "tolerations",
-		"securityContext": "securityContext", "podSecurityContext": "securityContext", "serviceAccount.annotations": "annotations",
+func TestValuesAreCopiedToTheirFields(t *testing.T) {
+	mapping := tree{"a": "true", "b": "two\nlines\n"}
+	list := []any{mapping}
+	for _, c := range []struct {
+		name          string
+		value         any
+		object, field string
+	}{
+		{"affinity", mapping, deployment, pod + "affinity"},
+		{"image.pullPolicy", "Never", deployment, container + "imagePullPolicy"},
+		{"imagePullSecrets", list, serviceAccount, "imagePullSecrets"},
+		{"nodeSelector", mapping, deployment, pod + "nodeSelector"},
+		{"podAnnotations", mapping, deployment, "spec.template.metadata.annotations"},
+		{"podSecurityContext", mapping, deployment, pod + "securityContext"},
+		{"priorityClassName", "1", deployment, pod + "priorityClassName"},
+		{"replicas", 0.0, deployment, "spec.replicas"},
+		{"resources", mapping, deployment, container + "resources"},
+		{"securityContext", mapping, deployment, container + "securityContext"},
+		{"serviceAccount.annotations", mapping, serviceAccount, "metadata.annotations"},
+		{"tolerations", list, deployment, pod + "tolerations"},
+		{"topologySpreadConstraints", list, deployment, pod + "topologySpreadConstraints"},
 	} {
-		_, text := render(t, "v1.29.4", map[string]any{value: map[string]any{"of": value}})
-		contains(t, text, field+`: {"of":"`+value+`"}`)
-	}
-	_, text := render(t, "v1.29.4", map[string]any{"log.format": "json"})
-	contains(t, text, "--log-format=json")
-}
-
-func TestTheDefinitionsStayUnlessTheyAreToGo(t *testing.T) {
-	without, _ := render(t, "v1.29.4", nil)
-	found, text := render(t, "v1.29.4", map[string]any{"crds.install": true})
-	if len(found) != len(without)+3 || strings.Count(text, "helm.sh/resource-policy: keep") != 3 {
-		t.Errorf("found %q", found)
-	}
-	_, text = render(t, "v1.29.4", map[string]any{"crds.install": true, "crds.keep": false})
-	contains(t, text, "every EtcdCluster of every namespace is deleted.")
-	if strings.Contains(text, "helm.sh/resource-policy") {
-		t.Error("the definitions stay")
+		found, _ := withoutCRDs(t, older, tree{c.name: c.value})
+		equal(t, c.name, get(found[c.object], c.field), c.value)
 	}
 }
 
-func TestMonitoringIsForThoseWhoAskForIt(t *testing.T) {
-	changes := map[string]any{"watchNamespaces": []any{"shop"}, "monitoring.labels": map[string]any{"release": "prometheus"}}
-	without, _ := render(t, "v1.29.4", changes)
-	changes["monitoring.podMonitors"] = true
-	monitors, text := render(t, "v1.29.4", changes)
-	expect(t, monitors, append([]string{
-		"PodMonitor muster-system/muster-clusters", "PodMonitor muster-system/muster-operator",
-	}, without...)...)
-	contains(t, text, `labels: {"release":"prometheus"}`, `namespaceSelector: {matchNames: ["shop"]}`)
-	changes["monitoring.podMonitors"], changes["monitoring.alerts"] = false, true
-	alerts, text := render(t, "v1.29.4", changes)
-	expect(t, alerts, append([]string{"PrometheusRule muster-system/muster"}, without...)...)
-	if rules, err := os.ReadFile("../../deploy/monitoring/alerts.yaml"); err != nil {
-		t.Fatal(err)
-	} else if last := lastLine(string(rules)); !strings.Contains(text, last) || !strings.Contains(text, "{{ $labels.cluster }}") {
-		t.Errorf("the alerts are not those of the rules file, which ends with %q", last)
+func TestCRDsThatAreNotKeptHaveNoAnnotation(t *testing.T) {
+	found, notes := render(t, older, tree{"crds.keep": false})
+	for name, crd := range manifests(t, "crd.yaml") {
+		equal(t, name, found[name], crd)
+	}
+	contains(t, notes, "deletes every EtcdCluster in every namespace.")
+}
+
+func TestMonitoringRendersThePlainManifests(t *testing.T) {
+	for value, manifest := range map[string]string{
+		"monitoring.podMonitors": "monitoring/pod-monitors.yaml",
+		"monitoring.alerts":      "monitoring/prometheus-rule.yaml",
+	} {
+		expected, _ := withoutCRDs(t, older, nil)
+		maps.Copy(expected, manifests(t, manifest))
+		found, _ := withoutCRDs(t, older, tree{value: true, "monitoring.labels": tree{"app.kubernetes.io/name": "muster-operator"}})
+		equalObjects(t, found, expected)
 	}
 }
 
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return lines[len(lines)-1]
+func TestThePodMonitorSelectsTheWatchedNamespaces(t *testing.T) {
+	found, _ := withoutCRDs(t, older, tree{"monitoring.podMonitors": true, "watchNamespaces": []any{"shop"}})
+	selector := get(found["PodMonitor muster-system/muster-clusters"], "spec.namespaceSelector")
+	equal(t, "namespaceSelector", selector, tree{"matchNames": []any{"shop"}})
 }

@@ -39,6 +39,18 @@ func TestHelmTakesTheChartWithEachFileOfValues(t *testing.T) {
 	}
 }
 
+func TestHelmRendersTheSameObjectsAsTheOtherTests(t *testing.T) {
+	output, err := helm(t, "template", "muster", chart, "--namespace", "muster-system", "--kube-version", newer,
+		"--set", "replicas=2,networkPolicy.enabled=true,monitoring.podMonitors=true,monitoring.alerts=true")
+	if err != nil {
+		t.Fatal(output)
+	}
+	expected, _ := render(t, newer, tree{
+		"replicas": 2.0, "networkPolicy.enabled": true, "monitoring.podMonitors": true, "monitoring.alerts": true,
+	})
+	equalObjects(t, parseObjects(t, output), expected)
+}
+
 func TestHelmIsNotNeededForTheManifestsInOneFileNorForKustomize(t *testing.T) {
 	testbed := os.Getenv("MUSTER_TESTBED")
 	if testbed == "" {

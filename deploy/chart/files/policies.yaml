@@ -1,6 +1,4 @@
-{{- /* Generated. */ -}}
-{{- if and (not $.Values.watchNamespaces) (semverCompare ">=1.30-0" $.Capabilities.KubeVersion.Version) }}
----
+# Generated. The admission policies and their bindings.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -1069,4 +1067,3 @@ spec:
   validations:
   - expression: request.name.matches('-[0-8]$')
     message: the operator evicts only pods of StatefulSets, whose names end with a number
-{{- end }}
