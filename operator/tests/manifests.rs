@@ -1,6 +1,8 @@
 //! The manifests in `deploy/` and the list of reasons in `docs/` are those of this release.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 #[test]
 fn the_manifests_are_up_to_date() {
@@ -41,4 +43,42 @@ fn the_chart_installs_this_release() {
     for line in [format!("version: {version}"), format!("appVersion: {version}")] {
         assert!(chart.lines().any(|have| have == line), "{line}");
     }
+}
+
+/// The files in `folder` and below it.
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(folder).expect("a folder");
+    let paths = entries.map(|entry| entry.expect("an entry").path());
+    paths
+        .flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] })
+        .collect()
+}
+
+/// A file is wholly generated if `generate` creates it in a tree that has only the hand-written inputs.
+#[test]
+fn gitattributes_marks_exactly_the_generated_files() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let tree = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("generated-{}", std::process::id()));
+    let inputs = ["deploy/monitoring/alerts.yaml", "docs/operations.md"];
+    for input in inputs {
+        std::fs::create_dir_all(tree.join(input).parent().unwrap()).unwrap();
+        std::fs::copy(root.join(input), tree.join(input)).unwrap();
+    }
+    let mut generate = Command::new(env!("CARGO_BIN_EXE_muster-operator"));
+    generate.args(["generate", "--dir", "deploy", "--docs", "docs"]);
+    assert!(generate.current_dir(&tree).status().unwrap().success());
+    let files = files_in(&tree);
+    std::fs::remove_dir_all(&tree).unwrap();
+    let generated: BTreeSet<&str> = files
+        .iter()
+        .map(|path| path.strip_prefix(&tree).unwrap().to_str().unwrap())
+        .filter(|path| !inputs.contains(path))
+        .collect();
+
+    let attributes = std::fs::read_to_string(root.join(".gitattributes")).unwrap();
+    let marked: BTreeSet<&str> = attributes
+        .lines()
+        .filter_map(|line| line.strip_suffix(" linguist-generated"))
+        .collect();
+    assert_eq!(marked, generated, "left: .gitattributes; right: the generated files");
 }
