@@ -28,9 +28,10 @@ An image reference. Takes a dict: "root" is the root context, "image" has regist
 {{- if .override }}
 {{- .override }}
 {{- else }}
-{{- with .root.Values.global.imageRegistry | default .image.registry }}{{ . }}/{{ end }}
-{{- .image.repository }}
-{{- if .image.digest }}@{{ .image.digest }}{{ else }}:{{ .image.tag | default .root.Chart.AppVersion }}{{ end }}
+{{- $image := .image | default dict }}
+{{- with .root.Values.global.imageRegistry | default $image.registry }}{{ . }}/{{ end }}
+{{- $image.repository }}
+{{- if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $image.tag | default .root.Chart.AppVersion }}{{ end }}
 {{- end }}
 {{- end }}
 

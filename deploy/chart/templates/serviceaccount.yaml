@@ -1,5 +1,10 @@
 apiVersion: v1
 kind: ServiceAccount
+{{- /* Kubernetes copies these to the operator's pods. */}}
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 metadata:
   name: {{ include "muster.name" . }}
   namespace: {{ .Release.Namespace | quote }}
@@ -9,8 +14,3 @@ metadata:
   {{- end }}
   labels:
     {{- include "muster.labels" . | nindent 4 }}
-{{- /* Kubernetes copies these to the operator's pods. */}}
-{{- with .Values.imagePullSecrets }}
-imagePullSecrets:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
