@@ -1,4 +1,4 @@
-# The alerts, as a rules file for Prometheus. `make generate` makes the PrometheusRule and the chart's template from it.
+# The alerts, as a rules file for Prometheus. `make generate` makes the PrometheusRule and the chart's copy from it.
 # docs/monitoring.md explains each alert and the labels that the queries expect. `failure_mode` is the title of a row in
 # docs/failure-modes.md.
 groups:

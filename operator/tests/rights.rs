@@ -23,10 +23,28 @@ fn manifests(folder: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// The Roles and ClusterRoles of a manifest. In the chart, lines of its own stand between the objects.
-fn roles(text: &str) -> Vec<Value> {
-    let own = |line: &&str| !line.starts_with("{{");
-    let text = text.lines().filter(own).collect::<Vec<_>>().join("\n");
+/// A line of a chart template as plain YAML: with the default name, with the data file that it reads, or not at all.
+fn expand(line: &str, chart: &Path) -> Option<String> {
+    if let Some((_, file)) = line
+        .strip_prefix("rules: ")
+        .and_then(|rest| rest.split_once(".Files.Get \""))
+    {
+        let rules = fs::read_to_string(chart.join(file.split('"').next()?)).expect("a data file of the chart");
+        return Some(format!("rules:\n{rules}"));
+    }
+    let named = line
+        .replace("$ }}", ". }}")
+        .replace("{{ include \"muster.name\" . }}", "muster-operator");
+    (!named.contains("{{")).then_some(named)
+}
+
+/// The Roles and ClusterRoles of a manifest or a chart template.
+fn roles(text: &str, chart: &Path) -> Vec<Value> {
+    let text = text
+        .lines()
+        .filter_map(|line| expand(line, chart))
+        .collect::<Vec<_>>()
+        .join("\n");
     let documents = text.split("\n---\n").filter(|document| document.contains("\nrules:\n"));
     documents
         .map(|document| serde_saphyr::from_str(document).expect("an object"))
@@ -68,7 +86,10 @@ fn the_manifests_give_no_right_that_nobody_has_reviewed() {
     let mut found: BTreeMap<String, String> = BTreeMap::new();
     for path in manifests(&deploy) {
         let file = path.strip_prefix(&deploy).expect("a file of the folder").display();
-        for role in roles(&fs::read_to_string(&path).expect("a file of text")) {
+        for role in roles(
+            &fs::read_to_string(&path).expect("a file of text"),
+            &deploy.join("chart"),
+        ) {
             let (kind, name) = (role["kind"].as_str(), role["metadata"]["name"].as_str());
             let rules = role["rules"].as_array().into_iter().flatten();
             let mut lines: Vec<_> = rules.flat_map(rights).collect();

@@ -22,35 +22,6 @@ Generated. Has the Prometheus of a Prometheus Operator ask etcd, agents and oper
 const ALERTS: &str = "\
 Generated from alerts.yaml, which Prometheus takes without its operator. docs/monitoring.md explains the alerts.";
 
-/// Differences between installations.
-pub(super) struct MonitoringObjects<'a> {
-    /// The namespace of the operator, where the objects are.
-    pub(super) namespace: &'a str,
-    /// The namespaces of clusters, as a PodMonitor selects them.
-    pub(super) clusters_in: Value,
-    /// Labels by which a Prometheus finds the objects.
-    pub(super) labels: Value,
-}
-
-/// The place of `operator.yaml`.
-fn usual() -> MonitoringObjects<'static> {
-    MonitoringObjects {
-        namespace: NAMESPACE,
-        clusters_in: json!({ "any": true }),
-        labels: json!({ "app.kubernetes.io/name": NAME }),
-    }
-}
-
-/// The manifest with the PodMonitors.
-pub(super) fn pod_monitors() -> anyhow::Result<String> {
-    Ok(manifest(POD_MONITORS, usual().pod_monitors()?))
-}
-
-/// The manifest with the alerts of the rules file `alerts`.
-pub(super) fn prometheus_rule(alerts: &str) -> anyhow::Result<String> {
-    Ok(manifest(ALERTS, vec![usual().prometheus_rule(alerts)?]))
-}
-
 /// The rules file in the folder `dir` of the manifests.
 ///
 /// # Errors
@@ -65,58 +36,55 @@ pub(super) fn alerts(dir: &Path) -> anyhow::Result<String> {
     })
 }
 
-impl MonitoringObjects<'_> {
-    pub(super) fn pod_monitors(&self) -> anyhow::Result<Vec<String>> {
-        let meta = format!(
-            "__meta_kubernetes_pod_label_{}",
-            CLUSTER_LABEL.replace(['.', '/', '-'], "_")
-        );
-        let endpoint = |port: &str, job: &str| {
-            json!({ "port": port, "relabelings": [
+/// The manifest with the PodMonitors.
+pub(super) fn pod_monitors() -> anyhow::Result<String> {
+    let meta = format!(
+        "__meta_kubernetes_pod_label_{}",
+        CLUSTER_LABEL.replace(['.', '/', '-'], "_")
+    );
+    let endpoint = |port: &str, job: &str| {
+        json!({ "port": port, "relabelings": [
                 { "targetLabel": "job", "replacement": job },
                 { "sourceLabels": [meta], "targetLabel": "cluster" },
             ] })
-        };
-        let clusters = json!({
-            "namespaceSelector": self.clusters_in,
-            "selector": { "matchExpressions": [{ "key": CLUSTER_LABEL, "operator": "Exists" }] },
-            "podMetricsEndpoints": [endpoint("metrics", "muster-etcd"), endpoint("agent", "muster-agent")],
-        });
-        let operator = json!({
-            "selector": { "matchLabels": { "app.kubernetes.io/name": NAME } },
-            "podMetricsEndpoints": [{
-                "port": "http",
-                // Some metrics name the namespace of a cluster themselves.
-                "honorLabels": true,
-                "relabelings": [{ "targetLabel": "job", "replacement": NAME }],
-            }],
-        });
-        let object = |(name, spec)| {
-            let object =
-                json!({ "apiVersion": API, "kind": "PodMonitor", "metadata": self.metadata(name), "spec": spec });
-            yaml(&object)
-        };
-        [("muster-clusters", clusters), (NAME, operator)]
-            .into_iter()
-            .map(object)
-            .collect()
-    }
+    };
+    let clusters = json!({
+        "namespaceSelector": { "any": true },
+        "selector": { "matchExpressions": [{ "key": CLUSTER_LABEL, "operator": "Exists" }] },
+        "podMetricsEndpoints": [endpoint("metrics", "muster-etcd"), endpoint("agent", "muster-agent")],
+    });
+    let operator = json!({
+        "selector": { "matchLabels": { "app.kubernetes.io/name": NAME } },
+        "podMetricsEndpoints": [{
+            "port": "http",
+            // Some metrics name the namespace of a cluster themselves.
+            "honorLabels": true,
+            "relabelings": [{ "targetLabel": "job", "replacement": NAME }],
+        }],
+    });
+    let object = |(name, spec)| {
+        let object = json!({ "apiVersion": API, "kind": "PodMonitor", "metadata": metadata(name), "spec": spec });
+        yaml(&object)
+    };
+    let monitors = vec![object(("muster-clusters", clusters))?, object((NAME, operator))?];
+    Ok(manifest(POD_MONITORS, monitors))
+}
 
-    /// The alerts word for word, with their comments.
-    pub(super) fn prometheus_rule(&self, alerts: &str) -> anyhow::Result<String> {
-        let head = yaml(&json!({ "apiVersion": API, "kind": "PrometheusRule", "metadata": self.metadata("muster") }))?;
-        let groups = alerts.lines().skip_while(|line| line.starts_with('#'));
-        let indented = groups.map(|line| {
-            if line.is_empty() {
-                "\n".into()
-            } else {
-                format!("  {line}\n")
-            }
-        });
-        Ok(format!("{}\nspec:\n{}", head.trim_end(), indented.collect::<String>()))
-    }
+/// The manifest with the PrometheusRule. It has the rules file `alerts` verbatim, with its comments.
+pub(super) fn prometheus_rule(alerts: &str) -> anyhow::Result<String> {
+    let head = yaml(&json!({ "apiVersion": API, "kind": "PrometheusRule", "metadata": metadata("muster") }))?;
+    let groups = alerts.lines().skip_while(|line| line.starts_with('#'));
+    let indented = groups.map(|line| {
+        if line.is_empty() {
+            "\n".into()
+        } else {
+            format!("  {line}\n")
+        }
+    });
+    let rule = format!("{}\nspec:\n{}", head.trim_end(), indented.collect::<String>());
+    Ok(manifest(ALERTS, vec![rule]))
+}
 
-    fn metadata(&self, name: &str) -> Value {
-        json!({ "name": name, "namespace": self.namespace, "labels": self.labels })
-    }
+fn metadata(name: &str) -> Value {
+    json!({ "name": name, "namespace": NAMESPACE, "labels": { "app.kubernetes.io/name": NAME } })
 }

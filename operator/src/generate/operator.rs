@@ -40,9 +40,6 @@ Generated. The operator, for the one namespace that it is installed in, without 
 pub(super) struct Installation<'a> {
     /// The operator's own namespace; none in a manifest that leaves it to kubectl.
     pub(super) namespace: Option<&'a str>,
-    pub(super) operator_image: &'a str,
-    pub(super) agent_image: &'a str,
-    pub(super) backup_image: &'a str,
     /// The variable that names the namespaces to look after; none for all.
     pub(super) namespaces: Option<EnvVar>,
 }
@@ -50,9 +47,6 @@ pub(super) struct Installation<'a> {
 /// The installation of `operator.yaml`.
 pub(super) const USUAL: Installation<'_> = Installation {
     namespace: Some(NAMESPACE),
-    operator_image: OPERATOR_IMAGE,
-    agent_image: AGENT_IMAGE,
-    backup_image: BACKUP_IMAGE,
     namespaces: None,
 };
 
@@ -74,9 +68,6 @@ pub(super) fn objects() -> anyhow::Result<Vec<String>> {
 pub(super) fn one_namespace() -> anyhow::Result<String> {
     let installation = Installation {
         namespace: None,
-        operator_image: OPERATOR_IMAGE,
-        agent_image: AGENT_IMAGE,
-        backup_image: BACKUP_IMAGE,
         namespaces: Some(field(NAMESPACES, "metadata.namespace")),
     };
     let mut objects = vec![yaml(&installation.account())?];
@@ -220,13 +211,13 @@ impl Installation<'_> {
         let mut env = vec![
             field("POD_NAME", "metadata.name"),
             field("POD_NAMESPACE", "metadata.namespace"),
-            value("MUSTER_AGENT_IMAGE", self.agent_image),
-            value("MUSTER_BACKUP_IMAGE", self.backup_image),
+            value("MUSTER_AGENT_IMAGE", AGENT_IMAGE),
+            value("MUSTER_BACKUP_IMAGE", BACKUP_IMAGE),
         ];
         env.extend(self.namespaces.clone());
         Container {
             name: "operator".into(),
-            image: Some(self.operator_image.into()),
+            image: Some(OPERATOR_IMAGE.into()),
             args: Some(vec!["run".into()]),
             env: Some(env),
             ports: Some(vec![ContainerPort {

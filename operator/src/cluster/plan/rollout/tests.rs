@@ -285,16 +285,16 @@ fn data_in_pods(ephemeral: bool, phase: Founding, reason: &str) -> DataInPods {
 
 #[test]
 fn a_cluster_that_was_only_claimed_has_data_in_its_founder_at_most() {
-    let pvc = Claim {
+    let claim = Claim {
         token: "t".into(),
         seat: 0,
         volume: Some("v".into()),
         cluster_id: HexId(7),
     };
-    let claimed = || Founding::Claimed(pvc.clone());
+    let claimed = || Founding::Claimed(claim.clone());
     let formed = Founding::Formed(Formed {
         cluster_id: HexId(7),
-        claim: Some(pvc.clone()),
+        claim: Some(claim.clone()),
     });
     let fails = "EtcdDoesNotStart";
     assert_eq!(data_in_pods(true, Founding::Unclaimed, ""), DataInPods::None);
