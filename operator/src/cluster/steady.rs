@@ -19,7 +19,6 @@ use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::requeue::while_unready;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::plan::{Plan, plan};
-use crate::cluster::spec;
 use crate::cluster::status::health::HealthInput;
 use crate::cluster::status::{Outcome, is_current, render, render_unreadable};
 use crate::k8s::{decode, managed_fields};

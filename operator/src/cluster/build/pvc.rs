@@ -66,7 +66,7 @@ mod tests {
     use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::PvcView;
     use crate::cluster::plan::size::SizeStep;
-    use crate::cluster::{build, spec};
+    use crate::cluster::{build, };
 
     fn cluster(size: &str) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);

@@ -7,7 +7,7 @@
 //!
 //! What is here may be a moment old. So it decides one thing only: whether a reconciliation would write anything.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{ HashMap};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;

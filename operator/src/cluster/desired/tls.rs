@@ -13,7 +13,6 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::auth::AuthWish;
 use muster_api::birth::BirthRecord;
 use muster_api::status::{EtcdClusterStatus, MemberStatus};
 use muster_api::tls::{PlaintextClients, Tls};

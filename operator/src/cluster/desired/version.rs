@@ -11,20 +11,18 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::HexId;
-use muster_api::birth::{BirthRecord, key};
-use muster_api::limits::QUOTA;
+use muster_api::birth::{ key};
 use muster_api::status::EtcdClusterStatus;
 use muster_api::version::{Version, VersionError};
-use muster_api::workload::{PREDECESSORS, replicas};
+use muster_api::workload::{ replicas};
 
 use super::downgrade::{MinorVersions, VersionPlan};
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::{may_be_member, reported_version};
 use crate::cluster::observe::stateful_set::{last_applied_template, revision, template_version};
-use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+use crate::cluster::observe::{ObservedCluster, PodView, };
 use crate::cluster::spec::{Invalid, ValidSpec};
-use crate::k8s::ownership::{self, ClusterIdentity};
+use crate::k8s::ownership::{self, };
 use crate::k8s::template::{self, image};
 
 #[cfg(test)]

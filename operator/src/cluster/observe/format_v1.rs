@@ -54,7 +54,6 @@ mod tests {
     use crate::cluster::observe::ObservedCluster;
     use crate::cluster::plan::size::{SizePlan, SizeStep};
     use crate::cluster::plan::{pod_template, takeover};
-    use crate::cluster::spec;
 
     fn stored<T: DeserializeOwned>(directory: &Path, kind: &str) -> T {
         serde_json::from_str(&read(&directory.join(format!("{kind}.json")))).unwrap()

@@ -13,7 +13,7 @@ use muster_api::names::{Names, selector_text};
 use muster_api::status::EtcdClusterStatus;
 
 pub(crate) use self::pvcs::PvcView;
-pub(crate) use self::volumes::VolumeView;
+pub(crate) use self::pvcs::VolumeView;
 use crate::k8s::diagnose::silence::{Silence, silence};
 use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;

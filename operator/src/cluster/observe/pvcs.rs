@@ -3,16 +3,16 @@
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::api::{ListParams, PartialObjectMeta};
-use kube::{Api, Client, Resource};
+use kube::{Api, Client, Resource, };
 use muster_api::bounds::MAX_SIZE;
 use muster_api::id::HexId;
 use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, Names};
 use muster_api::quantity;
 
 use super::PodView;
-use super::volumes::VolumeView;
 use crate::cluster::observe::format_v1;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -126,6 +126,51 @@ pub(crate) fn was_made_by(set: &StatefulSet, pvc: &PvcView) -> bool {
     let (set, claimed) = (&set.metadata.creation_timestamp, &pvc.created);
     let both = set.as_ref().zip(claimed.as_ref());
     both.is_some_and(|(set, pvc)| set <= pvc)
+}
+
+/// A volume and what is asked for, as the claim has them.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct VolumeView {
+    /// Bytes that the claim asks for.
+    pub(crate) asked: f64,
+    /// Bytes that the volume has.
+    pub(crate) has: f64,
+    /// The same, as Kubernetes writes it.
+    pub(crate) size: String,
+    /// True if only the file system is still to grow.
+    pub(crate) file_system_is_small: bool,
+    /// The cause why it does not grow, in the words of who tried.
+    pub(crate) failure: Option<String>,
+}
+
+impl VolumeView {
+    pub(super) fn of(pvc: &PersistentVolumeClaim) -> Option<Self> {
+        let size =
+            |sizes: &std::collections::BTreeMap<String, Quantity>| sizes.get("storage").map(|size| size.0.clone());
+        let resources = pvc.spec.as_ref()?.resources.as_ref()?;
+        let (asked, status) = (size(resources.requests.as_ref()?)?, pvc.status.as_ref()?);
+        let has = size(status.capacity.as_ref()?)?;
+        let conditions = || {
+            status
+                .conditions
+                .iter()
+                .flatten()
+                .filter(|condition| condition.status == "True")
+        };
+        let failed = conditions().find(|condition| condition.type_.ends_with("ResizeError"));
+        Some(Self {
+            asked: quantity(&asked)?,
+            has: quantity(&has)?,
+            size: has,
+            file_system_is_small: conditions().any(|condition| condition.type_ == "FileSystemResizePending"),
+            failure: failed.and_then(|condition| condition.message.clone()),
+        })
+    }
+
+    /// True if Kubernetes is at work on it.
+    pub(crate) fn grows(&self) -> bool {
+        self.has < self.asked
+    }
 }
 
 #[cfg(test)]

@@ -4,64 +4,18 @@
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Api, Client, ResourceExt};
 use muster_api::bounds::DEFAULT_VOLUME_SIZE;
 use muster_api::cluster::{EtcdCluster, Storage};
 use muster_api::quantity;
 
 use super::PvcView;
-use crate::cluster::observe::pvcs;
+use crate::cluster::observe::pvcs::{self, VolumeView};
 use crate::cluster::observe::stateful_set::template_size;
 use crate::k8s::diagnose::event;
 use crate::k8s::diagnose::read::Events;
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::lenient::Lenient;
-
-/// A volume and what is asked for, as the claim has them.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct VolumeView {
-    /// Bytes that the claim asks for.
-    pub(crate) asked: f64,
-    /// Bytes that the volume has.
-    pub(crate) has: f64,
-    /// The same, as Kubernetes writes it.
-    pub(crate) size: String,
-    /// True if only the file system is still to grow.
-    pub(crate) file_system_is_small: bool,
-    /// The cause why it does not grow, in the words of who tried.
-    pub(crate) failure: Option<String>,
-}
-
-impl VolumeView {
-    fn of(pvc: &PersistentVolumeClaim) -> Option<Self> {
-        let size =
-            |sizes: &std::collections::BTreeMap<String, Quantity>| sizes.get("storage").map(|size| size.0.clone());
-        let resources = pvc.spec.as_ref()?.resources.as_ref()?;
-        let (asked, status) = (size(resources.requests.as_ref()?)?, pvc.status.as_ref()?);
-        let has = size(status.capacity.as_ref()?)?;
-        let conditions = || {
-            status
-                .conditions
-                .iter()
-                .flatten()
-                .filter(|condition| condition.status == "True")
-        };
-        let failed = conditions().find(|condition| condition.type_.ends_with("ResizeError"));
-        Some(Self {
-            asked: quantity(&asked)?,
-            has: quantity(&has)?,
-            size: has,
-            file_system_is_small: conditions().any(|condition| condition.type_ == "FileSystemResizePending"),
-            failure: failed.and_then(|condition| condition.message.clone()),
-        })
-    }
-
-    /// True if Kubernetes is at work on it.
-    pub(crate) fn grows(&self) -> bool {
-        self.has < self.asked
-    }
-}
 
 /// Reads the volumes of bound claims, as far as they may be smaller than the spec says.
 ///

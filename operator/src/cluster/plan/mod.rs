@@ -18,7 +18,6 @@
 //! before anything is written.
 
 use muster_api::status::EtcdClusterStatus;
-use muster_api::version::Version;
 
 use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;

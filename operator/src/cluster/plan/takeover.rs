@@ -114,7 +114,6 @@ mod tests {
     use crate::cluster::observe::PvcView;
     use crate::cluster::plan::size;
     use crate::cluster::plan::size_input::SizeInput;
-    use crate::cluster::spec;
 
     fn owner(uid: &str) -> OwnerReference {
         OwnerReference {

@@ -2,35 +2,29 @@
 //!
 //! The API server checks most of this too. These checks also cover objects that were stored under an older CRD.
 
-use std::collections::BTreeMap;
 
-use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
-use muster_api::auth::AuthWish;
 use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
 use muster_api::defragmentation::Defragmentation;
 use muster_api::migration::Migration;
-use muster_api::names::{MAX_NAME_LENGTH, Names, RENEW_AUTHORITY};
+use muster_api::names::{MAX_NAME_LENGTH, Names, };
 use muster_api::network::Network;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate};
 use muster_api::tls::Tls;
 use muster_api::transport::Transport;
 use muster_api::version::{self, Version, VersionError};
-use muster_api::{HexId, options, quantity};
+use muster_api::{ options, quantity};
 use serde::Serialize;
 
-use crate::k8s::ownership::{ClusterIdentity, controller};
-use crate::k8s::platform::Users;
+use crate::k8s::ownership::{ClusterIdentity, };
 use crate::k8s::template_digest::digest;
 use crate::pki::settings::TlsPlan;
-use crate::pki::{CLOCKS, CertificateState, later, longest_pause};
 
 pub(crate) use invalid::Invalid;
 

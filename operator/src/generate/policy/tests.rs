@@ -16,7 +16,7 @@ use crate::cluster::desired::DesiredCluster;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
-use crate::cluster::{build, spec};
+use crate::cluster::{build, };
 
 /// The sentences with which a policy refuses a request.
 fn refused(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value, request: AdmissionRequest) -> Vec<String> {

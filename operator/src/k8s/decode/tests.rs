@@ -8,7 +8,6 @@ use super::*;
 use crate::cluster::build::prepared::prepare;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::plan;
-use crate::cluster::spec;
 use crate::cluster::status::render_unreadable;
 use crate::generate::crd::definition;
 

@@ -16,7 +16,6 @@ use crate::cluster::build::birth_record;
 use crate::cluster::desired::existing::{ExistingData, running_version};
 use crate::cluster::desired::tests::of_new;
 use crate::cluster::plan::rollout::tests::voters;
-use crate::cluster::spec;
 
 mod downgrade;
 mod migration;

@@ -11,7 +11,7 @@ use super::*;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::PodView;
 use crate::cluster::plan::size::SizeStep;
-use crate::cluster::{build, spec};
+use crate::cluster::{build, };
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
