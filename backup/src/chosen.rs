@@ -11,8 +11,9 @@ use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 use object_store::ObjectMeta;
 use tokio::sync::mpsc;
 
+use crate::cli::Choice;
 use crate::error::BackupError;
-use crate::store::SnapshotStore;
+use crate::store::{SnapshotStore, is_own};
 use crate::stored;
 
 /// A snapshot in a store.
@@ -25,6 +26,29 @@ pub(crate) enum ChosenSnapshot {
 }
 
 impl ChosenSnapshot {
+    /// Finds the snapshot that the command line names.
+    ///
+    /// # Errors
+    /// There is none, or the store refuses the request.
+    pub(crate) async fn find(
+        store: &SnapshotStore,
+        choice: &Choice,
+        skip_hash_check: bool,
+    ) -> Result<Self, BackupError> {
+        let Some(key) = &choice.key else {
+            let latest = store.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
+            return latest.map(Self::Own);
+        };
+        let foreign = if is_own(key) { None } else { store.object(key).await? };
+        match foreign {
+            Some(object) => Ok(Self::Foreign {
+                object,
+                skip_hash_check,
+            }),
+            None => store.entry(key).await.map(Self::Own),
+        }
+    }
+
     /// Describes it for the cluster's status.
     pub(crate) fn source(&self) -> SnapshotSource {
         match self {

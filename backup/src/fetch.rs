@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use muster_api::snapshot_source::SnapshotSource;
 
+use crate::chosen::ChosenSnapshot;
 use crate::cli::FetchArguments;
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
@@ -18,7 +19,7 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
     let path = &arguments.file;
     let unwritten = |error: io::Error| BackupError::setting(format!("{} cannot be written: {error}", path.display()));
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let snapshot = store.chosen(&arguments.choice, arguments.skip_hash_check).await?;
+    let snapshot = ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?;
     if path.exists() {
         return Err(unwritten(io::ErrorKind::AlreadyExists.into()));
     }

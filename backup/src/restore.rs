@@ -45,7 +45,7 @@ enum Setback {
 pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
-    let snapshot = store.chosen(&arguments.choice, arguments.skip_hash_check).await?;
+    let snapshot = ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?;
     let result = match &snapshot {
         ChosenSnapshot::Own(saved) => {
             is_readable_for(saved, arguments.etcd_version)?;

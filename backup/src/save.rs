@@ -101,7 +101,8 @@ async fn transfer(
     let mut upload = store.upload(key, encrypted, arguments.verify.is_some());
     let fill = async |inlet: &mut Inlet| {
         let packed = ZstdEncoder::with_quality(inlet, Level::Fastest);
-        etcd::receive(source, packed, trial.as_mut(), patience).await
+        let copy = |part: &[u8]| trial.as_mut().map_or(Ok(()), |trial| trial.add(part));
+        etcd::receive(source, packed, copy, patience).await
     };
     let moved = unless(told, passage.run(fill, async |outlet| upload.send(outlet).await)).await;
     let good = match (moved, trial) {

@@ -8,7 +8,6 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
 use super::{LiveMember, words};
 use crate::error::BackupError;
-use crate::trial::Trial;
 
 /// A whole snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,14 +18,14 @@ pub(crate) struct Received {
     pub(crate) sha256: String,
 }
 
-/// Takes a snapshot of the member's data, writes it to `sink`, and to the folder of a trial if there is one, and closes `sink`.
+/// Takes a snapshot of the member's data, passes each part to `copy`, writes it to `sink`, and closes `sink`.
 ///
 /// # Errors
 /// The member stops sending, what it sent is not whole, or `sink` takes no more.
 pub(crate) async fn receive(
     source: &LiveMember,
     mut sink: impl AsyncWrite + Unpin,
-    mut trial: Option<&mut Trial>,
+    mut copy: impl FnMut(&[u8]) -> Result<(), BackupError>,
     patience: Duration,
 ) -> Result<Received, BackupError> {
     let failed = |why: String| BackupError::new(Reason::SnapshotFailed, format!("{}: {why}", source.url));
@@ -43,9 +42,7 @@ pub(crate) async fn receive(
             break;
         };
         hash.push(part.blob());
-        if let Some(trial) = &mut trial {
-            trial.add(part.blob())?;
-        }
+        copy(part.blob())?;
         sink.write_all(part.blob()).await.map_err(closed)?;
     }
     let (size, sha256) = (hash.received(), hash.of_all());

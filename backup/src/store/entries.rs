@@ -10,8 +10,7 @@ use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode};
 
 use super::refusal::is_interrupted;
 use super::{ENTRY, KEY_TIME, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split};
-use crate::chosen::ChosenSnapshot;
-use crate::cli::Choice;
+
 use crate::error::BackupError;
 use crate::latest;
 
@@ -169,25 +168,6 @@ impl SnapshotStore {
             .collect();
         keys.sort();
         Ok(keys)
-    }
-
-    /// The snapshot that somebody chose.
-    ///
-    /// # Errors
-    /// There is none, or the store refuses.
-    pub(crate) async fn chosen(&self, choice: &Choice, skip_hash_check: bool) -> Result<ChosenSnapshot, BackupError> {
-        let Some(key) = &choice.key else {
-            let latest = self.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
-            return latest.map(ChosenSnapshot::Own);
-        };
-        let foreign = if is_own(key) { None } else { self.object(key).await? };
-        match foreign {
-            Some(object) => Ok(ChosenSnapshot::Foreign {
-                object,
-                skip_hash_check,
-            }),
-            None => self.entry(key).await.map(ChosenSnapshot::Own),
-        }
     }
 
     /// The newest snapshot of a cluster, if it is certainly the one to restore.

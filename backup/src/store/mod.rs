@@ -60,7 +60,7 @@ fn split(path: &Path) -> Option<(&str, &str)> {
 }
 
 /// True if a key has the form that [`SnapshotStore::take_key`] gives it. Other files may be another tool's snapshots.
-fn is_own(key: &str) -> bool {
+pub(crate) fn is_own(key: &str) -> bool {
     let name = key.rsplit('/').next().unwrap_or_default();
     name.split_once('-').is_some_and(|(time, revision)| {
         chrono::NaiveDateTime::parse_from_str(time, KEY_TIME).is_ok() && revision.parse::<i64>().is_ok()

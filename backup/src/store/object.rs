@@ -29,7 +29,7 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// The store refuses.
-    pub(super) async fn object(&self, key: &str) -> Result<Option<ObjectMeta>, BackupError> {
+    pub(crate) async fn object(&self, key: &str) -> Result<Option<ObjectMeta>, BackupError> {
         // Not `Path::from`, which would escape characters that other tools use in names.
         let Ok(location) = Path::parse(key) else {
             return Ok(None);

@@ -17,8 +17,6 @@ use crate::pod::etcdctl;
 use crate::text::{UNKNOWN, bytes};
 use crate::view::detail::ClusterDetail;
 
-/// Time in which etcd hands leadership on.
-pub(crate) const MOVE: Duration = Duration::from_secs(15);
 /// Time that one defragmentation may take: etcd copies the data at tens of megabytes a second.
 const DEFRAGMENTATION: Duration = Duration::from_secs(1_810);
 const TIMEOUT: &str = "--command-timeout=30m";

@@ -1,5 +1,7 @@
 //! `promote-leader`: another member leads.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 
@@ -8,6 +10,9 @@ use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
 use crate::output::print;
 use crate::view::seat::SeatLine;
+
+/// The timeout of a leadership transfer.
+const MOVE: Duration = Duration::from_secs(15);
 
 /// Have the member of a seat lead the cluster
 ///
@@ -70,7 +75,7 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
     );
     let id = figures.member_id.to_string();
     // It returns when the other one leads.
-    crate::pod::etcdctl(kubernetes, &from.name, &["move-leader", &id], super::defrag::MOVE).await?;
+    crate::pod::etcdctl(kubernetes, &from.name, &["move-leader", &id], MOVE).await?;
     let now = crate::etcd::figures(kubernetes, to).await?;
     ensure!(
         now.leads(),
