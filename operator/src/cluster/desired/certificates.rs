@@ -13,7 +13,8 @@ use crate::pki::{CLOCKS, CertificateState, PodTrust, later, longest_pause};
 
 /// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
 ///
-/// No check is due for a paused cluster, or without TLS in the spec: pods that are still to lose TLS keep their certificates.
+/// No check is due for a paused cluster, or without TLS in the spec: pods that are still to lose TLS keep their
+/// certificates.
 pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Timestamp) -> bool {
     let Some(tls) = spec.tls.as_ref().filter(|_| !spec.paused) else {
         return false;

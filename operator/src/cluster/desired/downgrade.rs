@@ -1,11 +1,11 @@
-//! The way back to an earlier minor version. No client.
+//! The downgrade of etcd to the previous minor version.
 //!
 //! ```text
-//!   asked for ─▶ annotation ─▶ etcd makes its data readable ─▶ the seats say so ─▶ the template ─▶ pods are replaced
+//!   spec.version ─▶ annotation ─▶ etcd downgrades its storage ─▶ the seats report that ─▶ pod template ─▶ rollout
 //! ```
 //!
-//! An upgrade that has only begun is taken back without the first steps: etcd changes its data when the last member runs
-//! the new version.
+//! An incomplete upgrade is rolled back without the first steps, because etcd upgrades its storage only once the last
+//! member runs the new version.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Role, SeatPhase, SeatStatus};
@@ -16,25 +16,26 @@ use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::spec::Invalid;
 
-/// The minor versions that seats tell of.
+/// The minor versions that the seats report.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct MinorVersions {
-    /// The newest one that runs.
+    /// The newest version in `status.seats`.
     newest: Option<MinorVersion>,
-    /// The oldest one that a ready voter runs: it keeps the version of the cluster, and so its data, down.
+    /// The oldest version that a ready voter runs. It caps the cluster version, and with it the storage version.
     oldest: Option<MinorVersion>,
-    /// The same among those whose pods have yet to be replaced.
+    /// The same, among voters whose pods are outdated.
     outdated: Option<MinorVersion>,
-    /// The oldest one that can start with the data of every member, by their own word.
+    /// The highest storage version, which is the oldest version that can read every member's data. `None` unless all
+    /// members report theirs.
     stored: Option<MinorVersion>,
-    /// True if all seats vote.
+    /// Whether all seats are voters.
     vote: bool,
-    /// True if members lose their data with their pods.
+    /// Whether members lose their data with their pods.
     ephemeral: bool,
 }
 
 impl MinorVersions {
-    /// Those of the seats `0..seats`.
+    /// Reads the versions. `cluster` is the cluster's name, and `seats` the number of seats.
     pub(super) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Self {
         let entry = |seat: u32| -> Option<&SeatStatus> {
             let name = format!("{cluster}-{seat}");
@@ -46,7 +47,8 @@ impl MinorVersions {
         };
         let runs = |pod: &PodView| reported_version(pod, published).map(Version::minor_version);
         let voters = || observed.pods.iter().filter(votes);
-        // What is said of a pod may be of the one before: an entry of the version before tells the truth only of an old pod.
+        // A status entry may describe a pod's predecessor, so a report of the old version is trusted only for an
+        // outdated pod.
         let current: Option<&StatefulSet> = observed.set.as_ref();
         let outdated = |pod: &&PodView| {
             current
@@ -57,7 +59,7 @@ impl MinorVersions {
         let members = (0..seats).filter(|seat| may_be_member(published, &format!("{cluster}-{seat}")));
         let stored: Option<Vec<MinorVersion>> = members.map(entry).map(stored).collect();
         Self {
-            // A cluster that falls asleep on the way back stays on it.
+            // Includes seats without pods, so that a downgrade continues after a hibernation.
             newest: (published.seats.iter())
                 .filter_map(|entry| MinorVersion::of(entry.version.as_ref()?))
                 .max(),
@@ -69,7 +71,7 @@ impl MinorVersions {
         }
     }
 
-    /// Refuses a version that cannot follow `from`, or not yet.
+    /// Rejects a version that cannot follow `from`. A downgrade by one minor version passes once the data is readable.
     pub(super) fn check(&self, wanted: Version, from: Version) -> Result<(), VersionError> {
         let reads = |oldest: Option<MinorVersion>| oldest.is_some_and(|oldest| oldest <= wanted.minor_version());
         let readable = reads(self.outdated) || reads(self.stored) && !self.ephemeral;
@@ -79,14 +81,14 @@ impl MinorVersions {
         }
     }
 
-    /// The way back to `wanted`, if it is one, while pods are made of `template`.
+    /// The state of a downgrade to `wanted`, if there is one. `template` is the version of the pod template.
     pub(super) fn plan(&self, wanted: Version, template: Version) -> VersionPlan {
         let (to, newest) = (template.minor_version(), self.newest);
         let has_begun = newest > Some(to);
         let kept = self.oldest.is_some_and(|oldest| oldest <= to);
         VersionPlan {
             next: None,
-            // Nobody can join meanwhile: who is to does so first.
+            // No member can join during a downgrade, so it begins only when all seats are voters.
             asked: newest
                 .filter(|newest| *newest > wanted.minor_version() && (self.vote || has_begun))
                 .and_then(MinorVersion::previous),
@@ -95,7 +97,8 @@ impl MinorVersions {
         }
     }
 
-    /// Says what `wanted` waits for, if it was refused as an earlier version that the one of the template can go back to.
+    /// What a rejected downgrade to `wanted` waits for, completing "begins when …". `None` if `refusal` is about
+    /// something else, or if waiting does not help.
     pub(super) fn awaited(&self, wanted: Version, template: Version, refusal: &Invalid) -> Option<String> {
         let (Invalid::Version(VersionError::Downgrade { from, .. })
         | Invalid::Data {
@@ -114,15 +117,15 @@ impl MinorVersions {
     }
 }
 
-/// The way to another version, as far as it is to be seen beside the template.
+/// The state of a version change, beyond what the pod template shows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct VersionPlan {
-    /// The sentence about a version that follows the template's, if the spec wants it already.
+    /// The status message about a version that the spec asks for and that has to wait.
     pub(crate) next: Option<String>,
-    /// The earlier minor version that agents are to ask etcd for.
+    /// The minor version that the agents are to request an etcd downgrade to.
     pub(crate) asked: Option<MinorVersion>,
-    /// True while no member runs the earlier version yet, so that etcd lets nobody join.
+    /// Whether scaling up has to wait: during a downgrade etcd admits no new member until one runs the earlier version.
     pub(crate) holds_growth: bool,
-    /// True if pods of the template could not start with the data of those that they replace.
+    /// Whether new pods could not read the data of the pods that they replace.
     pub(crate) unreadable: bool,
 }

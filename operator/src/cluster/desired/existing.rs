@@ -125,7 +125,8 @@ fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<He
     }
 }
 
-/// Whether there are signs of etcd data in PVCs or in orphaned pods. PVCs that go with an earlier EtcdCluster do not count.
+/// Whether there are signs of etcd data in PVCs or in orphaned pods. PVCs that go with an earlier EtcdCluster do not
+/// count.
 fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: ClusterIdentity<'_>) -> bool {
     let keeps = observed.cluster.spec.storage.ephemeral.is_none();
     let used = |pvc: &PvcView| (pvc.used_by.is_some() || pvc.labelled && pvc.bound) && !pvc.is_going(cluster);

@@ -22,7 +22,7 @@ pub(crate) struct MigrationState {
     pub(super) in_progress: bool,
     /// Whether the etcd cluster may exist already, which in a migration means that a seat may have joined.
     formed: bool,
-    /// The name of the birth record, if it shows a migration from other endpoints than the spec names.
+    /// The name of the birth record, if it shows a migration from endpoints that the spec does not name.
     conflicting_record: Option<String>,
 }
 

@@ -1,14 +1,15 @@
-//! The switch of a cluster between plain text and TLS, while it runs. No client.
+//! The switch of a running cluster between plain text and TLS, in either direction.
 //!
 //! ```text
-//!   spec.tls         mode: Disabled ──▶ plaintextClients: Accepted ──▶ without it
-//!   pods             plain          ──▶ both                       ──▶ TLS
-//!   members' URLs    http, 2380     ──▶ https, 2385                ──▶ https, 2380
+//!   spec.tls    mode: Disabled ◀──▶ plaintextClients: Accepted ◀──▶ plaintextClients: Refused
+//!   pods        Plain          ◀──▶ Both                       ◀──▶ Tls
+//!   peer URLs   http, 2380     ◀──▶ https, 2385                ◀──▶ https, 2380
 //! ```
 //!
-//! and back. Pods of the next kind are made only when the members are reached at a place where pods of both kinds listen.
-//! So a step can be interrupted anywhere, all pods may end at once, and every two members can talk. Agents change the
-//! URLs, at the operator's wish: an annotation of the StatefulSet. Until then the pods follow the spec in everything else.
+//! The pods get the next transport only when all peer URLs point to a listener that both the old and the new pods have.
+//! So any two members can communicate even if a step is interrupted or all pods terminate at once. The agents update
+//! the peer URLs to the listener that the operator names in an annotation of the StatefulSet. Until then, the pods
+//! follow the spec in everything else.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -29,16 +30,16 @@ use crate::pki::CertificateState;
 #[cfg(test)]
 mod tests;
 
-/// The ways in which the members of a cluster's data may be reached.
+/// The transport of a cluster's existing members, and where it is known from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MemberTransport {
-    /// There is no data. Pods that are about to make some are of this kind, and others are to be.
+    /// There is no data. Holds the transport of the pod template, or TLS if there is none.
     NoData(Transport),
-    /// By pods of this kind.
+    /// From the pod template.
     ByPods(Transport),
-    /// By what the birth record says, or the members' URLs: no pod template does.
+    /// From the birth record or the peer URLs, because there is no pod template.
     ByRecord(Transport),
-    /// There is data, and nothing says how its members are reached.
+    /// There is data, but its transport is unknown.
     Unknown,
 }
 
@@ -50,8 +51,8 @@ impl Default for MemberTransport {
 }
 
 impl MemberTransport {
-    /// `former` is the revision of the pod template before somebody changed it. With `formed` there may be a cluster, and with
-    /// `holds_data` there are signs of one.
+    /// Determines the transport. `former` is the revision of the pod template before an edit by others. `formed` means
+    /// that an etcd cluster may exist, and `holds_data` that there are signs of one.
     pub(crate) fn of(
         set: Option<&StatefulSet>,
         former: Option<&ControllerRevision>,
@@ -71,10 +72,10 @@ impl MemberTransport {
         present.map(Self::ByPods).or_else(known).unwrap_or(unsaid)
     }
 
-    /// The field `spec.tls` of a cluster whose spec has none: a new one has TLS, and another stays as it is.
+    /// The value for a spec that omits `spec.tls`: a new cluster gets TLS, and an existing one keeps its transport.
     ///
     /// # Errors
-    /// Nothing says how that is.
+    /// The transport is unknown.
     pub(crate) fn unnamed(self) -> Result<Option<Tls>, UnknownTransport> {
         let from = match self {
             Self::NoData(from) | Self::ByPods(from) | Self::ByRecord(from) => from,
@@ -89,16 +90,16 @@ impl MemberTransport {
         }))
     }
 
-    /// True if pods that accept both have to be made again before any that follow them: their StatefulSet was deleted on the
-    /// way to plain text, which needs certificates to its end.
+    /// Whether pods with [`Transport::Both`] have to be recreated before `wanted` applies. That is so if the
+    /// StatefulSet was deleted during a switch to plain text, which needs certificates until it is complete.
     pub(crate) fn comes_before(self, wanted: Transport) -> bool {
         self == Self::ByRecord(Transport::Both) && !wanted.has_tls()
     }
 
-    /// Refuses pods of a kind that cannot follow.
+    /// Rejects a transport that cannot follow the present one.
     ///
     /// # Errors
-    /// There is a step in between, or certificates are needed that the spec does not ask for.
+    /// `wanted` skips a step, or the pods to recreate need certificates that the spec does not ask for.
     pub(crate) fn check(self, wanted: Transport) -> Result<(), TransportSkip> {
         let (from, possible) = match self {
             Self::NoData(_) | Self::Unknown => return Ok(()),
@@ -112,13 +113,13 @@ impl MemberTransport {
         }
     }
 
-    /// True if there are members, and none has ever used TLS.
+    /// Whether there are members, and they use plain text only.
     pub(crate) fn knows_no_tls(self) -> bool {
         matches!(self, Self::ByPods(Transport::Plain) | Self::ByRecord(Transport::Plain))
     }
 }
 
-/// The kind of pods that can reach members with these URLs.
+/// The first transport whose listeners cover the peer URLs of all members.
 fn of_members(members: &[MemberStatus]) -> Option<Transport> {
     let listeners = members.iter().map(|member| PeerListener::of_url(&member.peer_url));
     let listeners: Vec<PeerListener> = listeners.collect::<Option<_>>()?;
@@ -127,22 +128,22 @@ fn of_members(members: &[MemberStatus]) -> Option<Transport> {
     kinds.into_iter().find(fits).filter(|_| !listeners.is_empty())
 }
 
-/// The annotation's text on a StatefulSet that was made again, over data whose members may have been moved.
+/// The value of [`PEER_LISTENER`] on a recreated StatefulSet, whose members' peer URLs may have been changed.
 const UNKNOWN: &str = "unknown";
 
-/// The progress of a switch.
+/// The progress of a switch to or from TLS.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct TransportPlan {
-    /// The kind of pods to make now.
+    /// The transport of the pods that are created now.
     pub(crate) pods: Transport,
-    /// The annotation with the listener at which agents are to have their members reached. None if nobody has been moved
-    /// since the pods are of this kind.
+    /// The value of [`PEER_LISTENER`]: the listener that the agents are to point their peer URLs to. `None` if the URLs
+    /// are the usual ones for the pods' transport.
     pub(crate) listener: Option<String>,
-    /// The sentence about what has to come before pods of the kind that is wanted.
+    /// The status message about what has to happen before the pods get the transport in the spec.
     pub(crate) waits: Option<String>,
-    /// The question for a newer member list that is to be on the StatefulSet.
+    /// The value of [`workload::CONFIRM_MEMBERS`], which asks the leader's agent for a fresh member list.
     pub(crate) question: Option<String>,
-    /// The kind of pods to note in the birth record, if it has another one.
+    /// The transport to write to the birth record, if that has another one.
     pub(crate) to_record: Option<Transport>,
 }
 
@@ -193,7 +194,7 @@ pub(super) fn plan(
     }
 }
 
-/// The plan where no pod template says how members are reached: they may be as pods of the kind `from` are.
+/// The plan without data or without a pod template. `from` is the transport that the members are assumed to use.
 fn without_pods(input: &SwitchInput<'_>, observed: &ObservedCluster, from: Transport) -> TransportPlan {
     let wanted = input.spec.transport;
     let waits = awaits_certificates(input).filter(|_| !from.has_tls());
@@ -210,46 +211,46 @@ fn without_pods(input: &SwitchInput<'_>, observed: &ObservedCluster, from: Trans
     }
 }
 
-/// The sentence about certificates that pods cannot be made without.
+/// The status message while the pods wait for their certificates.
 fn awaits_certificates(input: &SwitchInput<'_>) -> Option<String> {
     let awaits = input.certificates.is_some_and(CertificateState::awaits_certificates);
     awaits.then(|| "The pods go on without TLS until there are certificates for them.".into())
 }
 
-/// A cluster whose pods are of one kind, or are becoming so, and the kind that is wanted.
+/// A switch from `before`, the transport of the pod template, to `wanted`.
 struct Switch<'a> {
     input: &'a SwitchInput<'a>,
     before: Transport,
     wanted: Transport,
-    /// The StatefulSet's text with the listener that agents have their members moved to.
+    /// The present value of [`PEER_LISTENER`].
     annotation: Option<&'a String>,
     members: &'a [MemberStatus],
-    /// True if etcd's authentication is on; none if nobody has said it yet.
+    /// Whether etcd's authentication is enabled; `None` until an agent reports it.
     asks_for_users: Option<bool>,
 }
 
 impl Switch<'_> {
-    /// The listener that agents have their members moved to.
+    /// The listener in the annotation.
     fn named(&self) -> Option<PeerListener> {
         self.annotation?.parse().ok()
     }
 
-    /// A member that is not reached at `listener` yet.
+    /// A seat's member whose peer URL does not point to `listener` yet.
     fn behind(&self, listener: PeerListener) -> Option<&MemberStatus> {
         let of_seat = |member: &&MemberStatus| self.input.spec.names.seat_of_peer_url(&member.peer_url).is_some();
         let mut members = self.members.iter().filter(of_seat);
         members.find(|member| PeerListener::of_url(&member.peer_url) != Some(listener))
     }
 
-    /// The sentence about what has to come before pods of the new kind. `confirmed` is true if the members are known as they
-    /// were when the operator asked: what is published may be of any age.
+    /// The status message about what has to happen before the pods get the new transport. The published members may be
+    /// stale; `confirmed` means that they were read after the operator's request.
     fn waits(&self, confirmed: bool) -> Option<String> {
         let way = self.before.on_the_way_to(self.wanted);
         let way = way.filter(|_| self.before != self.wanted)?;
         if !self.before.has_tls() {
             return awaits_certificates(self.input);
         }
-        // Nobody was moved since the cluster used plain text alone: the first step can be taken back, quorum or not.
+        // No peer URL has changed since the cluster used plain text only, so undoing the first step needs no quorum.
         if self.annotation.is_none() && way == PeerListener::Plain {
             return None;
         }
@@ -285,11 +286,11 @@ impl Switch<'_> {
         }
     }
 
-    /// The listener that the StatefulSet is to name. It changes only when all pods are of one kind and serve, since others may
-    /// not be able to follow; and when every agent has followed the last wish, so that none that hears of wishes late
-    /// carries out one that was withdrawn.
+    /// The next value of [`PEER_LISTENER`]. It changes only when all pods are up to date and ready, since others may
+    /// lack the listener. All agents must also have applied the previous value, or one that sees it late could apply it
+    /// after it was withdrawn.
     fn listener(&self, all_serve: bool) -> Option<String> {
-        // One that the pods lack, which somebody else has written, is followed by nobody.
+        // The agents ignore a listener that the pods lack. Only an edit by others can name one.
         let named = self.named().filter(|named| self.before.listeners().contains(named));
         let is_followed = named.is_none_or(|named| self.behind(named).is_none());
         if !all_serve || self.members.is_empty() || !is_followed {

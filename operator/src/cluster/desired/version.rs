@@ -1,12 +1,12 @@
-//! The etcd version that wrote a cluster's data, and the versions that may follow it. No client.
+//! The etcd version that wrote a cluster's data, and the versions that may follow it.
 //!
 //! ```text
-//!   agents' reports ─▶ what runs ─▶ the birth record's key `version` ─▶ data, also without a StatefulSet
+//!   agents' reports ─▶ running versions ─▶ `version` in the birth record ─▶ DataVersion, even without a StatefulSet
 //! ```
 //!
-//! The StatefulSet's annotation says what its template runs; it goes with the StatefulSet, and an `image` makes it
-//! wrong. So the birth record, which outlives the EtcdCluster, has the lowest version of the pods when they were last
-//! all ready: a version that only some of them run has not taken the data over.
+//! The StatefulSet's annotation has the version of its pod template, but it is deleted with the StatefulSet, and
+//! `spec.image` can make it wrong. So the birth record, which can outlive the EtcdCluster, stores the lowest version of
+//! the pods when they were last all ready. A version that only some pods run has not upgraded the data.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -28,36 +28,35 @@ use crate::k8s::template::{self, image};
 #[cfg(test)]
 mod tests;
 
-/// Knowledge of the versions of a cluster.
+/// The etcd versions of a cluster's pod template, pods and data.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct DataVersion {
     /// The version and the image of the StatefulSet's template.
     template: Option<(Version, Option<String>)>,
-    /// The version, image and options of the template as the operator wrote it last, whatever somebody has made of it.
+    /// The version, image and etcd options of the pod template that the operator wrote last, ignoring edits by others.
     planned: Option<(Version, String, Vec<String>)>,
-    /// The lowest and the highest version of the pods, if all that are wanted are ready.
+    /// The lowest and the highest version of the pods, if all replicas are ready.
     runs: Option<(Version, Version)>,
     /// The value in the birth record.
     recorded: Option<String>,
-    /// The version that wrote the data; none if there is none, or nobody knows.
+    /// The version that wrote the data; `None` if there is no data, or its version is unknown.
     pub(super) data: Option<Version>,
-    /// The birth record whose version cannot be read although it is needed.
+    /// The name of the birth record, if its version is needed and cannot be parsed.
     unreadable: Option<String>,
-    /// The pods whose etcd has written of release 3.5 in its log, or does not say that it has not.
+    /// The pods whose logs may contain etcd 3.5 entries.
     old_logs: Vec<String>,
-    /// The minor versions of the seats.
     minors: MinorVersions,
-    /// The StatefulSet that is to be taken over, if nothing says which version its pods run.
+    /// The name of the StatefulSet to take over, if its etcd version is unknown.
     silent: Option<String>,
 }
 
-/// A change of the version that another one follows.
+/// The version, image and etcd options that the pods keep while the version in the spec has to wait.
 #[derive(Debug)]
 pub(crate) struct VersionStep {
     pub(crate) version: Version,
     pub(crate) image: String,
     pub(crate) options: Vec<String>,
-    /// The sentence about the next one.
+    /// The status message about the version that waits.
     pub(crate) next: String,
 }
 
@@ -97,7 +96,7 @@ impl DataVersion {
             data,
             old_logs: match (formed, seats) {
                 (false, _) => Vec::new(),
-                // A cluster that hibernates has nobody who says it.
+                // A hibernating cluster has no agent that could report its logs.
                 (true, 0) => vec![format!("{name}-0")],
                 (true, _) => old_logs(published, &name, seats),
             },
@@ -109,8 +108,8 @@ impl DataVersion {
         }
     }
 
-    /// The version of a spec that names none, unless the cluster is new: neither a new release of the operator nor a
-    /// new StatefulSet changes what runs.
+    /// The version for a spec that omits it; `None` for a new cluster. Neither an operator upgrade nor a recreated
+    /// StatefulSet may change the running version.
     pub(crate) fn unnamed(&self) -> Option<Version> {
         self.template.as_ref().map(|(version, _)| *version).or(self.data)
     }
@@ -128,11 +127,12 @@ impl DataVersion {
 
     /// Rejects a version that cannot follow that of the pod template, or the one that wrote the data.
     ///
-    /// With `replaces_template`, no pod of the template has data. `awaited_backup` completes "begins when …" if a minor upgrade
-    /// has to wait for a backup.
+    /// With `replaces_template`, no pod of the template has data. `awaited_backup` completes "begins when …" if a minor
+    /// upgrade has to wait for a backup.
     ///
     /// # Errors
-    /// The version skips a minor version, is a downgrade that is not prepared, or has to wait.
+    /// The version skips a minor version, is a downgrade that is not prepared, contradicts the image's tag, or has to
+    /// wait. Or the version of a StatefulSet to take over is unknown.
     pub(super) fn check(
         &self,
         wanted: &ValidSpec,
@@ -151,7 +151,7 @@ impl DataVersion {
             let version = wanted.version;
             return Err(Invalid::Image { tagged, version });
         }
-        // What is told wrongly stops nothing else, and can be corrected to what is true.
+        // A wrong `spec.version` must not block other changes, and can be corrected to the version that the pods run.
         if self.template.as_ref().is_some_and(same) || self.runs == Some((wanted.version, wanted.version)) {
             return Ok(());
         }
@@ -179,13 +179,13 @@ impl DataVersion {
         self.planned.as_ref().map(|(.., options)| options.as_slice())
     }
 
-    /// True if the pods are to get a later minor version than the one of their template, and there is data.
+    /// Whether there is data, and `wanted` is a later minor version than that of the pod template.
     pub(crate) fn is_minor_upgrade(&self, wanted: Version) -> bool {
         let present = self.template.as_ref().filter(|_| self.data.is_some());
         present.is_some_and(|(version, _)| version.minor_version() < wanted.minor_version())
     }
 
-    /// The way to `wanted`, so far as it leads back.
+    /// The state of a downgrade to `wanted`; the default if there is none.
     pub(crate) fn plan(&self, wanted: Version) -> VersionPlan {
         let template = self.template.as_ref();
         template.map_or_else(VersionPlan::default, |(template, _)| {
@@ -193,7 +193,8 @@ impl DataVersion {
         })
     }
 
-    /// The version to complete before one that is refused only until then. To stop here would be to stop for good.
+    /// The version to keep while `refused` has to wait; `None` if waiting does not resolve `refusal`. Rejecting the
+    /// spec instead would also stop the rollout that `refused` waits for.
     pub(crate) fn to_complete(&self, refused: Version, refusal: &Invalid) -> Option<VersionStep> {
         let (version, image, options) = self.planned.clone()?;
         let until = match refusal {
@@ -215,8 +216,8 @@ impl DataVersion {
         })
     }
 
-    /// The version to note in the birth record, if it has another one. `wanted` is the version of a StatefulSet that
-    /// is about to be made: the first note is there before the first pod, since pods may never all be ready.
+    /// The version to write to the birth record, if that has another one. `wanted` is the version of a StatefulSet that
+    /// is about to be created: it is recorded before the first pod exists, because the pods may never all be ready.
     pub(crate) fn to_record(&self, wanted: Version) -> Option<Version> {
         let first = self.recorded.is_none() || (self.template.is_none() && self.data.is_none());
         let lowest = self.runs.map(|(lowest, _)| lowest);
@@ -225,7 +226,7 @@ impl DataVersion {
     }
 }
 
-/// The pods that do not say that their logs are without entries of etcd 3.5.
+/// The pods of possible members that have not reported a log free of etcd 3.5 entries.
 fn old_logs(published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Vec<String> {
     let renewed = |name: &String| {
         let mut seats = published.seats.iter();
@@ -236,7 +237,7 @@ fn old_logs(published: &EtcdClusterStatus, cluster: &str, seats: u32) -> Vec<Str
         .collect()
 }
 
-/// The sentence about pods of the present template that run another version than the template's.
+/// The status message about ready, up-to-date pods that report another version than that of the pod template.
 pub(crate) fn mismatch(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Option<String> {
     let set = observed.set.as_ref()?;
     let (present, version) = (revision(set)?, template_version(set)?);
@@ -253,8 +254,9 @@ pub(crate) fn mismatch(observed: &ObservedCluster, published: &EtcdClusterStatus
     ))
 }
 
+/// The lowest and the highest version of the pods, if all replicas are ready and their versions are known.
 fn runs(observed: &ObservedCluster, published: &EtcdClusterStatus, set: &StatefulSet) -> Option<(Version, Version)> {
-    // An agent of an earlier release reports no version: then the template that the pod was made from says it.
+    // Agents of format version 1 report no version, so an up-to-date pod falls back to that of the template.
     let of = |pod: &PodView| {
         let current = || {
             (pod.revision.as_deref() == revision(set))
@@ -271,7 +273,7 @@ fn runs(observed: &ObservedCluster, published: &EtcdClusterStatus, set: &Statefu
     Some((*versions.iter().min()?, *versions.iter().max()?))
 }
 
-/// Version that the status still tells, without a StatefulSet and in a record of an earlier release.
+/// The version in the status. The fallback without a StatefulSet, if the birth record has none (format version 1).
 fn told(published: &EtcdClusterStatus) -> Option<Version> {
     let seats = published
         .seats

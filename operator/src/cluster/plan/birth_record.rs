@@ -1,5 +1,5 @@
-//! The operator's part in the birth record: it makes one before there
-//! is a StatefulSet, and never takes back what agents wrote into it. No client.
+//! Decides whether to create or take over the birth record. The operator creates it before the StatefulSet, and these
+//! steps never undo what agents wrote into it.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
@@ -13,15 +13,15 @@ use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::ownership::{self, Blocked};
 
-/// The step that the birth record needs.
+/// What to do with the birth record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum RecordStep {
     Keep,
     Create(Box<BirthRecord>),
-    /// The record outlived an earlier EtcdCluster of this name and is this one's now, or the
-    /// retention has changed, and with it whether the record ends with the EtcdCluster.
+    /// Update the record's ownership. It outlived an earlier EtcdCluster of this name, lacks the cluster label (format
+    /// version 1), or has an owner reference that no longer matches `storage.whenDeleted`.
     Claim,
-    /// The record is gone, and nothing says what was in it. Only agents know.
+    /// The record is missing, and only the agents know what it contained.
     Missing,
 }
 
@@ -31,17 +31,16 @@ impl RecordStep {
     }
 }
 
-/// The facts that the step of the record depends on.
+/// The facts that decide the [`RecordStep`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RecordInput<'a> {
-    /// The record, if there is one.
     pub(crate) record: Option<&'a ConfigMap>,
     pub(crate) set_exists: bool,
     /// The cluster's ID, if agents have published one.
     pub(crate) cluster_id: Option<HexId>,
-    /// True if published members run elsewhere.
+    /// Whether the published members include old members of a migration.
     pub(crate) elsewhere: bool,
-    /// True if pods or volume claims of the cluster's name exist.
+    /// Whether pods or PVCs with the cluster's names exist.
     pub(crate) older_data: bool,
 }
 
@@ -57,10 +56,10 @@ impl<'a> RecordInput<'a> {
     }
 }
 
-/// Plans the step of the birth record.
+/// Decides what to do with the birth record.
 ///
 /// # Errors
-/// The ConfigMap of its name is not the cluster's, or is being deleted.
+/// The ConfigMap with the record's name belongs to something else, or is being deleted.
 pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<RecordStep, Blocked> {
     let owner = cluster.spec.owner_uid();
     let home = cluster
@@ -88,8 +87,7 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
                 predecessors: cluster.predecessors.clone(),
                 ..BirthRecord::formed(owner, id)
             }),
-            // An unclaimed record beside pods that may have claimed one
-            // already could found a second cluster.
+            // A pod may hold the bootstrap claim already, so an unclaimed record could bootstrap a second cluster.
             None if input.set_exists => RecordStep::Missing,
             None => create(BirthRecord {
                 transport: cluster.switch.pods,

@@ -1,4 +1,4 @@
-//! The cleanup after seats that were scaled away: what they leave behind, and when it may go. No client.
+//! Plans the deletion of the PVCs and status entries that a scale-down leaves behind.
 
 use muster_api::cluster::Retention;
 use muster_api::names::Names;
@@ -10,14 +10,14 @@ use super::size_input::member_seats;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 
-/// The things to remove, and the question that comes before.
+/// What to delete, and the confirmation to request first.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct CleanupPlan {
-    /// The volume claims to delete.
+    /// The PVCs to delete.
     pub(crate) pvcs: Vec<PvcView>,
-    /// The question for a newer member list that is to be on the StatefulSet.
+    /// The value of [`workload::CONFIRM_MEMBERS`], which asks the leader's agent for a fresh member list.
     pub(crate) question: Option<String>,
-    /// The entries to take back from `status.seats`.
+    /// The entries to remove from `status.seats`.
     pub(crate) seats: Vec<SeatStatus>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn plan(
     }
 }
 
-/// The facts that decide about what is left behind.
+/// The facts that the cleanup depends on.
 struct Leftovers<'a> {
     cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
@@ -51,11 +51,11 @@ struct Leftovers<'a> {
 }
 
 impl Leftovers<'_> {
-    /// The claims to delete, and the question that is to be on the StatefulSet.
+    /// The PVCs to delete, and the confirmation request for the StatefulSet.
     ///
-    /// The published members may be of any age: the agent that publishes them may be cut off from the API server. So
-    /// the operator asks first, once no pod of the seats in question is left, and deletes nothing before the members
-    /// are published with its question. No clock is compared, and no time-out decides.
+    /// The published members may be stale, because the agent that publishes them may be cut off from the API server. So
+    /// once the seats' pods are gone, the operator requests a fresh list, and deletes nothing until
+    /// `status.membersConfirmed` echoes the request. No clock or timeout is involved.
     fn pvcs(&self) -> (Vec<PvcView>, Option<String>) {
         let Some(set) = &self.observed.set else {
             return Default::default();
@@ -64,15 +64,15 @@ impl Leftovers<'_> {
         let asked = question.is_some() && workload::question(set) == question.as_deref();
         let left = self.leftover_pvcs();
         if left.is_empty() {
-            // A question that still holds stays: it is withdrawn with the next write.
+            // A request that is still valid is kept. It is removed once the StatefulSet has a new generation.
             return (left, question.filter(|_| asked));
         }
         let answered = asked && self.published.members_confirmed == question;
         (if answered { left } else { Vec::new() }, question)
     }
 
-    /// The claims of seats that were scaled away: the cluster used them, their members are not in the published list,
-    /// and no pod above the replicas is left. None while the cluster sleeps.
+    /// The PVCs of seats that were scaled away: the cluster used them, their members are not in the published list, and
+    /// no pod beyond the replicas is left. Empty during hibernation.
     fn leftover_pvcs(&self) -> Vec<PvcView> {
         let (plan, pods) = (self.size, &self.observed.pods);
         let members = member_seats(&self.cluster.spec.names, &self.published.members);
@@ -95,8 +95,7 @@ impl Leftovers<'_> {
     }
 }
 
-/// The status entries of seats that are not wanted and whose pods are gone:
-/// nobody is left to take them back.
+/// The status entries of seats beyond the replicas whose pods are gone. No agent is left to remove them.
 fn seat_entries<'a>(names: &Names, seats: &'a [SeatStatus], replicas: u32, pods: &[PodView]) -> Vec<&'a SeatStatus> {
     let orphaned = |entry: &&SeatStatus| {
         names.seat_of_pod(&entry.name).is_some_and(|seat| seat >= replicas)
@@ -120,7 +119,7 @@ mod tests {
 
     const ID: Option<HexId> = Some(HexId(7));
 
-    /// A claim that the cluster has used.
+    /// A PVC that the cluster has used.
     fn pvc(seat: u32) -> PvcView {
         PvcView {
             name: format!("data-db-{seat}"),
@@ -141,7 +140,7 @@ mod tests {
         }
     }
 
-    /// A cluster that was scaled to one seat, and whose claims of more seats are there.
+    /// A cluster that was scaled to one seat, and still has the PVCs of other seats.
     struct Case {
         when_scaled: Retention,
         step: SizeStep,
@@ -221,7 +220,7 @@ mod tests {
             plan(&valid, &observed, &published, &size)
         }
 
-        /// The seats whose claims go, and whether the operator asks.
+        /// The seats whose PVCs are deleted, and whether the operator requests a confirmation.
         fn goes(&self) -> (Vec<u32>, bool) {
             let plan = self.plan();
             let asks = plan.question == Some("set/4".into());
@@ -259,7 +258,7 @@ mod tests {
             ..answered()
         };
         assert_eq!(asked_again.goes(), (vec![], true));
-        // An answer without the question: from a StatefulSet that was there before, or by hand.
+        // A confirmation without a request: left from an earlier StatefulSet, or written by hand.
         let unasked = Case {
             asked_at: None,
             ..answered()

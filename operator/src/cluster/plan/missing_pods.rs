@@ -1,16 +1,16 @@
-//! Pods that Kubernetes should have made. No client.
+//! Detects pods that the StatefulSet controller has failed to create.
 //!
-//! Its StatefulSet controller tries at once. While the pod of before still ends, as after the StatefulSet was deleted and
-//! made again, the name is taken: the controller tries again with pauses that grow to minutes, and nothing wakes it when the
-//! name is free. A change of the StatefulSet does.
+//! After a StatefulSet is deleted and recreated, a terminating pod may still hold a name. The controller then retries
+//! with a backoff that grows to minutes. It is not woken when the name becomes free, but it is by a change to the
+//! StatefulSet.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::workload::replicas;
 
 use crate::cluster::observe::PodView;
 
-/// True if a wanted seat has no pod, not even one that ends, and the controller has tried to make it: it does so before it
-/// notes the StatefulSet's generation.
+/// Whether a replica has no pod, not even a terminating one, although the controller has tried to create it. The
+/// controller tries before it updates `observedGeneration`.
 pub(crate) fn are_missing(set: &StatefulSet, pods: &[PodView]) -> bool {
     let tried = set.status.as_ref().and_then(|status| status.observed_generation) == set.metadata.generation;
     tried && (0..replicas(set)).any(|seat| pods.iter().all(|pod| pod.seat != seat))

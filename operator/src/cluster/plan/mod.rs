@@ -1,21 +1,23 @@
-//! The plan of a reconciliation: everything that it is going to do, decided from what was read. No client.
+//! Decides what a reconciliation writes, from the observed and the desired state.
 //!
 //! ```text
-//!   ObservedCluster + DesiredCluster
-//!      ├─ takeover       the StatefulSet that is there: go on with it, or refuse it
-//!      ├─ birth_record   create it, take it over, or leave it
-//!      ├─ written        the version to note in it
-//!      ├─ size_input ─▶ size    the next step towards the size
-//!      ├─ pod_template   the template that stays or is put back, if one does
-//!      ├─ rollout        the pods that wait for their replacement, and the next one
-//!      ├─ claims         the marks and owners of volume claims
-//!      ├─ growth         the volume to grow next
-//!      └─ cleanup        what seats that were scaled away leave behind
+//!   ObservedCluster + DesiredCluster ─▶ Plan
+//!      ├─ takeover             whether the existing StatefulSet can be used
+//!      ├─ birth_record         whether to create, take over or keep the birth record
+//!      ├─ origin               the birth record's keys for a restore, a migration or adopted volumes
+//!      ├─ size_input ─▶ size   the next scaling step
+//!      ├─ pod_template         the pod template to keep or revert to, if any
+//!      ├─ rollout              the outdated pods, and the next one to evict
+//!      ├─ pvcs                 the annotations, labels and owner references of the PVCs
+//!      ├─ pvc_expansion        the next PVC to expand
+//!      └─ cleanup              the PVCs and status entries left by a scale-down
 //! ```
 //!
-//! [`missing_pods`] comes after all writes. [`transport`] comes before: the kind of pods that a switch between plain text and TLS is at. [`release`] is for what does not
-//! get that far. Every write of a reconciliation follows from here. An object that belongs to somebody else makes the plan fail,
-//! before anything is written.
+//! If an object belongs to something else, planning fails and none of these writes happens. Only those of
+//! `apply::prerequisites` come before the plan.
+//!
+//! Four modules are not part of [`Plan`]: [`missing_pods`] and [`requeue`] run after the writes, [`other_volumes`]
+//! gives a status message, and [`retain`] serves reconciliations that stop early.
 
 use muster_api::status::EtcdClusterStatus;
 
@@ -46,27 +48,28 @@ pub(crate) mod size;
 pub(crate) mod size_input;
 pub(crate) mod takeover;
 
-/// Everything that a reconciliation is going to do.
+/// The decisions of one reconciliation.
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) size: SizePlan,
     pub(crate) record: RecordStep,
-    /// The notes in the birth record about where the cluster's data comes from.
+    /// The changes to the birth record's keys that describe the origin of the data.
     pub(crate) origin: RecordNotes,
 
-    /// The pod template that stays; none if this release builds a new one.
+    /// The existing pod template to keep; `None` to build a new one.
     pub(crate) template: Option<Template>,
-    /// The sentence about a pod template that somebody has changed and that is put back.
+    /// The message for the Event, if others have edited the pod template and it is reverted.
     pub(crate) revert: Option<String>,
     pub(crate) rollout: RolloutPlan,
-    /// The changes of volume claims' metadata.
+    /// The changes to the PVCs' metadata.
     pub(crate) pvcs: Vec<PvcUpdate>,
     pub(crate) expansion: ExpansionPlan,
     pub(crate) cleanup: CleanupPlan,
 }
 
 impl Plan {
-    /// True if this release meets the cluster's objects for the first time: they were restored, or an earlier release made them.
+    /// Whether the cluster's objects may be new to this operator: the birth record needs [`RecordStep::Claim`], as
+    /// after a restore of the objects, or its `home` key is written, which format versions 1 and 2 lack.
     pub(crate) fn takes_over(&self) -> bool {
         self.record == RecordStep::Claim || self.origin.iter().any(|(key, _)| *key == muster_api::birth::key::HOME)
     }
@@ -75,7 +78,7 @@ impl Plan {
 /// Plans a reconciliation.
 ///
 /// # Errors
-/// An object of one of the cluster's names belongs to somebody else, or is still being deleted.
+/// An object with one of the cluster's names belongs to something else, does not fit, or is still being deleted.
 pub(crate) fn plan(
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
@@ -94,7 +97,7 @@ pub(crate) fn plan(
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);
     let mut cleanup = cleanup::plan(cluster, observed, published, &size);
-    // It is the same one.
+    // Both use the same annotation, with the same value.
     cleanup.question = cleanup.question.or_else(|| cluster.switch.question.clone());
 
     Ok(Plan {

@@ -1,4 +1,5 @@
-//! The origin of a cluster's data in its birth record: a snapshot, a cluster that runs elsewhere, or volumes. No client.
+//! Keeps the birth record in line with the origin of the data that `spec.bootstrap` names: a snapshot, a migration from
+//! an external cluster, or adopted volumes.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
@@ -7,7 +8,7 @@ use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::members::without_seat;
 
-/// The keys that describe one etcd cluster. A record that is opened for another one loses them.
+/// The keys that describe one etcd cluster. They are removed when the record is reset to unclaimed.
 const OF_CLUSTER: [&str; 9] = [
     key::TOKEN,
     key::SEAT,
@@ -20,8 +21,8 @@ const OF_CLUSTER: [&str; 9] = [
     key::PREDECESSORS,
 ];
 
-/// The keys to write so that the record has the origin that the spec asks for. The record may have outlived an earlier
-/// EtcdCluster of this name. `serves` is true if a cluster ID is published.
+/// The changes that give the record the origin in the spec. The record may have outlived an earlier EtcdCluster of this
+/// name. `serves` means that a cluster ID is published.
 pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, serves: bool) -> RecordNotes {
     let Some(data) = record.and_then(|record| record.data.as_ref()) else {
         return RecordNotes::new();
@@ -46,7 +47,7 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
             (key::ADOPTS, cluster.spec.adopts.then(|| true.to_string())),
         ]);
     } else if awaits_first_start(&parsed) && !needs_unclaimed(cluster) {
-        // If the founder is quicker, it notes what it really started from.
+        // If the founder starts first, it records the snapshot that it actually used.
         wanted.push((key::SNAPSHOT, cluster.spec.snapshot.clone()));
     }
     if opens || !is_copy {
@@ -55,7 +56,7 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     if is_new || formed || parsed.restore != cluster.spec.snapshot {
         wanted.push((key::RESOLVED, None));
     }
-    // A record without an owner is one that an agent has written again.
+    // A record without an owner was recreated by an agent.
     if is_new && formed && !opens && !parsed.owner.is_empty() {
         wanted.push((key::INHERITED, parsed.cluster_id().map(|id| id.to_string())));
     }
@@ -63,7 +64,7 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     wanted
 }
 
-/// True if no volume can bootstrap by the record as it is, so that it may become an unclaimed one with another origin.
+/// Whether no volume can bootstrap from the record as it is, so that it may be reset to unclaimed with another origin.
 fn may_open(cluster: &DesiredCluster, record: &BirthRecord, is_new: bool) -> bool {
     match &record.phase {
         Founding::Unclaimed => true,
@@ -75,23 +76,23 @@ fn may_open(cluster: &DesiredCluster, record: &BirthRecord, is_new: bool) -> boo
     }
 }
 
-/// True if a volume has claimed to bootstrap a cluster that takes no other's place.
+/// Whether there is a bootstrap claim for a new cluster, as opposed to a recovery.
 fn awaits_first_start(record: &BirthRecord) -> bool {
     matches!(record.phase, Founding::Claimed(_)) && record.predecessors.is_empty()
 }
 
-/// True if the origin in the spec is one that a claim rules out.
+/// Whether the origin in the spec needs a record without a bootstrap claim.
 fn needs_unclaimed(cluster: &DesiredCluster) -> bool {
     cluster.spec.adopts || cluster.spec.joins.is_some()
 }
 
-/// The namespace from which the record was copied, as a restore by Velero under another name does.
+/// The namespace that the record was copied from, as by a Velero restore into another namespace.
 pub(crate) fn copied_from<'a>(cluster: &DesiredCluster, record: Option<&'a ConfigMap>) -> Option<&'a str> {
     let home = record?.data.as_ref()?.get(key::HOME)?;
     (Some(home) != cluster.spec.namespace.as_ref()).then_some(home.as_str())
 }
 
-/// The client URLs of the cluster that the seats join.
+/// The client URLs of the cluster to migrate from.
 pub(crate) fn endpoints(cluster: &DesiredCluster) -> Vec<String> {
     cluster
         .spec
@@ -101,8 +102,8 @@ pub(crate) fn endpoints(cluster: &DesiredCluster) -> Vec<String> {
         .collect()
 }
 
-/// The notes that the cluster has what it was to have from elsewhere, once all seats vote. A member that a person adds by hand from
-/// then on is nobody's business, and a volume that belongs to another cluster is refused again.
+/// The changes that mark a migration or an adoption of volumes as complete, once all seats vote and no other member is
+/// left. From then on, a member that is added by hand is left alone, and another cluster's volume is refused again.
 pub(crate) fn settled(
     cluster: &DesiredCluster,
     record: Option<&ConfigMap>,
@@ -120,7 +121,7 @@ pub(crate) fn settled(
     done.map(|key| (key, None)).collect()
 }
 
-/// The number of published members that belong to no seat, while the cluster moves in.
+/// The number of published members that belong to no seat; 0 unless a migration is in progress.
 pub(crate) fn elsewhere(cluster: &DesiredCluster, published: &EtcdClusterStatus) -> usize {
     if cluster.migrating {
         without_seat(&cluster.spec.names, published)
@@ -129,7 +130,7 @@ pub(crate) fn elsewhere(cluster: &DesiredCluster, published: &EtcdClusterStatus)
     }
 }
 
-/// Keys of the birth record to write; one without a value is removed.
+/// Changes to the birth record's keys. `None` removes a key.
 pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
 
 #[cfg(test)]
@@ -184,7 +185,8 @@ mod tests {
         assert_eq!(done(&cluster, &[&seat(0), &seat(1)]), [key::JOINS, key::ADOPTS]);
     }
 
-    /// The notes for an EtcdCluster `new` in namespace `ns` with this `bootstrap`, beside a record of `key=value` pairs.
+    /// The changes for the EtcdCluster `new` in namespace `ns` with this `bootstrap`, given a record of `key=value`
+    /// pairs.
     fn notes(bootstrap: &str, pairs: &str, serves: bool) -> String {
         let mut cluster = desired("db", &EtcdClusterSpec::of_size(1)).unwrap();
         cluster.spec.namespace = Some("ns".into());

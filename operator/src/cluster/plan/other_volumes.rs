@@ -1,7 +1,7 @@
-//! Volumes that cannot become what the spec asks for: smaller ones, or those of another class. No client.
+//! Reports a storage change that expansion cannot make: a smaller size, or another StorageClass.
 //!
-//! Each seat has to give up its data for that, which is for a person to order. `kubectl muster replace` does it, and has the
-//! StatefulSet made anew before, since its claim templates cannot change.
+//! Each seat has to discard its data for such a change, so the user must request it with `kubectl muster replace`. That
+//! command first has the StatefulSet recreated, since `volumeClaimTemplates` is immutable.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 
@@ -9,7 +9,7 @@ use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::stateful_set;
 use crate::cluster::spec::PvcPlan;
 
-/// The sentence about a StatefulSet that makes such volumes; none if it does not.
+/// The status message, if PVCs from the StatefulSet's template cannot be expanded to match the spec.
 pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<String> {
     let (there, wanted) = (
         stateful_set::pvc_template(set.spec.as_ref()?)?,

@@ -1,12 +1,11 @@
-//! The pod template that stays as it is, or is put back. No client.
+//! Decides whether the existing pod template is kept, reverted or rebuilt.
 //!
-//! A new release of the operator must not restart a single pod, unless the spec wants the newest agent: a template
-//! that was built from the same pod plan stays, down to the agent's image. And
-//! a template never changes in the same write as the size, nor during a shrink: any change of the StatefulSet's spec
-//! makes a shrink void that was announced before.
+//! An operator upgrade must restart no pod, so a template with the same pod fingerprint is kept, including its agent
+//! image, unless the spec asks for or needs the newest agent. The template also never changes in the same write as the
+//! replicas, or during a shrink: any change to the StatefulSet's spec invalidates an announced shrink.
 //!
-//! A template that somebody else has changed is replaced by the one that it was, in whatever is written next. It comes
-//! from the revision that Kubernetes keeps for the pods, so that they stay; without one the template is built anew.
+//! The next write reverts a template that others have edited. The original comes from the ControllerRevision, so that
+//! the pods stay up to date. Without that revision, the template is rebuilt.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
@@ -27,21 +26,24 @@ use crate::k8s::template_digest;
 #[derive(Debug, Clone)]
 pub(crate) struct Template {
     pub(crate) pod: PodTemplateSpec,
-    /// The fingerprint of the pod plan.
+    /// The pod fingerprint; see [`DesiredCluster::pod_fingerprint`].
     pub(crate) fingerprint: String,
+    /// The etcd version.
     pub(crate) version: String,
-    /// The image of the agent that was asked for; none if an earlier release did not note it.
+    /// The requested agent image; `None` if the StatefulSet does not record it, as in format version 1.
     pub(crate) agent: Option<String>,
 }
 
-/// The template that stays, if one does.
+/// The existing template to keep; `None` to build a new one.
 pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &SizePlan) -> Option<Template> {
     match &observed.set {
         Some(live) => {
-            // Agents that know nothing of authentication, or whose pods have no place for its password, say nothing.
+            // Agents report no authentication state if they predate the feature, or their pods lack the password's
+            // volume.
             let published = observed.published();
             let silent = desired.spec.auth.is_some() && published.auth.is_none();
-            // Nor do agents of an earlier release renew logs, for which the next version waits, nor say what their data is readable for.
+            // An agent that reports a version but no `logVersion` neither renews its log nor reports its storage
+            // version, which a pending version change may wait for.
             let keeps_log = |seat: &SeatStatus| seat.version.is_some() && seat.log_version.is_none();
             let silent = silent || desired.versions.next.is_some() && published.seats.iter().any(keeps_log);
             of_set(live, observed.revision.as_ref(), desired, plan, silent)
@@ -50,7 +52,7 @@ pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &
     }
 }
 
-/// The sentence about a template that somebody has changed and that is put back, if one is.
+/// The message for the Event, if others have edited the template.
 pub(crate) fn revert(observed: &ObservedCluster) -> Option<String> {
     let live = observed.set.as_ref()?;
     template_digest::changed_from(live)?;
@@ -65,8 +67,8 @@ pub(crate) fn revert(observed: &ObservedCluster) -> Option<String> {
     ))
 }
 
-/// `former` is the revision of the template before somebody changed it, and `lacks_agents` is true if the spec asks for
-/// something that only agents of this release may know.
+/// The StatefulSet's template, if it is kept. `former` is the revision before an edit by others. `lacks_agents` means
+/// that the spec needs a feature which the running agents may lack.
 fn of_set(
     live: &StatefulSet,
     former: Option<&ControllerRevision>,
@@ -75,12 +77,12 @@ fn of_set(
     lacks_agents: bool,
 ) -> Option<Template> {
     let annotation = |key: &str| live.annotations().get(key).cloned();
-    // A plain manifest does not say what it was built from: no plan is the same as its.
+    // A plain manifest has no fingerprint, so it matches no spec.
     let fingerprint = annotation(POD_PLAN).unwrap_or_default();
     let shrinks = plan.shrink.is_some() || workload::shrink(live).is_some();
     let resizes = shrinks || workload::replicas(live) != plan.replicas;
     let same_plan = desired.has_pod_plan(&fingerprint);
-    // A switch to TLS or from it needs agents that know how.
+    // A switch to or from TLS needs agents that support it.
     let switches = desired.switch.waits.is_some() && desired.switch.pods.has_tls();
     let newest = desired.spec.agent_update == AgentUpdate::Rolling || switches || lacks_agents;
     let renewed = newest && !runs_agent(live, &desired.agent_image);
@@ -98,8 +100,8 @@ fn of_set(
     })
 }
 
-/// True if the template was built with this image of the agent. What it says itself counts only where that was not
-/// noted: an admission webhook may rewrite images each time.
+/// Whether the template was built with this agent image. The annotation takes precedence over the template, because an
+/// admission webhook may rewrite the image on every write.
 fn runs_agent(live: &StatefulSet, image: &str) -> bool {
     if let Some(noted) = live.annotations().get(AGENT_IMAGE) {
         return noted == image;
@@ -111,8 +113,8 @@ fn runs_agent(live: &StatefulSet, image: &str) -> bool {
         .any(|container| container.image.as_deref() == Some(image))
 }
 
-/// Kubernetes copies a StatefulSet's annotations to the revision of its
-/// template, and the revision outlives a StatefulSet whose pods are orphaned.
+/// The template of orphaned pods, if its fingerprint matches. Kubernetes copies a StatefulSet's annotations to its
+/// ControllerRevision, which outlives a StatefulSet that is deleted with `--cascade=orphan`.
 fn of_revision(revision: &ControllerRevision, desired: &DesiredCluster) -> Option<Template> {
     let noted = revision.annotations().get(POD_PLAN);
     let fingerprint = noted.filter(|fingerprint| desired.has_pod_plan(fingerprint))?.clone();
@@ -157,7 +159,7 @@ mod tests {
         }
     }
 
-    /// A cluster of three, as an earlier release made it.
+    /// A cluster of three with an older agent image.
     fn observed(version: &str) -> ObservedCluster {
         let valid = cluster(version);
         ObservedCluster {
@@ -243,7 +245,7 @@ mod tests {
         assert!(kept(&orphaned, &cluster("3.5.35"), &plan(3)).is_none());
     }
 
-    /// The cluster after somebody has changed the image of its StatefulSet, and what it was.
+    /// The cluster after an edit of the image in its StatefulSet, and the original template.
     fn edited() -> (ObservedCluster, PodTemplateSpec) {
         let mut observed = observed("3.5.21");
         let set = observed.set.as_mut().unwrap();
@@ -279,7 +281,7 @@ mod tests {
         assert_eq!(agent(&same), Some("mirror.example.com/agent:old"));
         rolling.agent_image = "agent:new".into();
         assert!(kept(&observed, &rolling, &plan(3)).is_none());
-        // An earlier release noted no image: the template is built once more, and then it is noted.
+        // Format version 1 records no agent image: the template is rebuilt once, which records it.
         rolling.agent_image = "agent:old".into();
         observed.set.as_mut().unwrap().annotations_mut().remove(AGENT_IMAGE);
         assert!(kept(&observed, &rolling, &plan(3)).is_none());
@@ -295,7 +297,7 @@ mod tests {
             revision: 1,
             ..ControllerRevision::default()
         });
-        // Also while the size changes: new pods come from it.
+        // Also during scaling, because new pods are created from it.
         for replicas in [3, 5] {
             let kept = kept(&observed, &cluster("3.5.21"), &plan(replicas)).unwrap();
             assert_eq!(kept.pod, before);

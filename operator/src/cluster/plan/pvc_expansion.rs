@@ -1,14 +1,13 @@
-//! The growth of volumes to the size in the spec, without a change of the StatefulSet, whose claim templates cannot change.
-//! No client.
+//! Expands the PVCs to the size in the spec. The StatefulSet is not changed, since `volumeClaimTemplates` is immutable.
 //!
 //! ```text
-//!   a seat to come          its claim is made with the new size (`build::volume_claim`)
-//!   a claim that is there   asked for more ─▶ Kubernetes grows the volume ─▶ the size is noted on the claim
+//!   new seat       the operator creates its PVC with the new size (`build::pvc`)
+//!   existing PVC   raise the request ─▶ Kubernetes expands the volume ─▶ record the size in an annotation
 //! ```
 //!
-//! One volume at a time, and only while all members are ready: a driver that cannot do it costs one member. The volumes of
-//! pods that are not ready do not wait, since a full disk may be the cause. Claims are asked for more only if the cluster
-//! has used them.
+//! PVCs are expanded one at a time, and only while all members are ready, so that a failing storage driver affects only
+//! one member. The PVCs of unready pods do not wait, since a full disk may be the cause. Only PVCs that the cluster has
+//! used are expanded.
 
 use muster_api::status::EtcdClusterStatus;
 use muster_api::{Reason, quantity};
@@ -19,36 +18,37 @@ use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::volumes::may_be_small;
 use crate::cluster::observe::{ObservedCluster, PvcView, VolumeView};
 
-/// The volumes that are smaller than the spec says.
+/// The state of the expansion, and its next step.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ExpansionPlan {
-    /// True if some claims have yet to show that their volumes are large enough.
+    /// Whether the metadata of some PVCs does not show yet that they are large enough.
     pub(crate) is_open: bool,
-    /// The claim to ask for more now.
+    /// The PVC to expand now.
     pub(crate) ask: Option<SizeRequest>,
+    /// `None` unless a volume is known to be too small.
     pub(crate) small: Option<SmallVolumes>,
 }
 
-/// A larger size for a claim.
+/// A larger storage request for a PVC.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SizeRequest {
     pub(crate) pvc: String,
-    /// The resource version that it was decided on.
+    /// The resource version that the request is based on.
     pub(crate) resource_version: Option<String>,
     pub(crate) size: String,
 }
 
-/// The state of volumes that are too small, for people.
+/// What the status reports about volumes that are too small.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SmallVolumes {
     pub(crate) reason: Reason,
     pub(crate) message: String,
-    /// The size of the smallest.
+    /// The capacity of the smallest volume.
     pub(crate) size: String,
 }
 
 impl SmallVolumes {
-    /// The same volumes, whose growth Kubernetes has refused with these words.
+    /// The report after the API server has rejected `request` with the error message `words`.
     pub(crate) fn refused(&self, request: &SizeRequest, words: &str) -> Self {
         let advice = match words.contains("must support resize") {
             true => "If its driver can grow volumes, set allowVolumeExpansion: true in the storage class. If not,",
@@ -66,7 +66,7 @@ impl SmallVolumes {
     }
 }
 
-/// Plans the growth of the volumes whose seats are wanted; of a hibernating cluster those of its members.
+/// Plans the expansion for the seats within the replicas or, during hibernation, for the seats that have members.
 pub(crate) fn plan(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
@@ -89,7 +89,7 @@ pub(crate) fn plan(
     let unsure: Vec<&PvcView> = unsure.collect();
     let small = unsure.iter().filter_map(|pvc| Some((*pvc, pvc.volume.as_deref()?)));
     let mut small: Vec<_> = small.filter(|(_, volume)| volume.has < bytes).collect();
-    // The leader's comes last.
+    // The leader's PVC comes last.
     small.sort_by_key(|(pvc, _)| {
         let leads = published.leader == Some(cluster.spec.names.pod(pvc.seat));
         (leads, std::cmp::Reverse(pvc.seat))
@@ -121,14 +121,14 @@ struct Expansion<'a> {
     /// The size in the spec.
     wanted: &'a str,
     bytes: f64,
-    /// The claims whose volumes are too small, in the order in which they grow.
+    /// The PVCs whose volumes are too small, in the order of expansion.
     small: Vec<(&'a PvcView, &'a VolumeView)>,
 }
 
 impl<'a> Expansion<'a> {
-    /// The claim to ask for more now.
+    /// The PVC to expand now.
     fn next(&self) -> Option<&'a PvcView> {
-        // Another size than the wanted one is of an earlier spec.
+        // A request for any other size comes from an earlier spec.
         let asked = |volume: &VolumeView| volume.asked == self.bytes;
         let mut waiting = self
             .small
@@ -146,7 +146,7 @@ impl<'a> Expansion<'a> {
         pods.any(|pod| pod.seat == seat && pod.ready && !pod.terminating)
     }
 
-    /// The state of the volumes, if some are too small.
+    /// The report for the status, if some volumes are too small.
     fn told(&self, next: Option<&PvcView>) -> Option<SmallVolumes> {
         let smallest = self.small.iter().min_by(|a, b| a.1.has.total_cmp(&b.1.has))?;
         let growing = || self.small.iter().filter(|(_, volume)| volume.asked == self.bytes);
@@ -183,7 +183,7 @@ impl<'a> Expansion<'a> {
         })
     }
 
-    /// The sentence about the volume that grows now.
+    /// The status message about the PVC that is being expanded.
     fn progress(&self, pvc: &PvcView, volume: Option<&VolumeView>) -> String {
         let (name, wanted, pod) = (&pvc.name, self.wanted, self.cluster.spec.names.pod(pvc.seat));
         let follow = match self.small.len() {

@@ -1,14 +1,14 @@
-//! The marks of the cluster's volume claims: the etcd cluster that uses a claim, and the EtcdCluster as its owner while
-//! `storage.whenDeleted` is `Delete`. No client.
+//! Plans the metadata of the PVCs: annotations with the ID of the etcd cluster that uses them and with their size, and
+//! an owner reference to the EtcdCluster while `storage.whenDeleted` is `Delete`.
 //!
-//! A claim is the cluster's by use, not by name. It counts as used when its seat has a pod, and either the pod is ready
-//! or the cluster's own StatefulSet made the claim. What somebody else left under the name stays unmarked until a
-//! member serves from it, and nothing deletes it. A claim with neither the cluster's label nor the cluster as an owner was made by
-//! hand, and is never written: with a label that it could give, the operator's token would reach every claim.
+//! A PVC belongs to the cluster by use, not by name. It is in use when its seat has a pod, and either the pod is ready
+//! or the cluster's StatefulSet created the PVC. A leftover PVC with the same name is neither marked nor deleted until
+//! a member serves from it. A PVC with neither the cluster's label nor its owner reference was created by hand, and is
+//! never written: if the operator could add the label, its token would give access to every PVC.
 //!
-//! The StatefulSet never owns a claim: its deletion would delete the data, and its controller's write of the owner
-//! collides with the scheduler's choice of a node for the volume. The operator writes to bound claims only, after that
-//! choice.
+//! The StatefulSet never owns a PVC. Deleting it would delete the data, and its controller's write of the owner
+//! reference conflicts with the scheduler's selection of a node for the volume. The operator writes only to bound PVCs,
+//! for which the node is already selected.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::cluster::Retention;
@@ -21,29 +21,29 @@ use crate::cluster::observe::pvcs::was_made_by;
 use crate::cluster::observe::{ObservedCluster, PvcView};
 use crate::k8s::ownership;
 
-/// A change of a claim's metadata.
+/// A change to a PVC's metadata.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct PvcUpdate {
     pub(crate) name: String,
-    /// The resource version that the change was decided on.
+    /// The resource version that the change is based on.
     pub(crate) resource_version: Option<String>,
-    /// All owners that the claim is to have.
+    /// The complete new list of owner references.
     pub(crate) owners: Vec<OwnerReference>,
-    /// The etcd cluster that uses it, if that is to be noted.
+    /// The etcd cluster ID to record, if any.
     pub(crate) used_by: Option<HexId>,
-    /// The size that its volume has at least, if that is to be noted.
+    /// The minimum capacity to record, if any.
     pub(crate) size: Option<String>,
-    /// The cluster whose label it is to get.
+    /// The value of the cluster label to add to a PVC of format version 1.
     pub(crate) label: Option<String>,
 }
 
-/// Plans the changes of the claims' metadata.
+/// Plans the changes to the PVCs' metadata.
 pub(crate) fn plan(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
 ) -> Vec<PvcUpdate> {
-    // Claims of that name are of an earlier cluster then.
+    // With ephemeral storage, PVCs with the cluster's names belong to an earlier cluster.
     if cluster.spec.pvc.is_none() {
         return Vec::new();
     }
@@ -58,7 +58,7 @@ pub(crate) fn plan(
     pvcs.filter_map(|pvc| marks.update(pvc)).collect()
 }
 
-/// True if the claim was not made by hand.
+/// Whether the PVC has the cluster's label or owner reference, and so was not created by hand.
 pub(super) fn is_known(pvc: &PvcView, cluster: &DesiredCluster) -> bool {
     let owned = |owner: &OwnerReference| owner.uid == cluster.spec.owner_uid();
     pvc.labelled || pvc.owners.iter().any(owned)
@@ -69,12 +69,12 @@ struct Marks<'a> {
     observed: &'a ObservedCluster,
     /// The etcd cluster's ID, once agents have published it.
     cluster_id: Option<HexId>,
-    /// True if the status says that the volumes end with the EtcdCluster. An admission policy goes by that.
+    /// Whether `status.whenDeleted` is `Delete`. An admission policy relies on that field.
     told: bool,
 }
 
 impl Marks<'_> {
-    /// The change that a bound claim needs, if any.
+    /// The change that a bound PVC needs, if any.
     fn update(&self, pvc: &PvcView) -> Option<PvcUpdate> {
         let used = self.is_in_use(pvc) || pvc.owners.iter().any(|owner| self.is_set(owner));
         let ours = used
@@ -95,21 +95,21 @@ impl Marks<'_> {
         })
     }
 
-    /// The wanted size, if the volume has it and only the whole claim says so.
+    /// The size in the spec, if the PVC's status shows that capacity and its metadata does not yet.
     fn grown(&self, pvc: &PvcView) -> Option<String> {
         let size = &self.cluster.spec.pvc.as_ref()?.size;
         let (bytes, volume) = (quantity(size)?, pvc.volume.as_ref()?);
         (volume.has >= bytes).then(|| size.clone())
     }
 
-    /// True if a pod of the cluster uses the claim, and the name is no accident.
+    /// Whether a pod of the cluster uses the PVC, as the module documentation defines it.
     fn is_in_use(&self, pvc: &PvcView) -> bool {
         let set = self.observed.set.as_ref();
         let pod = self.observed.pods.iter().find(|pod| pod.seat == pvc.seat);
         pod.is_some_and(|pod| pod.ready || set.is_some_and(|set| was_made_by(set, pvc)))
     }
 
-    /// The owners that a claim is to have. Those of others stay.
+    /// The owner references that the PVC is to have. Those of third parties are kept.
     fn owners(&self, pvc: &PvcView, ours: bool) -> Vec<OwnerReference> {
         let owned = pvc.owners.iter().any(|owner| self.is_cluster(owner));
         let ends_with_cluster = self.cluster.spec.when_deleted == Retention::Delete && ours && (self.told || owned);
@@ -128,7 +128,7 @@ impl Marks<'_> {
         owner.uid == self.cluster.spec.owner_uid()
     }
 
-    /// True of the StatefulSet, or an earlier one of its name: releases that let it own the claims left its reference.
+    /// Whether the owner is a StatefulSet with the cluster's name. In format version 1, the StatefulSet could own PVCs.
     fn is_set(&self, owner: &OwnerReference) -> bool {
         ownership::is_stateful_set(owner, self.cluster.spec.names.stateful_set())
     }
@@ -170,7 +170,7 @@ mod tests {
             .owned_by(Some(reference("EtcdCluster", "cluster")))
     }
 
-    /// The claim of seat 0, bound, as the StatefulSet made it at second 10.
+    /// The bound PVC of seat 0, which the StatefulSet created at second 10.
     fn pvc() -> PvcView {
         PvcView {
             name: "data-db-0".into(),
@@ -190,7 +190,7 @@ mod tests {
         }]
     }
 
-    /// A cluster whose StatefulSet is of second 10.
+    /// A cluster whose StatefulSet was created at second 10.
     fn observed(pvc: PvcView, pods: Vec<PodView>) -> ObservedCluster {
         let mut set = StatefulSet::default();
         set.metadata.creation_timestamp = at(10);
@@ -235,7 +235,7 @@ mod tests {
         let [owner] = update.owners.as_slice() else {
             panic!("{:?}", update.owners)
         };
-        // A controller would be in the way of others that manage the claim.
+        // A controller reference would conflict with other controllers of the PVC.
         assert_eq!((owner.uid.as_str(), owner.controller), ("cluster", None));
     }
 
@@ -256,7 +256,7 @@ mod tests {
         };
         assert!(!owned(pvc(), Retention::Retain));
         assert!(owned(pvc(), Retention::Delete));
-        // An earlier release said nothing in the status.
+        // Format version 1 has no `status.whenDeleted`.
         let before = PvcView {
             owners: vec![reference("EtcdCluster", "cluster")],
             ..pvc()

@@ -1,7 +1,7 @@
 //! When to reconcile a cluster again although no watch reports a change.
 //!
-//! Events, Secrets, backups and the capacity of PVCs are not watched, and an obstacle counts only once it persists. A cluster
-//! that depends on one of these is polled.
+//! Events, Secrets, backups and the capacity of PVCs are not watched, and an obstacle counts only once it persists. A
+//! cluster that depends on one of these is polled.
 
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use crate::cluster::observe::ObservedCluster;
 use crate::k8s::conditions::{READY, previous};
 use crate::pki::CertificateState;
 
-/// The bounds of the interval while pods are unready. Between them it is half the time that the cluster has been unready.
+/// The bounds of the interval while pods are unready. Between them it is half the time that the cluster has been
+/// unready.
 const SHORTEST: Duration = Duration::from_secs(3);
 const LONGEST: Duration = Duration::from_secs(30);
 /// The interval while certificates are awaited, and that of a cluster which has been unready for 30 s.

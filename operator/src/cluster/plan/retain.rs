@@ -1,7 +1,7 @@
-//! The objects that would end with the EtcdCluster although its spec keeps the data. No client.
+//! Removes the owner references that would delete the data with the EtcdCluster although the spec retains it.
 //!
-//! Where a reconciliation does not get as far as the marks of claims, they are given up all the same: whoever pauses a
-//! cluster, or has made a mistake in it, may decide to keep its volumes, and delete it next.
+//! This serves reconciliations that stop before the PVCs are updated. A user may set `storage.whenDeleted` to `Retain`
+//! on a paused or invalid cluster, and delete the cluster next.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::cluster::Retention;
@@ -9,16 +9,16 @@ use muster_api::cluster::Retention;
 use super::pvcs::PvcUpdate;
 use crate::cluster::observe::ObservedCluster;
 
-/// The objects to give up.
+/// The objects from which the EtcdCluster's owner reference is removed.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct RetainPlan {
     pub(crate) pvcs: Vec<PvcUpdate>,
-    /// The birth record: its metadata, with the owners that it is to have. The Secrets are given up with it.
+    /// The birth record's metadata, with the remaining owner references. The Secrets are released along with it.
     pub(crate) record: Option<ObjectMeta>,
 }
 
 impl RetainPlan {
-    /// Plans the release; it is empty while the spec does not keep the data.
+    /// Finds the objects. The plan is empty unless the spec retains the data.
     pub(crate) fn plan(observed: &ObservedCluster) -> Self {
         let (spec, metadata) = (&observed.cluster.spec, &observed.cluster.metadata);
         let Some(uid) = metadata.uid.as_deref() else {
@@ -52,13 +52,12 @@ impl RetainPlan {
         }
     }
 
-    /// True if there is nothing to give up.
     pub(crate) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
 
-/// The owners without the one of that UID; none if it is not among them.
+/// The owner references without that of `uid`; `None` if it is not among them.
 fn without(owners: &[OwnerReference], uid: &str) -> Option<Vec<OwnerReference>> {
     let others: Vec<OwnerReference> = owners.iter().filter(|owner| owner.uid != uid).cloned().collect();
     (others.len() < owners.len()).then_some(others)
@@ -80,7 +79,7 @@ mod tests {
         vec![owner("db"), owner("backup")]
     }
 
-    /// A cluster that owns a claim and its record, as with `Delete`.
+    /// A cluster that owns a PVC and its birth record, as with `Delete`.
     fn observed(change: impl FnOnce(&mut EtcdClusterSpec)) -> ObservedCluster {
         let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
         cluster.metadata.uid = Some("db".into());

@@ -1,16 +1,13 @@
-//! The roll-out of a changed pod template: the pods that are outdated, and the one to replace next. No client.
+//! The rollout of a changed pod template: which pods are outdated, and which one to evict next.
 //!
-//! One at a time, through the Eviction API, and only while the cluster is
-//! whole. A pod that does not work is replaced before any that does, since it
-//! may be the old template that keeps it from working. But a member that was ready a
-//! moment ago has its time to come back, and none is given up for a template
-//! whose own pods do not run.
+//! Ready pods are evicted one at a time, and only while all members are healthy. Unready pods go first, since the old
+//! template may be what breaks them. But a pod that was ready recently gets time to recover, and while new pods fail,
+//! only old pods that fail too are evicted.
 //!
-//! It is planned from the StatefulSet that was read. A write of that StatefulSet makes no plan wrong: the write
-//! holds only for the resource version that was read, so that the status which it returns is the one that was read;
-//! and if it changed the spec, the generation is a new one, for which Kubernetes has not computed a revision yet:
-//! then no pod counts as outdated ([`RolloutPlan::outdated`]). Nothing is evicted in a reconciliation that wrote
-//! the StatefulSet.
+//! The plan is based on the StatefulSet as it was read, and stays valid if the reconciliation then writes it. The write
+//! is conditional on the resource version, so it returns the status that was read. If it changes the spec, Kubernetes
+//! has no revision for the new generation yet, and no pod counts as outdated ([`RolloutPlan::outdated`]). A
+//! reconciliation that wrote the StatefulSet evicts nothing.
 
 use std::collections::BTreeSet;
 
@@ -30,50 +27,50 @@ use crate::cluster::observe::{ObservedCluster, PodView};
 #[cfg(test)]
 pub(crate) mod tests;
 
-/// Time in which a pod that was ready comes back: an etcd that restarts, or a node that Kubernetes takes for dead because the API
-/// server was away, for 90 seconds at most as far as was seen.
+/// How long an unready pod gets to recover. etcd may be restarting, or its node may be marked as not ready after an API
+/// server outage, which was seen to last up to 90 s.
 const TIME_TO_COME_BACK: SignedDuration = SignedDuration::from_secs(120);
 
-/// The facts that a roll-out depends on.
+/// The facts that a rollout depends on.
 #[derive(Debug, Clone)]
 pub(crate) struct RolloutInput<'a> {
     /// The generation of the StatefulSet that was read.
     pub(crate) generation: Option<i64>,
-    /// The revision that pods should have; none while Kubernetes computes it.
+    /// The revision that pods should have; `None` while Kubernetes computes it.
     pub(crate) revision: Option<&'a str>,
     pub(crate) pods: &'a [PodView],
-    /// The seats whose pods something keeps from running, or whose etcd ends before it serves.
+    /// The seats whose pods cannot run, or whose etcd exits before it serves.
     pub(crate) failing: BTreeSet<u32>,
-    /// The seats that have no member yet, as their agents say: there is nobody who could come back.
+    /// The seats whose agents report no member, so that there is no recovery to wait for.
     pub(crate) memberless: BTreeSet<u32>,
-    /// True if a pod that is ready sees a quorum.
+    /// Whether a ready pod reports a quorum.
     pub(crate) serves: bool,
     pub(crate) now: Timestamp,
-    /// Number of seats that are wanted.
+    /// The number of wanted seats.
     pub(crate) wanted: u32,
     pub(crate) members: &'a [MemberStatus],
-    /// Name of the leader's pod.
+    /// The name of the leader's pod.
     pub(crate) leader: Option<&'a str>,
-    /// The number of members that run elsewhere.
+    /// The number of old members of a migration.
     pub(crate) elsewhere: usize,
-    /// The number of those that every ready seat finds live.
+    /// The lowest number of live old members that a ready seat reports.
     pub(crate) elsewhere_live: usize,
-    /// The pods whose end may lose data.
+    /// The pods whose eviction may lose data.
     pub(crate) data: DataInPods,
-    /// True if a new pod could not start, for want of a certificate that nobody can make now.
+    /// Whether a new pod could not start, because it needs a certificate that cannot be issued now.
     pub(crate) without_certificates: bool,
-    /// True if a new pod could not start with the data of the one before.
+    /// Whether a new pod could not read the data of the pod that it replaces.
     pub(crate) unreadable: bool,
 }
 
 /// The pods that may hold the only copy of a member's data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DataInPods {
-    /// None: the data is on volumes that outlive pods, or no cluster was founded.
+    /// The data is on PVCs, or there is no etcd cluster: it was never bootstrapped, or was abandoned.
     None,
-    /// The founder's: nobody joins before the cluster has served.
+    /// Only the founder's, in this seat: no member joins before the cluster has served.
     Founder(u32),
-    /// Any.
+    /// Any pod may hold data.
     Any,
 }
 
@@ -89,7 +86,7 @@ impl DataInPods {
         let Some(founder) = founder(record, published.cluster_id) else {
             return Self::Any;
         };
-        // An etcd that never served has founded nothing yet, and its agent gives the claim back before the pod ends.
+        // An etcd that never served has bootstrapped nothing. Its agent releases the bootstrap claim before it exits.
         let pod = cluster.spec.names.pod(founder);
         let mut seats = published.seats.iter().filter(|seat| seat.name == pod);
         if seats.any(|seat| seat.reason == Reason::EtcdDoesNotStart.name()) {
@@ -108,49 +105,49 @@ impl DataInPods {
     }
 }
 
-/// The pods to replace.
+/// The state of the rollout, and its next step.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RolloutPlan {
     generation: Option<i64>,
     outdated: usize,
     /// The pod to evict now, if the StatefulSet needs no write.
     pub(crate) evict: Option<PodView>,
-    /// The reason why outdated pods of a healthy cluster are not evicted.
+    /// Why the outdated pods of a healthy cluster are not evicted.
     pub(crate) hold: Option<RolloutHold>,
 }
 
 /// A reason why an eviction would cost data or the quorum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RolloutHold {
-    /// The data is in the pods, and the others are no quorum from which an evicted one could get it back.
+    /// The storage is ephemeral, and the other members are no quorum from which an evicted one could recover its data.
     Ephemeral,
-    /// So many old members of a migration are not known to be live.
+    /// This many old members of a migration are not known to be live.
     OldMembersDown(usize),
     /// The old cluster of a migration has no quorum without this seat.
     TooFewVoters,
 }
 
 impl RolloutPlan {
-    /// Number of pods that wait to be replaced, beside the StatefulSet as it was applied.
+    /// The number of outdated pods; 0 if `applied`, the StatefulSet after the write, is of another generation.
     pub(crate) fn outdated(&self, applied: &StatefulSet) -> usize {
         if self.is_older_than(applied) { 0 } else { self.outdated }
     }
 
-    /// True if Kubernetes has yet to look at the StatefulSet, or has done so after the pods were read: they were judged by
-    /// what it was before this reconciliation wrote it.
+    /// Whether the state of the rollout is unknown: the StatefulSet controller has yet to observe `applied`, or the
+    /// pods were compared with the generation before the write.
     pub(crate) fn is_unseen(&self, applied: &StatefulSet) -> bool {
         let seen = applied.status.as_ref().and_then(|status| status.observed_generation);
         seen != applied.metadata.generation || self.is_older_than(applied)
     }
 
-    /// True if the pods were judged beside an earlier StatefulSet; one that was not there has no pods.
+    /// Whether the plan is based on an earlier generation than `applied`. A StatefulSet that did not exist had no pods.
     fn is_older_than(&self, applied: &StatefulSet) -> bool {
         self.generation.is_some() && self.generation != applied.metadata.generation
     }
 }
 
-/// Plans the roll-out. Nothing is evicted while sizing has a step to take; one that waits for pods to be ready may wait for the
-/// template that makes them so.
+/// Plans the rollout. Nothing is evicted during a scaling step, except [`SizeStep::AwaitReady`]: the pods that it waits
+/// for may need the new template to become ready.
 pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
     let may_evict = matches!(size.step, SizeStep::Keep | SizeStep::AwaitReady);
     RolloutPlan {
@@ -223,12 +220,12 @@ impl<'a> RolloutInput<'a> {
             .is_some_and(|revision| pod.revision.as_deref() != Some(revision))
     }
 
-    /// The pods that were made from another template.
+    /// The pods of wanted seats that were created from another template.
     fn outdated(&self) -> Vec<&'a PodView> {
         self.wanted_pods().filter(|pod| self.is_outdated(pod)).collect()
     }
 
-    /// The pod to replace now.
+    /// The pod to evict now: unready pods first, then from the highest seat down, and the leader last.
     fn next(&self) -> Option<&'a PodView> {
         if self.without_certificates {
             return None;
@@ -249,7 +246,8 @@ impl<'a> RolloutInput<'a> {
             .copied()
     }
 
-    /// The reason not to evict a ready pod, even if all are. With volumes, one or two members pause for a restart and lose nothing.
+    /// Why no ready pod may be evicted, even if all are ready. With PVCs, a cluster of one or two members is only
+    /// unavailable during the restart, and loses nothing.
     fn hold(&self) -> Option<RolloutHold> {
         let tolerates_one = self.wanted as usize + self.elsewhere >= 3;
         if self.elsewhere_live < self.elsewhere {
@@ -263,8 +261,8 @@ impl<'a> RolloutInput<'a> {
         }
     }
 
-    /// The pod to replace of those that are not ready. While the cluster serves, each has to come back before the next one goes:
-    /// Kubernetes may take several for dead that are not.
+    /// The unready pod to evict. While the cluster has a quorum, each replacement must be ready before the next
+    /// eviction, because Kubernetes may mark several healthy pods as unready.
     fn next_broken(&self, outdated: &[&'a PodView]) -> Option<&'a PodView> {
         let is_replaced = |seat: &u32| {
             let pod = self.pods.iter().find(|pod| pod.seat == *seat);
@@ -275,27 +273,28 @@ impl<'a> RolloutInput<'a> {
             return None;
         }
         let fails = |seat: u32| self.failing.contains(&seat);
-        // The new template may be why. It cannot make those worse that fail, too.
+        // The new template may be the cause, but it cannot harm old pods that fail too.
         let new_ones_fail = replaced.into_iter().any(fails);
         let is_gone = |pod: &PodView| {
             let lasts = pod.unready_since.map(|since| self.now.duration_since(since));
             let has_had_time = lasts.is_some_and(|lasts| lasts >= TIME_TO_COME_BACK);
             fails(pod.seat) || !new_ones_fail && (has_had_time || self.memberless.contains(&pod.seat))
         };
-        // Without its volume, a member that only seems to be down would be lost.
+        // With ephemeral storage, a member that only seems to be down would be lost.
         let may_go = |pod: &&&PodView| !pod.ready && !pod.terminating && is_gone(pod) && !self.may_hold_data(pod);
         outdated.iter().rev().find(may_go).copied()
     }
 
-    /// True if a member's data may end with the pod. While the members are known, that is so if one of them has its name:
-    /// a seat whose etcd never got to start has none. It may have its vote by now, whatever was published last.
+    /// Whether evicting the pod may lose a member's data. If the members are known, one must have the pod's name, or be
+    /// a voter without a name; a seat whose etcd never started has neither. A learner with the pod's name counts, since
+    /// it may have been promoted after the list was published.
     fn may_hold_data(&self, pod: &PodView) -> bool {
         let nameless = |member: &MemberStatus| member.name.is_empty() && member.role != Role::Learner;
         let of_pod = |member: &MemberStatus| member.name == pod.name || nameless(member);
         self.data.may_hold(pod) && (self.members.is_empty() || self.members.iter().any(of_pod))
     }
 
-    /// True if all wanted seats are voters and ready, and nobody joins or leaves.
+    /// Whether all wanted seats are ready voters, and no member is joining or leaving.
     fn whole(&self) -> bool {
         let ready: BTreeSet<u32> = self.pods.iter().filter(|pod| pod.ready).map(|pod| pod.seat).collect();
         let voters = self

@@ -1,17 +1,14 @@
-//! The next step towards a cluster's size.
+//! Decides the next scaling step, as a function of [`SizeInput`].
 //!
 //! ```text
-//!   size > replicas   grow at once: a new pod registers itself
-//!   size < replicas   announce ─▶ the unwanted seats leave while their pods
-//!                     live ─▶ published members show them gone ─▶ lower
-//!   size = 0          lower at once: nobody leaves, everything is kept
+//!   size > replicas   raise the replicas at once: each new pod adds its own member
+//!   size < replicas   announce the shrink ─▶ the unwanted seats remove their members while their pods still run
+//!                     ─▶ the published members confirm that ─▶ lower the replicas
+//!   size = 0          hibernate at once: the members and their data are kept
 //! ```
 //!
-//! Somebody who scales the StatefulSet directly is taken at their word: the
-//! new value becomes the cluster's size, unless that changed as well, or the
-//! spec says that it is put back.
-//!
-//! All of this is a function of [`SizeInput`]; nothing is read or written. No client.
+//! If the StatefulSet is scaled directly, its replicas become `spec.size`, unless `spec.size` has changed too or
+//! `spec.statefulSetScalePolicy` is `Revert`.
 
 use muster_api::Reason;
 use muster_api::bounds::MAX_SIZE;
@@ -23,7 +20,7 @@ use super::size_input::{SeatView, SetState, SizeInput};
 #[cfg(test)]
 mod tests;
 
-/// A step towards the size.
+/// A scaling step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SizeStep {
     Create,
@@ -31,22 +28,22 @@ pub(crate) enum SizeStep {
     Grow,
     /// Ask the unwanted seats to leave.
     AnnounceShrink,
-    /// Wait until the seats that stay are ready, and shrink afterwards.
+    /// Wait until the remaining seats are ready, before announcing the shrink.
     AwaitReady,
     /// Wait until the unwanted seats have left.
     AwaitMembers,
     /// Remove the pods of seats that have left.
     Lower,
-    /// Remove all pods, and keep everything else.
+    /// Remove all pods, and keep the members and their data.
     Hibernate,
-    /// Add the pods again after a hibernation.
+    /// Recreate the pods after a hibernation.
     Wake,
-    /// Add pods that the quorum needs.
+    /// Add the pods that are needed to regain the quorum.
     Rescue,
 }
 
 impl SizeStep {
-    /// The reason in Events and metrics. Conditions have their own for steps that last.
+    /// The reason in Events and metrics. Conditions have their own reasons for long-running steps.
     pub(crate) fn reason(self) -> Reason {
         match self {
             Self::Create => Reason::Creating,
@@ -67,16 +64,15 @@ impl SizeStep {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SizePlan {
     pub(crate) step: SizeStep,
-    /// A size that somebody gave the StatefulSet and that becomes the
-    /// EtcdCluster's.
+    /// The replicas of a directly scaled StatefulSet, to be written to `spec.size`.
     pub(crate) adopt: Option<u32>,
     /// The size in effect: the EtcdCluster's, or the adopted one.
     pub(crate) size: u32,
     /// The replicas to write.
     pub(crate) replicas: u32,
-    /// The shrink to announce, or none.
+    /// The shrink to announce in the StatefulSet's annotation.
     pub(crate) shrink: Option<Shrink>,
-    /// The cause of the step, in one sentence.
+    /// The message that explains the step.
     pub(crate) why: String,
 }
 
@@ -122,12 +118,10 @@ pub(crate) fn plan(input: &SizeInput) -> SizePlan {
     }
 }
 
-/// Pods that a StatefulSet left behind are taken over first, and leave in the
-/// proper order if there are too many of them.
+/// Plans a new StatefulSet. It first adopts all orphaned pods; any surplus then leaves in a normal shrink.
 fn create(input: &SizeInput) -> SizePlan {
     let size = input.size;
-    // Without a StatefulSet nothing but its labels makes a pod one of the cluster's: a large number in its name is no
-    // number of pods.
+    // Without a StatefulSet only labels tie a pod to the cluster, so an ordinal beyond the maximum size is ignored.
     let seats = input.pods.range(..MAX_SIZE as u32);
     let taken_over = seats.last().map_or(0, |seat| seat + 1);
     let replicas = if size == 0 { 0 } else { size.max(taken_over) };
@@ -146,12 +140,12 @@ fn create(input: &SizeInput) -> SizePlan {
     }
 }
 
-/// The size that somebody gave the StatefulSet, if it counts.
+/// The replicas of a directly scaled StatefulSet, if they may become `spec.size`.
 fn adopted(input: &SizeInput, set: SetState) -> Option<u32> {
     let applied = set.applied?;
     let scaled = set.replicas != applied.replicas;
     let resized = input.size != applied.size && !input.adopted;
-    // The members elsewhere count on the seats.
+    // The old members of a migration need the seats for their quorum.
     let ends_all = input.moving && set.replicas == 0;
     (scaled && !resized && !ends_all && set.replicas <= MAX_SIZE as u32).then_some(set.replicas)
 }
@@ -198,16 +192,16 @@ impl Sizing<'_> {
         self.shrink()
     }
 
-    /// The number of voters that a surviving seat knows, if the pods there are
-    /// cannot be a quorum of them, and the number of pods that can.
+    /// If the replicas are too few for a quorum: the number of voters that a surviving seat reports, and the replicas
+    /// that a quorum of them needs.
     fn stranded(&self) -> Option<(u32, u32)> {
         let replicas = self.set.replicas;
         let seats = &self.input.seats;
-        // No pod can take the place of a member elsewhere.
+        // No pod can replace an old member of a migration.
         if self.input.moving {
             return None;
         }
-        // A member that is cut off from the others may take what it knows for what there is.
+        // A partitioned member may have a stale member list, so one ready seat with a quorum overrules it.
         let served = |(seat, view): (&u32, &SeatView)| view.quorum == Quorum::Ok && self.input.ready.contains(seat);
         if seats.iter().any(served) {
             return None;
@@ -235,7 +229,7 @@ impl Sizing<'_> {
         if announced.is_some() && announced == shrink {
             let leaving: Vec<u32> = self.input.members.range(size..).copied().collect();
             if self.input.members.is_empty() {
-                // As of a StatefulSet that was just taken over.
+                // For example, the StatefulSet was just taken over.
                 let why = "Pods stay until the cluster's members are published.";
                 return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
             }
@@ -246,7 +240,7 @@ impl Sizing<'_> {
             let why = format!("{} before the pods end.", must_leave(&leaving));
             return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
         }
-        // Fewer seats leave than was announced: that needs no waiting.
+        // Reducing an announced shrink needs no wait.
         let spared = announced.is_some_and(|announced| announced.to() < size);
         let unready: Vec<u32> = (0..size).filter(|seat| !self.is_sound(*seat)).collect();
         if !spared && !unready.is_empty() {
@@ -267,7 +261,7 @@ impl Sizing<'_> {
         SizeDecision::new(SizeStep::AnnounceShrink, replicas, why).with_shrink(shrink)
     }
 
-    /// True if the seat is ready and does not report a lost quorum: Kubernetes learns of that later.
+    /// Whether the seat is ready and reports no lost quorum. Pod readiness lags behind that report.
     fn is_sound(&self, seat: u32) -> bool {
         let lost = self
             .input

@@ -1,4 +1,4 @@
-//! The input of sizing, gathered from what was read. No client.
+//! Gathers the input of the scaling decision from the observed objects.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,20 +14,20 @@ use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::k8s::{managed_fields, ownership};
 
-/// The facts that sizing depends on.
+/// The facts that scaling depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SizeInput {
-    /// The size that the EtcdCluster asks for.
+    /// `spec.size`, capped at the last applied size while a downgrade keeps members from joining.
     pub(crate) size: u32,
-    /// True if the operator has written the size itself, and the StatefulSet does not say so yet: nobody has changed it.
+    /// Whether the operator still is a field manager of `spec.size`: it has adopted the size, and the StatefulSet may
+    /// not record that yet. Such a size does not count as a change by the user.
     pub(crate) adopted: bool,
-    /// True if replicas that somebody else set never become the size.
+    /// Whether direct scaling of the StatefulSet is reverted instead of adopted.
     pub(crate) reverts: bool,
-    /// The StatefulSet, if there is one.
     pub(crate) set: Option<SetState>,
-    /// True if some members run elsewhere.
+    /// Whether a migration is in progress.
     pub(crate) moving: bool,
-    /// True if the etcd cluster may exist already.
+    /// Whether the etcd cluster may exist already.
     pub(crate) formed: bool,
     /// The seats of the published members.
     pub(crate) members: BTreeSet<u32>,
@@ -37,21 +37,21 @@ pub(crate) struct SizeInput {
     pub(crate) seats: BTreeMap<u32, SeatView>,
     /// The seats whose pods exist.
     pub(crate) pods: BTreeSet<u32>,
-    /// The seats whose pods are ready and are not being deleted.
+    /// The seats whose pods are ready and not terminating.
     pub(crate) ready: BTreeSet<u32>,
 }
 
-/// A StatefulSet, as far as its size is concerned.
+/// The scaling state of a StatefulSet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SetState {
     pub(crate) replicas: u32,
-    /// The values that the operator wrote last; none if the annotations are absent.
+    /// `None` if the annotations are missing or invalid, or the EtcdCluster is not the StatefulSet's controller.
     pub(crate) applied: Option<AppliedSize>,
-    /// The shrink that is announced on it.
+    /// The announced shrink, if it is still valid.
     pub(crate) shrink: Option<Shrink>,
 }
 
-/// The values that the operator wrote last.
+/// The values that the operator wrote last, from the StatefulSet's annotations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AppliedSize {
     pub(crate) replicas: u32,
@@ -63,11 +63,11 @@ pub(crate) struct AppliedSize {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SeatView {
     pub(crate) quorum: Quorum,
-    /// Number of voters in the member list that the seat read last.
+    /// The number of voters in the member list that the agent read last.
     pub(crate) voters: u32,
 }
 
-/// Gathers the input of sizing.
+/// Gathers the input of the scaling decision.
 pub(crate) fn size_input(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
@@ -100,7 +100,7 @@ pub(crate) fn size_input(
         formed: may_be_formed(observed.record.as_ref(), published.cluster_id),
         members: member_seats(names, &published.members),
         voters: voter_seats(names, &published.members),
-        // An entry without its pod is of the past.
+        // An entry without a pod is stale.
         seats: seats.filter(|(seat, _)| pods.contains(seat)).collect(),
         ready: observed
             .pods
@@ -112,7 +112,7 @@ pub(crate) fn size_input(
     }
 }
 
-/// The seats of members.
+/// The seats of the members, according to their peer URLs.
 pub(crate) fn member_seats(names: &Names, members: &[MemberStatus]) -> BTreeSet<u32> {
     members
         .iter()
@@ -127,8 +127,8 @@ fn voter_seats(names: &Names, members: &[MemberStatus]) -> BTreeSet<u32> {
         .collect()
 }
 
-/// The size of a StatefulSet. What was applied for an earlier EtcdCluster says nothing about this one: the size of a new
-/// EtcdCluster counts.
+/// Reads the scaling state. Values that were applied for an earlier EtcdCluster are ignored, so that the size of a new
+/// EtcdCluster wins.
 fn set_state(set: &StatefulSet, owner_uid: &str) -> SetState {
     let number = |key: &str| set.annotations().get(key).and_then(|text| text.parse().ok());
     let owned = ownership::controller(&set.metadata).is_some_and(|owner| owner.uid == owner_uid);

@@ -1,9 +1,8 @@
-//! The StatefulSet and the volume claims that are there before the cluster is: what it goes on with, and what it
-//! refuses or waits for. No client.
+//! Decides whether the cluster can use an existing StatefulSet, and whether it has to wait for old PVCs to be deleted.
 //!
-//! A StatefulSet without owner was left by `kubectl delete etcdcluster --cascade=orphan`, or is of a plain manifest. It
-//! is taken over as it is if its name, its labels and its birth record say that it is the cluster's. What Kubernetes
-//! never changes of a StatefulSet must fit, and is looked at before anything is written.
+//! A StatefulSet without an owner was left by `kubectl delete etcdcluster --cascade=orphan`, or comes from a plain
+//! manifest. The operator takes it over as it is if its name, its labels and the birth record show that it belongs to
+//! the cluster. Its immutable fields must match the spec, which is checked before anything is written.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -14,10 +13,10 @@ use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::spec::{PvcPlan, ValidSpec};
 use crate::k8s::ownership::{self, Blocked};
 
-/// Refuses the StatefulSet of somebody else, and waits for volume claims of an earlier cluster to go.
+/// Checks the StatefulSet or, without one, that no PVC of an earlier cluster is about to be deleted.
 ///
 /// # Errors
-/// The StatefulSet is not the cluster's or does not fit its spec, or something is still being deleted.
+/// The StatefulSet belongs to something else or does not fit the spec, or an object is still being deleted.
 pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(), Blocked> {
     if let Some(set) = &observed.set {
         ownership::check("StatefulSet", &set.metadata, cluster.identity())?;
@@ -36,7 +35,7 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(
     }
 }
 
-/// The cause why a StatefulSet cannot be the cluster's, with the way out.
+/// Why the cluster cannot use the StatefulSet, and the remedy.
 fn problem(
     set: &StatefulSet,
     record: Option<&ConfigMap>,
@@ -85,7 +84,7 @@ fn problem(
     })
 }
 
-/// The field `spec.storage` that asks for such claims.
+/// The `spec.storage` settings that match `pvc`, for a message.
 fn storage(pvc: Option<&PvcPlan>) -> String {
     match pvc {
         None => "spec.storage.ephemeral: {}".to_owned(),
@@ -126,7 +125,7 @@ mod tests {
         }
     }
 
-    /// The cluster as the EtcdCluster `new` asks for it.
+    /// The desired state of the EtcdCluster with the UID `new`.
     fn cluster(change: impl FnOnce(&mut EtcdClusterSpec)) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);
         change(&mut spec);

@@ -1,4 +1,4 @@
-//! The checks of what a spec adds to Kubernetes' objects. No client.
+//! Validates the labels and pod settings that a spec adds to the objects which the operator builds.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -16,10 +16,10 @@ const OF_KUBERNETES: [&str; 3] = [
     "apps.kubernetes.io/pod-index",
 ];
 
-/// Refuses what belongs to Muster or to Kubernetes.
+/// Rejects labels and pod settings that Muster or Kubernetes manages.
 ///
 /// # Errors
-/// The first field that cannot be set so.
+/// The first field that sets one.
 pub(super) fn check(spec: &EtcdClusterSpec) -> Result<(), Invalid> {
     let service = spec.service.as_ref().map(|service| &service.metadata);
     let account = spec.service_account.as_ref().map(|account| &account.metadata);
@@ -69,7 +69,7 @@ fn settings(pod: &PodSettings) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// etcd takes its settings from variables, too: they would pass by the checks of its options.
+/// Checks the overrides for the etcd container. `ETCD_*` variables would bypass the validation of `spec.etcdOptions`.
 fn etcd(container: &Container) -> Result<(), Invalid> {
     let variables = container.env.iter().flatten();
     let mut settings = variables.filter(|variable| variable.name.starts_with("ETCD_"));
@@ -79,7 +79,7 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
             variable.name
         )));
     }
-    // A mount in the same place would take the place of the seat's volume: etcd would write into the pod.
+    // Such a mount would hide the seat's volume, and etcd would write into the pod.
     let mut folders = container.volume_mounts.iter().flatten().map(|mount| &mount.mount_path);
     if let Some(folder) = folders.find(|folder| is_own(folder)) {
         return Err(Invalid::Owned(format!(
@@ -101,7 +101,7 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// True of Muster's folders and those in them, however they are written.
+/// Whether the path, once normalized, is one of Muster's directories or inside one.
 fn is_own(folder: &str) -> bool {
     let mut plain = PathBuf::new();
     for part in Path::new(folder).components() {

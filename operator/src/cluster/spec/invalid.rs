@@ -1,4 +1,4 @@
-//! Reasons for which a spec cannot be built, in sentences for the person who wrote it.
+//! The reasons for which a spec is rejected. The messages are shown to the user in the status.
 
 use std::fmt;
 
@@ -11,21 +11,20 @@ use muster_api::version::{Version, VersionError};
 use muster_api::window::WindowError;
 use muster_api::workload::VERSION;
 
-/// A reason why a spec cannot be built.
+/// Why a spec is invalid, or cannot be applied to the existing data.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Invalid {
-    /// The name does not allow for valid pods and Services.
+    /// The name would give invalid pod or Service names.
     #[error(
         "the name {0:?} cannot be used: at most {MAX_NAME_LENGTH} lower-case letters, digits and hyphens, beginning with a letter, ending with a letter or digit"
     )]
     Name(String),
-    /// The size is out of range.
     #[error("size {0} is not between 0 and {MAX_SIZE}")]
     Size(i32),
-    /// The version is not usable.
+    /// The version is malformed or unsupported, or cannot follow that of the pod template.
     #[error(transparent)]
     Version(#[from] VersionError),
-    /// The version cannot open, or must not take over, the data that there is.
+    /// The version cannot follow the one that wrote the data.
     #[error(
         "the field spec.version does not fit the cluster's data, which etcd {written} wrote: {error}. Set spec.version to {written} or to a version that may follow it"
     )]
@@ -34,32 +33,32 @@ pub(crate) enum Invalid {
         written: Version,
         error: VersionError,
     },
-    /// Members would find entries in their logs that the version cannot read.
+    /// The version cannot read etcd 3.5 entries, which the logs of the listed pods may still contain.
     #[error(
         "etcd {0} cannot read what etcd 3.5 wrote, and would end for good: the logs of {1} may still have that. While all members run 3.6, agents of this release renew them within minutes, and the upgrade begins then. A cluster that does not run needs spec.version 3.6 for that first"
     )]
     OldLogs(Version, String),
-    /// A minor upgrade waits for its backup: the version, and what it waits for.
+    /// A minor upgrade waits for its backup. Holds the target version and the condition that it waits for.
     #[error("the change to etcd {0} begins when {1}")]
     Unsaved(Version, String),
-    /// The birth record names no version that can be read, and nothing runs that would tell.
+    /// The version in the birth record cannot be parsed, and there is no StatefulSet to take it from.
     #[error(
         "the key version of ConfigMap {name} is {text:?}, which is no version: correct it to the etcd version that wrote the cluster's data"
     )]
     Recorded {
-        /// The ConfigMap.
+        /// The name of the birth record.
         name: String,
         text: String,
     },
-    /// Nothing says which version the pods of a StatefulSet run that is to be taken over.
+    /// The etcd version of an ownerless StatefulSet is unknown, so the operator cannot take it over.
     #[error(
         "nothing says which etcd version the image of StatefulSet {0} holds, and it is not taken over without: kubectl annotate statefulset {0} {VERSION}=VERSION"
     )]
     Silent(String),
-    /// An option is not usable.
+    /// An entry of `spec.etcdOptions` is invalid.
     #[error(transparent)]
     Option(#[from] OptionError),
-    /// The image is of another version than the one that the rules for upgrades are applied to.
+    /// The image's tag names another version than the one that the upgrade rules were checked against.
     #[error(
         "spec.image is etcd {tagged}, and the cluster's version is {version}: set spec.version to {tagged} as well"
     )]
@@ -68,52 +67,53 @@ pub(crate) enum Invalid {
         tagged: Version,
         version: Version,
     },
-    /// The times for defragmentation cannot be used.
+    /// The defragmentation window is invalid.
     #[error("the field spec.defragmentation.window.{0}")]
     Window(WindowError),
-    /// Both image and repository are set.
+    /// Both `image` and `repository` are set.
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,
-    /// Ephemeral storage with a volume claim.
+    /// Ephemeral storage is combined with PVC settings.
     #[error("ephemeral storage has no volume claim: remove storage.size and storage.storageClassName")]
     TwoStorages,
-    /// A label that is not the user's to set, and the field that sets it.
+    /// A label is reserved for Muster or Kubernetes. Holds the field that sets it, and its key.
     #[error("spec.{0} cannot set the label {1:?}: it belongs to Muster or to Kubernetes")]
     Label(&'static str, String),
-    /// A part of the pods that is not the user's to set.
+    /// `spec.podTemplate` sets a part of the pod that Muster manages.
     #[error("spec.podTemplate: {0}")]
     Owned(String),
-    /// A source that no NetworkPolicy can have: its place in `spec.network`, and the problem.
+    /// A NetworkPolicy peer is invalid. Holds its path under `spec.network`, and the problem.
     #[error("spec.network.{0}: {1}")]
     Source(String, String),
-    /// Members that speak plain text and members with TLS do not reach each other.
+    /// The transport does not match an endpoint of the cluster to migrate from. Holds the endpoint, and the remedy.
     #[error("spec.tls does not fit {0} in spec.bootstrap.join.endpoints: {1}")]
     Elsewhere(String, &'static str),
-    /// The members elsewhere would lose their quorum.
+    /// Size 0 during a migration would cost the old members their quorum.
     #[error(
         "size 0 would end all seats at once, and the members at spec.bootstrap.join.endpoints count on them for their quorum: scale to 1, or set spec.bootstrap.join.retire first"
     )]
     Counted,
-    /// A seat above its quota would stop all writes in the old cluster.
+    /// The quota is lowered during a migration. A seat that exceeds it would stop all writes in the old cluster.
     #[error(
         "spec.etcdOptions lowers --quota-backend-bytes during a migration, which could make the old cluster refuse all writes: keep the value until the old members have left"
     )]
     QuotaLowered,
-    /// The seats would be members of somebody else's cluster, and nobody would know.
+    /// The birth record shows a migration that the spec omits or gives other endpoints for. The seats would remain
+    /// members of the other cluster unnoticed.
     #[error(
         "the ConfigMap {0} says that the seats are members of an etcd cluster that runs elsewhere: set spec.bootstrap.join as it was. docs/moving-in.md says how the seats leave that cluster again"
     )]
     Joined(String),
-    /// A value of `spec.tls` cannot be used.
+    /// A value of `spec.tls` is invalid.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The members are reached in other ways than the spec says, and there is a step in between.
+    /// The spec skips a step of the switch to or from TLS.
     #[error("{0}")]
     Transport(TransportSkip),
-    /// Nothing says how the members of the data are reached.
+    /// The spec omits `tls`, and the transport of the existing members is unknown.
     #[error("{0}")]
     UnknownTransport(UnknownTransport),
-    /// etcd knows agents by their certificates.
+    /// Authentication is enabled without mandatory TLS. etcd identifies agents by their client certificates.
     #[error(
         "spec.auth.enabled needs TLS for all clients: set it to false, or set spec.tls to a mode other than Disabled and without plaintextClients"
     )]
@@ -123,7 +123,7 @@ pub(crate) enum Invalid {
     Unstored,
 }
 
-/// A spec without `tls` for data of which nothing says whether its members use it.
+/// The spec omits `tls`, and nothing shows whether the members of the existing data use TLS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct UnknownTransport;
 
@@ -135,9 +135,10 @@ impl fmt::Display for UnknownTransport {
     }
 }
 
-/// A spec that asks for two steps at once, or for one that needs pods.
+/// The spec asks for two steps of a TLS switch at once, or turns TLS off while there is no pod template to switch from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TransportSkip {
+    /// The present transport.
     pub(crate) from: Transport,
 }
 

@@ -100,29 +100,29 @@ pub(crate) struct PodOptions {
     /// Resources of the agent container, if they are not the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) agent_resources: Option<ResourceRequirements>,
-    /// Level of the agent's log, if it is not the default.
+    /// The agent's log level, if it is not the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) agent_log: Option<LogLevel>,
-    /// DNS domain of the Kubernetes cluster, if the pods are not to find it out.
+    /// The DNS domain of the Kubernetes cluster; `None` if the pods detect it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) domain: Option<String>,
     pub(crate) settings: PodSettings,
     pub(crate) metadata: AddedMetadata,
-    /// Storage in the pod itself.
+    /// Ephemeral storage, in place of a PVC.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) ephemeral: Option<Ephemeral>,
 }
 
-/// A seat's volume claim.
+/// The size and StorageClass of each seat's PVC.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PvcPlan {
     pub(crate) size: String,
-    /// The storage class, if not the default.
+    /// `None` for the default StorageClass.
     pub(crate) class: Option<String>,
 }
 
 impl PvcPlan {
-    /// True if volumes like these can become those of the other: they grow, and do not shrink.
+    /// Whether such PVCs can be expanded to match `other`: the StorageClass is the same, and the size is no smaller.
     pub(crate) fn can_become(&self, other: &Self) -> bool {
         let both = quantity(&self.size).zip(quantity(&other.size));
         self.class == other.class && (self.size == other.size || both.is_some_and(|(size, other)| size <= other))
@@ -199,14 +199,14 @@ fn version_of(spec: &EtcdClusterSpec) -> Result<Version, VersionError> {
     Version::supported(version)
 }
 
-/// Returns the settings for defragmentation that are in effect.
+/// The defragmentation settings in effect.
 fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
     let settings = spec.defragmentation.clone().unwrap_or_default();
     if let Some(window) = &settings.window {
         window.check().map_err(Invalid::Window)?;
     }
     Ok(match &spec.storage.ephemeral {
-        // The copy counts against the limits of the pod, and one that is evicted for it loses its data.
+        // The copy of the database would count against the pod's limits, and an evicted pod loses its data.
         Some(_) => Defragmentation::MANUAL,
         None => settings,
     })

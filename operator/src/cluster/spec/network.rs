@@ -1,7 +1,7 @@
-//! The checks of the sources that a spec lets in. No client.
+//! Validates the NetworkPolicy peers in `spec.network`.
 //!
-//! The API server checks a NetworkPolicy, not the EtcdCluster that it is made
-//! from: its answer would name a field that nobody wrote.
+//! The API server validates only the generated NetworkPolicy, so its error would name a field that the user never
+//! wrote.
 
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
@@ -10,10 +10,10 @@ use muster_api::network::Network;
 
 use super::Invalid;
 
-/// Refuses sources of which Kubernetes would make no NetworkPolicy.
+/// Rejects peers that the API server would reject in a NetworkPolicy.
 ///
 /// # Errors
-/// The first field that cannot be set so.
+/// The first invalid field.
 pub(super) fn check(network: &Network) -> Result<(), Invalid> {
     for (field, sources) in [
         ("clientsFrom", &network.clients_from),
@@ -27,7 +27,7 @@ pub(super) fn check(network: &Network) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// The place in a source, and what is wrong there.
+/// A field path relative to the peer, and the problem with that field.
 type Fault = (String, String);
 
 fn fault(place: impl Into<String>, problem: impl Into<String>) -> Fault {
@@ -97,7 +97,7 @@ fn expression(expression: &LabelSelectorRequirement) -> Result<(), String> {
     }
 }
 
-/// Checks the key of a label: a name, after the domain of its owner if it has one.
+/// Checks a label key: a name with an optional DNS prefix.
 fn key(key: &str) -> Result<(), String> {
     let (domain, name) = key
         .split_once('/')
@@ -121,7 +121,7 @@ fn value(value: &str) -> Result<(), String> {
     Err(format!("{value:?} is no value of a label: {NAME}"))
 }
 
-/// The rule of [`is_name`], in words.
+/// The rule of [`is_name`], for error messages.
 const NAME: &str = "at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
 
 fn is_name(text: &str) -> bool {

@@ -1,4 +1,4 @@
-//! Specs that are accepted, and specs that are refused.
+//! Tests of which specs are accepted and which are rejected.
 
 use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
 use muster_api::auth::Auth;
@@ -244,8 +244,7 @@ fn the_fingerprint_follows_what_pods_are_made_from_and_nothing_else() {
     );
 }
 
-/// Clusters that exist carry this value: if it changes, an upgrade of the
-/// operator restarts their pods.
+/// Existing clusters store this value. If it changes, an upgrade of the operator restarts their pods.
 #[test]
 fn the_fingerprint_of_a_plain_cluster_never_changes() {
     let valid = check(|spec| spec.version = Some("3.5.21".into())).unwrap();

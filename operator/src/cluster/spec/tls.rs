@@ -1,4 +1,4 @@
-//! Checks of `spec.tls` and `spec.auth`. No client.
+//! Validates `spec.tls` and `spec.auth`.
 
 use kube::ResourceExt;
 use muster_api::EtcdClusterSpec;
@@ -10,10 +10,10 @@ use muster_api::transport::Transport;
 use super::Invalid;
 use crate::pki::settings::{CertificateMaker, TlsPlan};
 
-/// Checks the wish for authentication.
+/// Returns `spec.auth.enabled`, if it is set.
 ///
 /// # Errors
-/// Some clients and agents would have no certificate.
+/// Authentication is enabled without mandatory TLS, so some clients and agents would have no certificate.
 pub(super) fn auth(spec: &EtcdClusterSpec, transport: Transport) -> Result<Option<bool>, Invalid> {
     match spec.auth.as_ref().map(|auth| auth.enabled) {
         Some(true) if transport != Transport::Tls => Err(Invalid::Auth),
@@ -21,10 +21,10 @@ pub(super) fn auth(spec: &EtcdClusterSpec, transport: Transport) -> Result<Optio
     }
 }
 
-/// Plans the certificates; none if all traffic is plain text.
+/// The certificate settings; `None` if TLS is disabled.
 ///
 /// # Errors
-/// A value cannot be used.
+/// A value is invalid or missing, or `secretNames` names a Secret that Muster manages.
 pub(super) fn plan(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Option<TlsPlan>, TlsError> {
     let Some(tls) = &spec.tls else { return Ok(None) };
     let maker = match tls.mode {

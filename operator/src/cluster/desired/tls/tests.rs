@@ -1,4 +1,4 @@
-//! Clusters that are switched while pods are replaced, end together, and lose their StatefulSet.
+//! Simulates TLS switches during which pods are replaced, all pods terminate at once, and the StatefulSet is deleted.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSetStatus};
 use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
@@ -80,7 +80,7 @@ fn noted() -> CertificateState {
     text.parse().unwrap()
 }
 
-/// The pods of a kind, as the operator makes them.
+/// The pod template that the operator builds for a transport.
 fn template(kind: Transport) -> Template {
     let mut valid = cluster(kind);
     valid.trust = kind.has_tls().then(|| "authorities".into());
@@ -100,7 +100,7 @@ struct World {
     wanted: Transport,
     template: Transport,
     set_exists: bool,
-    /// Counts templates: pods of an earlier one are outdated.
+    /// The revision of the template. Pods of an earlier one are outdated.
     revision: u32,
     pods: [(Transport, u32); 3],
     urls: [PeerListener; 3],
@@ -226,7 +226,7 @@ impl World {
         }
     }
 
-    /// The agent's part, as `note_own_url` in its crate has it.
+    /// Simulates `note_own_url` of the agent.
     fn change_url(&mut self, seat: usize) {
         let (kind, _) = self.pods[seat];
         let named = self.listener.as_ref().and_then(|text| text.parse().ok());
@@ -234,7 +234,7 @@ impl World {
         self.urls[seat] = named.unwrap_or(self.urls[seat]);
     }
 
-    /// A list that was read after the question.
+    /// Publishes a member list that was read after the operator's confirmation request.
     fn publish(&mut self) {
         self.published = self.urls;
         self.confirmed = self.question.clone().or(self.confirmed.take());
@@ -255,7 +255,7 @@ impl World {
         }
     }
 
-    /// Everybody does their part until nothing changes.
+    /// Runs the operator, the rollout and the agents for enough rounds to converge.
     fn go_on(&mut self) {
         for _ in 0..8 {
             self.reconcile(false);
@@ -265,7 +265,7 @@ impl World {
         }
     }
 
-    /// True if each member reaches each other.
+    /// Whether every member can reach every other.
     fn is_whole(&self) -> bool {
         let listens = |(pod, url): (&(Transport, u32), &PeerListener)| pod.0.listeners().contains(url);
         let all_have_certificates = self.pods.iter().all(|(kind, _)| kind.has_tls());
@@ -335,7 +335,7 @@ fn a_cluster_that_is_about_to_be_founded_keeps_the_kind_of_its_pods() {
     assert_eq!(reached(None), Ok(Some(Tls::default())));
 }
 
-/// Somebody has written it into the annotation.
+/// The annotation was edited by hand.
 #[test]
 fn a_listener_that_no_pod_has_is_no_move_to_wait_for() {
     for (kind, listener) in [
@@ -353,7 +353,7 @@ fn a_listener_that_no_pod_has_is_no_move_to_wait_for() {
     }
 }
 
-/// Agents without a certificate would be nobody to etcd.
+/// etcd could not identify agents that have no certificate.
 #[test]
 fn tls_stays_until_authentication_is_known_to_be_off() {
     let (observed, published) = World::at_rest(Transport::Both).observed();
@@ -371,7 +371,7 @@ fn tls_stays_until_authentication_is_known_to_be_off() {
     };
     for (known, next) in [(None, "an agent is to say"), (Some(on), "set spec.auth")] {
         let (wish, waits) = wanted(known);
-        // Whoever has turned it on has reasons.
+        // The operator does not disable authentication that a user has enabled.
         assert!(wish == AuthWish::Tell && waits.contains(next), "{waits}");
     }
     assert!(!wanted(published.auth.clone()).1.contains("authentication"));
@@ -399,7 +399,7 @@ proptest! {
     ) {
         let mut world = World::at_rest(KINDS[kind]);
         steps.into_iter().for_each(|step| world.step(step));
-        // The way that leads on from everywhere. Without a StatefulSet it begins with what the members are.
+        // This sequence is valid from every state. Without a StatefulSet it starts with the recorded transport.
         let first = if world.set_exists { world.wanted } else { world.recorded };
         for wanted in [first, Transport::Both, KINDS[kind]] {
             world.wanted = wanted;

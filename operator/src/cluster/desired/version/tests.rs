@@ -1,4 +1,4 @@
-//! The version of the data: with a StatefulSet, and after it is gone.
+//! Tests of the data's version, with a StatefulSet and after its deletion.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -20,7 +20,7 @@ use crate::cluster::plan::rollout::tests::voters;
 mod downgrade;
 mod migration;
 
-/// A cluster of three with pods of `version`, all of them ready, whose agents say the same.
+/// A cluster of three ready pods of `version`, whose agents report that version.
 struct Case {
     observed: ObservedCluster,
     published: EtcdClusterStatus,
@@ -107,7 +107,7 @@ fn running(version: &str) -> Case {
 }
 
 impl Case {
-    /// The EtcdCluster was deleted and made again: of all this, only the record is left.
+    /// The EtcdCluster was deleted and recreated, and only the birth record is left.
     fn made_again(mut self) -> Self {
         self.published = EtcdClusterStatus::default();
         self.observed.set = None;
@@ -243,7 +243,7 @@ fn a_version_that_only_some_pods_run_has_not_taken_the_data_over() {
     let case = running("3.5.30").reports(0, Some("3.5.21"));
     let case = case.records(Some("3.5.21"));
     assert_eq!(case.noted(), None);
-    // The next step waits for this one, which goes on.
+    // The next upgrade waits for the present one, which continues.
     assert_eq!(case.validated(Some("3.6.16")), Ok(v("3.5.30")));
     let next = case.next_version("3.6.16").unwrap();
     assert!(next.contains("to 3.6.16 begins when all members run 3.5.30"), "{next}");
@@ -277,7 +277,7 @@ fn etcd_3_7_waits_until_no_log_has_entries_of_3_5() {
     case.published.seats[2].log_version = None;
     case.published.members = voters(2);
     assert_eq!(case.validated(to), Ok(v("3.7.3")));
-    // Nobody is there to say it.
+    // No agent is running that could report the logs.
     assert!(matches!(
         running("3.6.16").made_again().validated(to),
         Err(Invalid::OldLogs(..))
@@ -332,10 +332,10 @@ fn an_image_of_another_version_is_told_and_can_be_corrected() {
         assert!(sentence.contains(part), "{sentence}");
     }
     assert_eq!(case.noted(), Some(v("3.6.16")));
-    // The image changes: with it, the version has to be true.
+    // When the image changes, `spec.version` has to be correct.
     assert!(case.validated(Some("3.5.21")).is_err());
     assert_eq!(case.validated(Some("3.6.16")), Ok(v("3.6.16")));
-    // Nothing of etcd changes.
+    // The image stays the same.
     let set = case.observed.set.as_mut().unwrap().spec.as_mut().unwrap();
     set.template.spec.as_mut().unwrap().containers[0].image = Some("mirror/etcd:new".into());
     assert_eq!(case.validated(Some("3.5.21")), Ok(v("3.5.21")));
@@ -352,7 +352,7 @@ fn an_image_with_a_version_in_its_tag_is_held_to_the_rules_for_upgrades() {
     assert!(refused.contains("set spec.version to 3.6.16"), "{refused}");
     assert_eq!(with("mirror/etcd:v3.6.16").validated(Some("3.6.16")), Ok(v("3.6.16")));
     assert_eq!(with("mirror/etcd:v3.5.30").validated(None), Ok(v("3.5.30")));
-    // Numbers of somebody's own say nothing, and what runs already is only told of.
+    // A tag that is no etcd version is ignored, and a mismatch of an image that is already in use is only reported.
     assert_eq!(with("mirror/etcd:2026.1.15").validated(None), Ok(v("3.5.30")));
     let mut runs = with("mirror/etcd:v3.6.16");
     let set = runs.observed.set.as_mut().unwrap().spec.as_mut().unwrap();

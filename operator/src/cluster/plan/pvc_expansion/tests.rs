@@ -1,4 +1,4 @@
-//! The order in which volumes grow, and what is said of it.
+//! Tests of the order in which PVCs are expanded, and of the status messages.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ fn steady(size: u32) -> SizePlan {
     }
 }
 
-/// Three ready members whose StatefulSet makes volumes of 1 GiB, and that are to have `size`.
+/// Three ready members whose StatefulSet creates PVCs of 1 GiB, and whose spec asks for `size`.
 struct Case {
     cluster: DesiredCluster,
     observed: ObservedCluster,
@@ -90,7 +90,7 @@ impl Case {
         plan(&self.cluster, &self.observed, &self.published, &self.size)
     }
 
-    /// The claim that is asked for more, and what is told.
+    /// The PVC to expand, and the reason in the status.
     fn asks(&self) -> (Option<String>, Option<Reason>) {
         let plan = self.plan();
         (plan.ask.map(|ask| ask.pvc), plan.small.map(|small| small.reason))
@@ -101,7 +101,7 @@ impl Case {
     }
 }
 
-/// A volume by the GiB that it has, and that its claim asks for.
+/// A volume with this capacity and this request, in GiB.
 fn volume(has: f64, asked: f64) -> VolumeView {
     VolumeView {
         asked: asked * GIB,
@@ -119,7 +119,7 @@ fn volumes_of_the_right_size_are_not_even_looked_at() {
         pvc.noted_size = Some(2.0 * GIB);
     }
     assert_eq!(case.plan(), ExpansionPlan::default());
-    // A StatefulSet that was made again says nothing about older claims.
+    // The template of a recreated StatefulSet says nothing about older PVCs.
     let mut case = Case::new("1Gi");
     case.observed.pvcs[1].created = at(9);
     assert!(case.plan().is_open);
@@ -187,7 +187,7 @@ fn a_growth_that_fails_is_told_in_the_words_of_who_tried_and_stops_the_others() 
         "{}",
         small.message
     );
-    // A smaller wish may work.
+    // A smaller request may succeed.
     case.cluster.spec.pvc.as_mut().unwrap().size = "1.5Gi".into();
     assert_eq!(case.asks().0.as_deref(), Some("data-db-1"));
 }

@@ -1,4 +1,4 @@
-//! The choice of the next pod, and its conditions.
+//! Tests of which pod is evicted next, and when.
 
 use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::cluster::EtcdClusterSpec;
@@ -20,12 +20,12 @@ fn pods(revisions: &[&str]) -> Vec<PodView> {
     revisions.iter().enumerate().map(pod).collect()
 }
 
-/// Has a pod be out of order for long.
+/// Makes a pod unready since long ago.
 fn down(pod: &mut PodView) {
     (pod.ready, pod.unready_since) = (false, Some(Timestamp::UNIX_EPOCH));
 }
 
-/// The members of so many seats, all of which vote.
+/// The members of `n` seats, all of them voters.
 pub(crate) fn voters(n: u64) -> Vec<MemberStatus> {
     let voter = |id| MemberStatus {
         id: HexId(id),
@@ -160,14 +160,14 @@ fn no_pod_is_given_up_for_a_template_whose_own_pods_do_not_run() {
         };
         assert_eq!(next(&bad), None);
     }
-    // One that could not be made is no better.
+    // The same if the new pod could not be created.
     let refused = RolloutInput {
         serves: false,
         failing: [2].into(),
         ..rollout(&pods[..2], &members)
     };
     assert_eq!(next(&refused), None);
-    // But the new template may be the help for one that fails, too.
+    // But the new template may fix an old pod that fails too.
     let both = RolloutInput {
         failing: [1, 2].into(),
         ..refused
@@ -175,7 +175,6 @@ fn no_pod_is_given_up_for_a_template_whose_own_pods_do_not_run() {
     assert_eq!(next(&both), Some(1));
 }
 
-/// Kubernetes may take several for dead that are not. But without a quorum none of them is ready before the others are replaced, too.
 #[test]
 fn a_seat_without_a_member_gets_the_corrected_template_at_once() {
     let (mut pods, members) = (pods(&["new", "old", "old"]), voters(1));
@@ -194,6 +193,8 @@ fn a_seat_without_a_member_gets_the_corrected_template_at_once() {
     assert_eq!(next(&memberless), Some(2));
 }
 
+/// Kubernetes may mark several healthy pods as unready. But without a quorum, no replacement can become ready until the
+/// others are replaced too.
 #[test]
 fn while_the_cluster_serves_each_pod_has_to_come_back_before_the_next_one_goes() {
     let members = voters(3);
@@ -211,7 +212,7 @@ fn while_the_cluster_serves_each_pod_has_to_come_back_before_the_next_one_goes()
             })
         };
         assert_eq!((next_if(&pods, true), next_if(&pods, false)), (None, Some(1)));
-        // Or its pod is about to be made.
+        // Or its pod has yet to be created.
         assert_eq!((next_if(&pods[..2], true), next_if(&pods[..2], false)), (None, Some(1)));
     }
 }
@@ -241,7 +242,7 @@ fn a_broken_pod_with_the_only_copy_of_its_data_is_left_alone() {
     assert_eq!(next_with(&pods, DataInPods::Founder(1)), Some(0));
 }
 
-/// A mistake in the options, with data in the pods: the seat that is replaced first never gets to serve.
+/// Invalid etcd options with ephemeral storage: the seat that is replaced first never serves.
 #[test]
 fn a_broken_pod_whose_etcd_never_started_gets_the_corrected_template() {
     let mut pods = pods(&["new", "new", "old"]);
@@ -344,7 +345,7 @@ fn nothing_is_evicted_while_the_size_changes() {
     assert_eq!(evicted(&pods, SizeStep::Keep), Some(1));
     assert_eq!(evicted(&pods, SizeStep::Grow), None);
     assert_eq!(evicted(&pods, SizeStep::AwaitMembers), None);
-    // It waits for this very pod.
+    // The scale-down waits for this pod.
     down(&mut pods[2]);
     assert_eq!(evicted(&pods, SizeStep::AwaitReady), Some(2));
 }

@@ -1,4 +1,4 @@
-//! One test for each situation of sizing.
+//! One test for each scaling situation.
 
 mod reverts;
 mod soundness;
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::cluster::plan::size_input::AppliedSize;
 
-/// A cluster at rest with `n` seats, all voters and ready.
+/// A cluster in a steady state with `n` seats, all voters and ready.
 fn at_rest(n: u32) -> SizeInput {
     let seat = SeatView {
         quorum: Quorum::Ok,
@@ -37,7 +37,7 @@ fn set(input: &mut SizeInput) -> &mut SetState {
     input.set.as_mut().unwrap()
 }
 
-/// Writes a plan down, as the operator does.
+/// Applies a plan to the input, as the operator's writes would.
 fn write(input: &mut SizeInput, plan: &SizePlan) {
     input.size = plan.size;
     input.set = Some(SetState {
@@ -359,8 +359,7 @@ fn a_hibernated_cluster_wakes_with_the_size_that_is_asked_for() {
     }
 }
 
-/// A cluster of `voters`, of which `n` pods are left after a direct scale-down
-/// whose hooks could not run.
+/// A cluster of `voters` members with `n` pods left, after a direct scale-down whose hooks could not run.
 fn stranded(n: u32, voters: u32) -> SizeInput {
     let seat = SeatView {
         quorum: Quorum::Lost,
@@ -412,7 +411,7 @@ fn a_rescue_reaches_the_seats_that_vote() {
     let mut input = stranded(2, 3);
     input.voters = [0, 2, 3].into();
     assert_eq!(outcome(&input), (SizeStep::Rescue, 3, None));
-    // What was published is not what the seat knows: it is older, or newer.
+    // The published members are older or newer than the seat's own member list.
     input.voters = [0, 2, 3, 4].into();
     assert_eq!(outcome(&input).0, SizeStep::Keep);
 }

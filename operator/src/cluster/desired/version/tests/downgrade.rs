@@ -1,9 +1,9 @@
-//! The way back to an earlier minor version.
+//! Tests of downgrades to the previous minor version.
 
 use super::*;
 
 impl Case {
-    /// Has each seat say its version, and the oldest one that its data is readable for.
+    /// Sets the version and the storage version that each seat reports.
     pub(super) fn say(mut self, says: [(&str, &str); 3]) -> Self {
         for (seat, (version, storage)) in self.published.seats.iter_mut().zip(says) {
             let text = |text: &str| Some(text.to_owned()).filter(|text| !text.is_empty());
@@ -13,7 +13,7 @@ impl Case {
         self
     }
 
-    /// The pod is of the template before.
+    /// Gives these seats' pods the previous revision.
     pub(super) fn outdated(mut self, seats: &[usize]) -> Self {
         for seat in seats {
             self.observed.pods[*seat].revision = Some("r0".into());
@@ -41,17 +41,17 @@ fn a_cluster_goes_back_by_one_minor_version_once_its_data_is_readable() {
     assert!(next.contains("to 3.6.16 begins when etcd has made the data"), "{next}");
     assert_eq!(case.asks_for(back), old);
     assert_eq!(case.asks_for("3.7.3"), None);
-    // Two at a time it cannot.
+    // A downgrade cannot skip a minor version.
     assert!(matches!(case.validated(Some("3.5.35")), Err(Invalid::Version(_))));
 
     let mut case = case.say([("3.7.3", "3.6"), ("3.7.3", "3.6"), ("3.7.3", "3.7")]);
     assert_eq!(case.validated(Some(back)), Ok(v("3.7.3")));
     case = case.say([("3.7.3", "3.6"); 3]);
     assert_eq!(case.validated(Some(back)), Ok(v(back)));
-    // Whoever is to join does so first.
+    // A seat that is waiting to join delays the downgrade.
     case.published.seats[2].phase = SeatPhase::Waiting;
     assert_eq!(case.asks_for(back), None);
-    // Not any more once pods are being replaced.
+    // Unless the rollout has begun.
     let mut case = running(back).say([("3.7.3", "3.6"); 3]);
     case.published.seats[2].phase = SeatPhase::Waiting;
     assert_eq!(case.asks_for(back), old);
@@ -63,7 +63,7 @@ fn on_the_way_back_nobody_joins_or_is_replaced_too_early() {
     let ready = running(back).say([("3.7.3", "3.6"); 3]).outdated(&[0, 1, 2]);
     let way = ready.plan(back);
     assert!(way.holds_growth && !way.unreadable, "{way:?}");
-    // etcd was told to stop: it changes its data again.
+    // The downgrade was cancelled in etcd, which upgrades its storage again.
     let way = ready.say([("3.7.3", "3.7"); 3]).plan(back);
     assert!(way.holds_growth && way.unreadable, "{way:?}");
     // A member of the earlier version prevents that.
@@ -74,7 +74,7 @@ fn on_the_way_back_nobody_joins_or_is_replaced_too_early() {
     assert!(!way.holds_growth && !way.unreadable, "{way:?}");
 }
 
-/// Each pod that is replaced would have to join, and cannot.
+/// Each replaced pod would have to rejoin, which etcd refuses during a downgrade.
 #[test]
 fn members_that_lose_their_data_with_their_pods_go_back_only_from_an_upgrade_that_has_begun() {
     let ephemeral = |mut case: Case| {
@@ -90,7 +90,7 @@ fn members_that_lose_their_data_with_their_pods_go_back_only_from_an_upgrade_tha
 
 #[test]
 fn an_upgrade_that_hangs_can_be_taken_back() {
-    // The one that was replaced first does not start, and has never said anything.
+    // The pod that was replaced first does not start, and has never reported a version.
     let case = running("3.7.3").say([("3.6.16", "3.6"), ("3.6.16", "3.6"), ("", "")]);
     let stale = case.validated(Some("3.6.16"));
     assert_eq!(
@@ -102,7 +102,7 @@ fn an_upgrade_that_hangs_can_be_taken_back() {
     case.observed.pods[2].ready = false;
     assert_eq!(case.validated(Some("3.6.16")), Ok(v("3.6.16")));
     assert_eq!(case.asks_for("3.6.16"), None);
-    // Nobody runs any more, but each volume has a note.
+    // No member runs, but each volume records its storage version.
     let mut case = case.say([("", "3.6"); 3]);
     for pod in &mut case.observed.pods {
         pod.ready = false;

@@ -1,4 +1,4 @@
-//! A cluster that joins another one: what the record says, and what the published members say without one.
+//! Tests of the migration state, from the birth record or, without one, from the published members.
 
 use muster_api::backup::restore::Bootstrap;
 use muster_api::migration::Migration;

@@ -1,4 +1,4 @@
-//! A StatefulSet that was scaled directly, where the spec does not want that to count.
+//! Tests of when the replicas of a directly scaled StatefulSet are adopted, and when they are reverted.
 
 use super::*;
 

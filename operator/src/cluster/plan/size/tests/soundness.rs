@@ -2,9 +2,8 @@
 
 use super::*;
 
-/// Whatever was read, a plan wants at least one seat of a cluster whose size
-/// is not 0, takes pods away from a formed cluster only when their members
-/// are known to be gone or it goes to sleep, and announces only what counts.
+/// For any input, a plan keeps at least one seat unless the size is 0, removes pods of a formed cluster only after
+/// their members have left or to hibernate, and announces only a shrink that matches the replicas.
 #[test]
 fn every_plan_is_sound() {
     let quorums = [Quorum::Ok, Quorum::Lost, Quorum::Unknown];
