@@ -1,4 +1,4 @@
-//! The queue: changes that lead to a reconciliation.
+//! Runs the EtcdCluster controller: connects the watches to the work queue, and retries failed reconciliations.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -17,10 +17,11 @@ use crate::cluster::watch::Watches;
 use crate::k8s::error::{ReconcileError, named};
 use crate::runtime::concurrency::debounce;
 
-/// Longest wait for the first lists. Somebody may have filled a namespace with large objects, which take their time.
+/// The longest wait for the initial lists, which are slow if a namespace is full of large objects.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Reconciles until `stop`, and then finishes what has begun. `watching` is the client for watches, whose requests last.
+/// Reconciles until `stop` completes, then finishes the running reconciliations. `watching` is the client for the
+/// long-running watch requests.
 pub(crate) async fn run(
     state: Arc<ControllerState>,
     watching: Client,
@@ -32,14 +33,14 @@ pub(crate) async fn run(
     let clusters = sources.clusters(writer).map(Ok);
     let mut watches = JoinSet::new();
     let changes = sources.objects(&mut watches);
-    // The lists of one kind come after those of another: a cluster is looked at once, when all of it is known.
+    // The kinds are listed one after another. Reconcile each cluster once, when all its objects are cached.
     let known = state.cache.clone();
     let known = stream::once(async move {
         if timeout(PATIENCE, known.beginning()).await.is_err() {
             known.begin();
         }
     });
-    // Reconciliations take turns themselves, see `Turns`.
+    // No concurrency limit here: reconciliations wait for `ConcurrencyLimits` themselves.
     let for_end = state.clone();
     Controller::for_stream(clusters, reader)
         .reconcile_on(changes)
@@ -49,13 +50,13 @@ pub(crate) async fn run(
         .for_each(|result| async {
             match result {
                 Ok(_) => {}
-                // Deleted, or pods of a cluster that works without an EtcdCluster.
+                // The EtcdCluster was deleted, or the objects belong to a cluster that runs without one.
                 Err(ControllerError::ObjectNotFound(gone)) => {
                     for_end.remove(gone.namespace.as_deref().unwrap_or_default(), &gone.name)
                 }
-                // Reported by `timed`, with its cluster.
+                // `timed` has logged it, with the cluster's name.
                 Err(ControllerError::ReconcilerFailed(..)) => {}
-                // Watches that fail are reported by `Sources`, and begin again by themselves.
+                // Not a watch failure: `Watches` logs those, and the watches restart by themselves.
                 Err(error) => tracing::warn!(%error, "the queue of reconciliations failed"),
             }
         })

@@ -1,7 +1,7 @@
-//! A cluster at rest: it is where it should be, as the watches show it. No client.
+//! Decides from the cache whether a cluster is in a steady state.
 //!
-//! It is the whole pipeline without its reads and writes: a cluster is at rest if nothing would be written, and nothing
-//! is to be looked at again after a while. After a restart of the operator that is true of most clusters.
+//! It runs the stages of a reconciliation without their reads and writes. A cluster is steady if nothing would be
+//! written and nothing has to be polled. After a restart of the operator, most clusters are.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ use crate::pki::CertificateState;
 #[cfg(test)]
 mod tests;
 
-/// True if a reconciliation would do nothing.
+/// Whether a reconciliation would do nothing.
 pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: Timestamp) -> bool {
     let cluster = match decode::read(cached.cluster) {
         Ok(cluster) => cluster,
@@ -65,7 +65,7 @@ pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: T
     };
     let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);
     let plan = plan(&observed, &published, &desired);
-    // The watches do not show how large volumes are.
+    // The cache has only the metadata of PVCs, not their sizes.
     let Some(plan) = plan.ok().filter(|plan| !plan.expansion.is_open) else {
         return false;
     };
@@ -89,14 +89,14 @@ pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: T
     told(&Outcome::Applied(&applied, health))
 }
 
-/// True if the plan has no write beside those of the objects.
+/// Whether the plan has no writes other than those in `Prepared`.
 fn changes_nothing(plan: &Plan) -> bool {
     let cleanup = &plan.cleanup;
     let removes = !cleanup.pvcs.is_empty() || !cleanup.seats.is_empty();
     plan.size.adopt.is_none() && plan.rollout.evict.is_none() && plan.pvcs.is_empty() && !removes
 }
 
-/// True if the claim of every ready pod is known: the watch does not show one that has no labels yet.
+/// Whether the PVC of every ready pod is cached. The watch misses a PVC that lacks the cluster label.
 fn knows_pvcs(observed: &ObservedCluster, desired: &DesiredCluster) -> bool {
     let known = |seat| observed.pvcs.iter().any(|pvc| pvc.seat == seat);
     desired.spec.pvc.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))

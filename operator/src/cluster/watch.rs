@@ -1,8 +1,8 @@
-//! The watches: what they bring goes into the store, and the names of clusters to the queue.
+//! The watches, which fill the cache and queue the clusters that have changed.
 //!
 //! ```text
-//!   EtcdClusters ── one by one ──▶ a changed spec is acted on at once, with fresh reads
-//!        └── first list complete ──▶ StatefulSets, pods, … ── all lists complete ──▶ every cluster is looked at
+//!   EtcdClusters ── one by one ──▶ a changed spec is reconciled at once, with fresh reads
+//!        └── initial list complete ──▶ StatefulSets, pods, … ── all lists complete ──▶ every cluster is reconciled
 //! ```
 
 use std::sync::Arc;
@@ -37,18 +37,18 @@ use crate::k8s::watch::{Kind, events};
 
 mod new_specs;
 
-/// Longest wait of a first list for those of other kinds.
+/// The longest time that an initial list waits for those of other kinds.
 const LONGEST_WAIT: Duration = Duration::from_secs(15);
 
-/// The watches of one term.
+/// The watches of one leadership term.
 pub(crate) struct Watches {
     client: Client,
-    /// The only namespace, if not all.
+    /// The namespace to watch; `None` for all.
     namespace: Option<String>,
     state: Arc<ControllerState>,
-    /// True once the first list of EtcdClusters is complete.
+    /// Whether the initial list of EtcdClusters is complete.
     listed: watch::Sender<bool>,
-    /// The turn of the other first lists.
+    /// Serializes the initial lists of the other kinds.
     listing: Arc<Mutex<()>>,
 }
 
@@ -63,7 +63,7 @@ impl Watches {
         }
     }
 
-    /// The EtcdClusters that are to be looked at. Whole ones go to the store, and the names of all to `queue`.
+    /// Watches the EtcdClusters and returns those to reconcile. The objects go to the cache, and all keys to `queue`.
     pub(crate) fn clusters(&self, mut queue: Writer<ClusterKey>) -> impl Stream<Item = ClusterKey> + Send + use<> {
         let kind = ApiResource::erase::<EtcdCluster>(&());
         let api: Api<Lenient<DynamicObject>> = match &self.namespace {
@@ -73,14 +73,14 @@ impl Watches {
         let mut listed = self.listed.subscribe();
         let end_of_list = async move { _ = listed.wait_for(|listed| *listed).await };
         let meanwhile = new_specs::new_specs(api.clone()).take_until(end_of_list);
-        // `flatten` drops a stream that has ended, and with it the request.
+        // `flatten` drops the stream once it has ended, which closes its request.
         let meanwhile = stream::iter([meanwhile]).flatten();
         let meanwhile = meanwhile.map(|cluster| (Event::Apply(key(&cluster)), true));
         let all = self.names(api).map(|event| (event, false));
         let cache = self.state.cache.clone();
         stream::select(all, meanwhile).filter_map(move |(event, changed)| {
             queue.apply_watcher_event(&event);
-            // All clusters are looked at when the watches have brought everything. Until then only who waits for the operator is.
+            // Until the initial lists are complete, only changed specs are reconciled. All clusters follow then.
             let is_due = |cluster| changed || cache.has_begun() || cache.has_changed(&named(cluster));
             future::ready(match &event {
                 Event::Apply(cluster) if is_due(cluster) => Some(cluster.clone()),
@@ -89,7 +89,7 @@ impl Watches {
         })
     }
 
-    /// Watches the EtcdClusters for the store; returns what that says of their names.
+    /// Feeds the EtcdClusters to the cache, and returns the events for their keys.
     fn names(&self, api: Api<Lenient<DynamicObject>>) -> impl Stream<Item = Event<ClusterKey>> + Send + use<> {
         let mut feed = Feed::new(&self.state.cache);
         let (state, listed) = (self.state.clone(), self.listed.clone());
@@ -102,12 +102,12 @@ impl Watches {
             }
             stream::iter(names.into_iter().flatten())
         });
-        // The queue acts on nothing before the end of a first list: here it is an empty one.
+        // The controller starts only after an initial list, so send an empty one first.
         stream::iter([Event::Init, Event::InitDone]).chain(names)
     }
 
-    /// Watches the objects of the clusters for as long as the tasks live, and sends the clusters of which one says
-    /// something new. Of the kinds by their metadata nothing else is asked for.
+    /// Spawns the watches of the clusters' objects on `tasks`, and returns the clusters whose objects change. The
+    /// `PartialObjectMeta` watches request only metadata.
     pub(crate) fn objects(&self, tasks: &mut JoinSet<()>) -> mpsc::UnboundedReceiver<ObjectRef<ClusterKey>> {
         let (changes, changed) = mpsc::unbounded();
         tasks.spawn(self.changes::<StatefulSet>(changes.clone()));
@@ -123,7 +123,7 @@ impl Watches {
         changed
     }
 
-    /// The work of one watch.
+    /// Runs the watch of one kind, once the EtcdClusters are listed.
     fn changes<K>(&self, changes: mpsc::UnboundedSender<ObjectRef<ClusterKey>>) -> impl Future<Output = ()> + use<K>
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + CachedKind + Kind,
@@ -136,7 +136,7 @@ impl Watches {
         let mut feed = Feed::new(&state.cache);
         let listing = self.listing.clone();
         async move {
-            // An error means that nobody lists the EtcdClusters any more.
+            // An error means that the EtcdCluster watch has stopped.
             let _ = listed.wait_for(|listed| *listed).await;
             let events = events(api, watcher::Config::default().labels(CLUSTER_LABEL));
             let mut events = std::pin::pin!(in_turn(events, listing).await);
@@ -144,21 +144,21 @@ impl Watches {
                 match event {
                     Ok(event) => {
                         for cluster in feed.take(lenient::event(event)) {
-                            // Without a receiver the work ends.
+                            // This fails only when the controller is shutting down.
                             let _ = changes.unbounded_send(cluster);
                         }
                     }
                     Err(error) => note_failure(&state, &error),
                 }
-                // A list of many thousands lets others run.
+                // A list of thousands of objects must not starve other tasks.
                 yield_now().await;
             }
         }
     }
 }
 
-/// Waits for a watch's turn, which it has until its first list is complete or fails. Ten long lists at once leave the API server
-/// no time for the cluster that somebody has just changed, and are not done sooner.
+/// Waits for a watch's turn, which lasts until its initial list completes or fails. Ten long lists at once would finish
+/// no sooner, and would leave the API server no capacity for a cluster that a user has just changed.
 async fn in_turn<K, S>(events: S, listing: Arc<Mutex<()>>) -> impl Stream<Item = S::Item>
 where
     S: Stream<Item = watcher::Result<Event<K>>>,
@@ -171,7 +171,7 @@ where
     })
 }
 
-/// Notes that a watch has failed. If that lasts, the clusters are looked after without it.
+/// Records a watch failure. If failures persist, the operator stops waiting for the initial lists.
 fn note_failure(state: &ControllerState, error: &watcher::Error) {
     let (cache, now) = (&state.cache, Instant::now());
     if cache.watches.failed(error.to_string(), now) {

@@ -1,4 +1,4 @@
-//! Adoption of the size that somebody gave the StatefulSet. Client required.
+//! Adopts the size of a StatefulSet that was scaled directly.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::ResourceExt;
@@ -13,11 +13,11 @@ use crate::k8s::patch::merging;
 use crate::k8s::{decode, managed_fields};
 
 impl Target<'_> {
-    /// Gives the EtcdCluster the size that somebody gave its StatefulSet, unless its own size has changed since it was
-    /// read. Returns the metadata that it has then.
+    /// Sets `spec.size` to the StatefulSet's size, unless `spec.size` has changed since it was read. Returns the
+    /// EtcdCluster's new metadata.
     ///
-    /// Agents write the status all the time while a cluster is scaled: a precondition on the whole object would fail again
-    /// and again.
+    /// The precondition covers only that field. Agents write the status constantly during scaling, so a precondition on
+    /// the resource version would keep failing.
     pub(crate) async fn adopt(&self, cluster: &EtcdCluster, size: u32) -> Result<ObjectMeta, ReconcileError> {
         let what = format!("set the size of EtcdCluster {} to {size}", cluster.name_any());
         let steps = json!([
@@ -29,7 +29,7 @@ impl Target<'_> {
         let clusters = decode::clusters(self.client, self.namespace);
         let patch = Patch::Json::<()>(steps);
         let written = match clusters.patch(&cluster.name_any(), &merging(), &patch).await {
-            // A test that fails makes the whole patch invalid. So does an admission policy that refuses it.
+            // Both a failed `test` and a denial by an admission policy return `Invalid`.
             Err(kube::Error::Api(status)) if status.is_invalid() => {
                 let now = clusters.get(&cluster.name_any()).await;
                 let now = now.map_err(ReconcileError::reading("EtcdCluster"))?;
@@ -41,9 +41,9 @@ impl Target<'_> {
         Ok(written.map_err(ReconcileError::writing(what))?.0.metadata)
     }
 
-    /// Gives up the ownership of the size that [`Self::adopt`] wrote: the next server-side apply of the user, with
-    /// another size, would be refused for it. If somebody writes to the EtcdCluster at the same moment, the next
-    /// reconciliation does it.
+    /// Removes the operator as the field manager of the size that [`Self::adopt`] wrote. Otherwise the user's next
+    /// server-side apply with another size would conflict. After a concurrent write to the EtcdCluster, this is left to
+    /// the next reconciliation.
     pub(crate) async fn give_up_size(&self, cluster: &ObjectMeta) -> Result<(), ReconcileError> {
         let Some(owners) = managed_fields::given_up(cluster.managed_fields.as_deref().unwrap_or_default()) else {
             return Ok(());
@@ -62,7 +62,7 @@ impl Target<'_> {
     }
 }
 
-/// The status that says that somebody else was quicker.
+/// Turns the response into a 409 Conflict.
 fn conflict(invalid: Status) -> Box<Status> {
     Box::new(Status {
         code: 409,
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
     use crate::k8s::ownership::ClusterIdentity;
 
-    /// The error of the adoption of 5 instead of 3, if the API server calls it invalid and has that size afterwards.
+    /// The error from adopting size 5 over 3, if the API server answers `Invalid` and then has `size_then`.
     async fn refused(size_then: i32) -> ReconcileError {
         let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
         let client = Client::new(service, "ns");

@@ -1,4 +1,4 @@
-//! The Secrets with a cluster's certificates.
+//! Reads and writes a cluster's TLS Secrets, and creates its root password.
 
 use std::collections::BTreeMap;
 
@@ -22,10 +22,10 @@ use crate::pki::settings::TlsPlan;
 use crate::pki::{CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, longest_pause, take};
 
 impl Target<'_> {
-    /// Looks at the Secrets, makes the steps that are due, and returns the state to note.
+    /// Reads the TLS Secrets, issues or renews what is due, and returns the state to record on the StatefulSet.
     ///
     /// # Errors
-    /// A Secret of one of the names belongs to somebody else, or a request failed.
+    /// One of the Secrets belongs to something else, a request failed, or new pods would have no certificates.
     pub(crate) async fn certificates(
         &self,
         cluster: &ValidSpec,
@@ -50,7 +50,7 @@ impl Target<'_> {
             Some(sources) => take(&before, &sources, &request, running, now),
             None => advance(&before, &request, running, plan.renewal.as_deref(), now)?,
         };
-        // The authority first: a certificate whose authority was never stored would be made again.
+        // The CA first: a certificate whose CA was never stored would have to be issued again.
         let authority = next.secrets.authority.as_ref();
         let authority = authority.filter(|data| before.authority.as_ref() != Some(data));
         if let Some(data) = authority {
@@ -66,7 +66,7 @@ impl Target<'_> {
         try_join_all(writes).await?;
         let is_missing = |certificate: &Certificate| !next.secrets.certificates.contains_key(certificate);
         let incomplete = Certificate::MOUNTED.iter().any(is_missing);
-        // Pods that run are looked after all the same.
+        // Missing certificates block only a cluster without pods. Running pods are still reconciled.
         if *running == PodTrust::Nothing && incomplete {
             return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
         }
@@ -86,7 +86,7 @@ impl Target<'_> {
         })
     }
 
-    /// Reads the Secrets of these names, and gives them and the root password the owner that the retention policy asks for.
+    /// Reads the named Secrets, and sets their owner reference and the root password's to match the retention policy.
     async fn read_secrets(&self, cluster: &ValidSpec, names: &[String]) -> Result<Vec<Option<Secret>>, ReconcileError> {
         let secrets = self.secrets();
         let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
@@ -106,11 +106,11 @@ impl Target<'_> {
         Ok(found)
     }
 
-    /// Makes sure that there is a password for etcd's user root. The one that is there stays, whoever keeps the Secret: people
-    /// and other controllers may have chosen it.
+    /// Ensures that etcd's root user has a password. An existing password is kept, whatever owns the Secret, because a
+    /// user or another controller may have chosen it.
     ///
     /// # Errors
-    /// A Secret of the name has no password or is about to go, or a request failed.
+    /// The existing Secret has no password or is about to be deleted, or a request failed.
     pub(crate) async fn root_password(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
         let secrets = self.secrets();
         let name = cluster.names.root_password();
@@ -137,7 +137,7 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Writes a Secret, unless somebody else has written it since it was read.
+    /// Creates or updates a Secret, unless it has changed since it was read.
     async fn write_secret(
         &self,
         secrets: &Api<Lenient<Secret>>,
@@ -174,7 +174,7 @@ impl Target<'_> {
     }
 }
 
-/// A Secret's data; what is no text is nothing.
+/// A Secret's data, without the values that are not UTF-8.
 pub(super) fn data(secret: &Secret) -> Data {
     let texts = secret.data.iter().flatten();
     let texts = texts.filter_map(|(key, bytes)| Some((key.clone(), String::from_utf8(bytes.0.clone()).ok()?)));

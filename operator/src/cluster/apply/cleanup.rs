@@ -1,4 +1,4 @@
-//! Removal of what seats that were scaled away have left behind. Client required.
+//! Removes the PVCs and status entries that seats leave behind after a scale-down.
 
 use futures::TryFutureExt;
 use kube::api::DynamicObject;
@@ -15,10 +15,10 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::patch::{apply_status, exactly};
 
 impl Target<'_> {
-    /// Deletes volume claims that have not changed since they were read, and takes back status entries.
+    /// Deletes the planned PVCs, unless they have changed since they were read, and removes the planned status entries.
     ///
     /// # Errors
-    /// A request failed; what comes after it was not removed.
+    /// A request failed. The remaining removals were not attempted.
     pub(crate) async fn clean_up(&self, observed: &EtcdCluster, plan: &CleanupPlan) -> Result<(), ReconcileError> {
         let pvcs = self.pvcs();
         for pvc in &plan.pvcs {
@@ -35,7 +35,7 @@ impl Target<'_> {
         if plan.seats.is_empty() {
             return Ok(());
         }
-        // The status was just written: only the newest version will do.
+        // The status was just written, so the resource version in `observed` is stale.
         let clusters = decode::clusters(self.client, self.namespace);
         let name = observed.name_any();
         let newest = clusters.get(&name);
@@ -46,8 +46,7 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Takes back what the agent of a pod that is gone has published, unless the
-    /// EtcdCluster has changed meanwhile.
+    /// Removes what the agent of a deleted pod has published, unless the EtcdCluster has changed since it was read.
     async fn drop_seat(&self, cluster: &DynamicObject, seat: &SeatStatus) -> Result<DynamicObject, ReconcileError> {
         let patch = json!({
             "apiVersion": EtcdCluster::api_version(&()),

@@ -1,4 +1,4 @@
-//! Evictions. Client required.
+//! Evicts pods through the Eviction API.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
@@ -13,22 +13,22 @@ use crate::k8s::patch::exactly;
 #[cfg(test)]
 mod tests;
 
-/// The answer to an eviction.
+/// The API server's response to an eviction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Eviction {
-    /// The pod ends.
+    /// The pod is terminating.
     Done,
-    /// The pod is another one meanwhile, or the API server is busy: it is decided anew.
+    /// The pod is gone or was replaced, or the API server is throttling. The next reconciliation decides again.
     Again,
-    /// The API server does not allow it now: the cluster's own disruption budget has not counted all pods yet, as a
-    /// rule. In the API server's words.
+    /// A PodDisruptionBudget forbids it for now, usually because the cluster's own has not counted all pods yet. Holds
+    /// the API server's message.
     NotNow(String),
-    /// The API server does not allow it until somebody changes something, in its words.
+    /// The eviction is denied until an administrator changes something. Holds the API server's message.
     Refused(String),
 }
 
 impl Target<'_> {
-    /// Evicts a pod.
+    /// Evicts a pod, with its UID as a precondition.
     ///
     /// # Errors
     /// The request failed.
@@ -50,8 +50,8 @@ impl Target<'_> {
     }
 }
 
-/// The meaning of a failure; none if it says nothing about the eviction. A second disruption budget makes the API
-/// server answer 500, whatever the two allow; an admission policy or a webhook refuses with a code of its own.
+/// Classifies an error response; `None` if it says nothing about the eviction. The API server returns 500 for a pod
+/// with two PodDisruptionBudgets, whatever they allow. An admission policy or a webhook denies with its own code.
 fn answer(status: &Status) -> Option<Eviction> {
     let words = || status.message.clone();
     match status.code {
@@ -66,7 +66,7 @@ fn answer(status: &Status) -> Option<Eviction> {
     }
 }
 
-/// The sentence of the disruption budget that does not allow it; none if the API server has too many requests.
+/// The message of the PodDisruptionBudget that caused a 429; `None` if the cause is throttling.
 fn budget(status: &Status) -> Option<&str> {
     let causes = status.details.as_ref().map(|details| details.causes.as_slice());
     let of_budget = causes

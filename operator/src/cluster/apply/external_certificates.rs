@@ -1,4 +1,4 @@
-//! The certificates that others make for a cluster: asked for, and read.
+//! Certificates that the operator does not issue: requests them from cert-manager, and reads their Secrets.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::pki::settings::CertificateMaker;
 use crate::pki::{Issuance, Request, Source};
 
 impl Target<'_> {
-    /// The Secrets of others for this cluster; none if the operator makes the certificates itself.
+    /// Reads the Secrets that the user or cert-manager provides; `None` if the operator issues the certificates.
     ///
     /// # Errors
     /// A Secret could not be read.
@@ -61,8 +61,8 @@ impl Target<'_> {
         Ok(Some(try_join_all(read).await?.into_iter().collect()))
     }
 
-    /// Asks cert-manager for a certificate; returns how far it is. A cluster that has its certificates does not depend on
-    /// cert-manager's answer.
+    /// Applies a Certificate and returns the state of its issuance. A failure is such a state and not an error, so that
+    /// a cluster which has its certificates does not depend on cert-manager.
     async fn ask(
         &self,
         cluster: &ValidSpec,

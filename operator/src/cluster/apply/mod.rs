@@ -1,7 +1,7 @@
-//! Writes what was built. Client required.
+//! Writes a cluster's objects to the API server.
 //!
-//! [`Prepared`] becomes [`Applied`] only by being applied, and a status of a
-//! healthy reconciliation can only be rendered from what was applied.
+//! An [`Applied`] comes only from a [`Prepared`] that was applied or needs no write. The status of a successful
+//! reconciliation can be rendered only from an [`Applied`].
 
 use std::fmt::Debug;
 
@@ -44,7 +44,7 @@ mod secret_owners;
 mod tests;
 mod upgrade_backup;
 
-/// The objects as they are now.
+/// Proof that a cluster's objects are up to date, with the resulting StatefulSet.
 #[derive(Debug)]
 pub(crate) struct Applied {
     set: StatefulSet,
@@ -52,7 +52,7 @@ pub(crate) struct Applied {
 }
 
 impl Applied {
-    /// The objects of a preparation that needs no write; none if it needs one.
+    /// Returns `None` if `prepared` needs a write.
     pub(crate) fn unchanged(prepared: Prepared) -> Option<Self> {
         match prepared {
             Prepared {
@@ -73,13 +73,13 @@ impl Applied {
         &self.set
     }
 
-    /// True if the StatefulSet was written.
+    /// Whether applying changed the StatefulSet. An update of only the dependents' fingerprint does not count.
     pub(crate) fn written(&self) -> bool {
         self.written
     }
 }
 
-/// The place where objects are written, and the EtcdCluster on whose behalf.
+/// The namespace to write to, and the EtcdCluster that the objects belong to.
 #[derive(Clone)]
 pub(crate) struct Target<'a> {
     pub(crate) client: &'a Client,
@@ -88,7 +88,6 @@ pub(crate) struct Target<'a> {
 }
 
 impl<'a> Target<'a> {
-    /// The target for the objects of `cluster`.
     pub(crate) fn new(client: &'a Client, cluster: &'a EtcdCluster) -> Self {
         let metadata = &cluster.metadata;
         Self {
@@ -102,7 +101,7 @@ impl<'a> Target<'a> {
     }
 }
 
-/// The StatefulSet with the fingerprint of the dependents that were just written, if they were.
+/// Annotates the StatefulSet with the fingerprint of the dependents, if they were just applied.
 fn marked(mut set: Box<StatefulSet>, fingerprint: Option<String>) -> Box<StatefulSet> {
     if let Some(new) = fingerprint {
         set.annotations_mut().insert(DEPENDENTS.to_owned(), new);
@@ -111,10 +110,10 @@ fn marked(mut set: Box<StatefulSet>, fingerprint: Option<String>) -> Box<Statefu
 }
 
 impl Target<'_> {
-    /// Writes everything, in the order in which pods will need it.
+    /// Writes the dependents, the birth record, new PVCs and the StatefulSet, in the order in which pods need them.
     ///
     /// # Errors
-    /// An object of one of the names belongs to somebody else, or a request failed.
+    /// An existing object belongs to something else, or a request failed.
     pub(crate) async fn apply(&self, prepared: Prepared) -> Result<Applied, ReconcileError> {
         let fingerprint = match &prepared.dependents {
             Some(objects) => self.apply_dependents(objects).await?,
@@ -151,8 +150,8 @@ impl Target<'_> {
         }
     }
 
-    /// Makes the operator the owner of what others wrote into the StatefulSet's spec, so that applying it removes that.
-    /// Returns the resource version that it has then.
+    /// Makes the operator the field manager of what others wrote into the StatefulSet's spec, so that the next apply
+    /// removes those fields. Returns the new resource version.
     async fn take_over(
         &self,
         read: &StatefulSet,
@@ -168,13 +167,14 @@ impl Target<'_> {
         Ok(written.map_err(ReconcileError::writing(what))?.resource_version())
     }
 
-    /// Applies the StatefulSet, notes the digest of the template that it has then, and withdraws a shrink that is not
-    /// wanted. Applying removes only what the operator itself has applied, and seats leave whoever announced it.
+    /// Applies the StatefulSet, records the digest of the resulting pod template, and withdraws an unwanted shrink. The
+    /// shrink needs a separate patch: an apply removes only the operator's own fields, but seats leave no matter who
+    /// announced the shrink.
     async fn apply_set(&self, wanted: &StatefulSet) -> Result<StatefulSet, ReconcileError> {
         let set = self.server_side_apply(wanted).await?;
         let mut patch = json!({});
         if let Some(note) = template_digest::to_record(&set) {
-            // Whatever has happened since: it is about what was written.
+            // Needs no precondition: the digest describes what was applied, whatever has changed since.
             patch["metadata"]["annotations"][POD_TEMPLATE] = note.into();
         }
         if !wanted.annotations().contains_key(SHRINK) && set.annotations().contains_key(SHRINK) {
@@ -188,7 +188,7 @@ impl Target<'_> {
         self.annotate_set(&set, patch).await
     }
 
-    /// Has Kubernetes look again for pods to make.
+    /// Annotates the StatefulSet, so that its controller retries creating the missing pods.
     ///
     /// # Errors
     /// The request failed.
@@ -255,8 +255,7 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Applies the dependents, or nothing if anything of those names belongs to
-    /// somebody else. Returns their fingerprint.
+    /// Applies the dependents and returns their fingerprint. Applies none if any of them belongs to something else.
     async fn apply_dependents(&self, objects: &Dependents) -> Result<Option<String>, ReconcileError> {
         futures::try_join!(
             self.check(&objects.account),
@@ -275,7 +274,7 @@ impl Target<'_> {
             self.server_side_apply(&objects.budget),
             self.apply_policy(objects.policy.as_ref()),
         )?;
-        // Kubernetes looks the role up before it binds it.
+        // The API server looks up the Role before it accepts the RoleBinding.
         let binding = self.server_side_apply(&objects.binding).await?;
         let mut versions = DependentVersions::default();
         for (which, metadata) in [
@@ -292,7 +291,7 @@ impl Target<'_> {
         Ok(versions.fingerprint(objects))
     }
 
-    /// Refuses a name that an object of somebody else has.
+    /// Fails if an object with this name exists and belongs to something else.
     async fn check<K>(&self, object: &K) -> Result<(), ReconcileError>
     where
         K: k8s_openapi::Resource

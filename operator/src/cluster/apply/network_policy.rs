@@ -1,4 +1,4 @@
-//! The NetworkPolicy, which is the one dependent that a spec may not want. Client required.
+//! Applies or deletes the NetworkPolicy, the only dependent that the spec can disable.
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
@@ -12,7 +12,7 @@ use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::exactly;
 
 impl Target<'_> {
-    /// Refuses a name that a NetworkPolicy of somebody else has, if there is to be one.
+    /// Fails if a NetworkPolicy is wanted and the one with its name belongs to something else.
     pub(super) async fn check_policy(&self, wanted: Option<&NetworkPolicy>) -> Result<(), ReconcileError> {
         let Some(policy) = wanted else { return Ok(()) };
         let mut checked = self.check(policy).await;
@@ -22,8 +22,8 @@ impl Target<'_> {
         checked
     }
 
-    /// Applies the NetworkPolicy, or deletes the cluster's own. Returns the metadata of the one that is there then, as the
-    /// watch shows it: somebody else's has no label of the cluster.
+    /// Applies the NetworkPolicy or, if none is wanted, deletes the cluster's own. Returns the metadata of the
+    /// remaining policy as the watch sees it: `None` for a foreign one without the cluster label.
     pub(super) async fn apply_policy(
         &self,
         wanted: Option<&NetworkPolicy>,

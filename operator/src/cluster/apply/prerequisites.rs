@@ -2,7 +2,7 @@
 //!
 //! 1. The backup before a minor upgrade decides which version the pods get.
 //! 2. The TLS Secrets decide which CAs the pods trust.
-//! 3. The root password has to exist before the pods that mount it.
+//! 3. The root password is created before the agents are asked to enable authentication.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;

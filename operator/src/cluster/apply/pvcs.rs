@@ -1,4 +1,4 @@
-//! Marks, owners and sizes of volume claims. Client required.
+//! Writes to PVCs: their metadata, creation and expansion. Also removes the owner references of retained data.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{PartialObjectMeta, Patch, PostParams};
@@ -15,15 +15,15 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::merging;
 
 impl Target<'_> {
-    /// The volume claims of the namespace, by their metadata.
+    /// A metadata-only client for the namespace's PVCs.
     pub(super) fn pvcs(&self) -> Api<Lenient<PartialObjectMeta<PersistentVolumeClaim>>> {
         Api::namespaced(self.client.clone(), self.namespace)
     }
 
-    /// Writes the marks and owners of claims, unless a claim has changed since it was read.
+    /// Patches the annotations, labels and owner references of PVCs, unless a PVC has changed since it was read.
     ///
     /// # Errors
-    /// A request failed; the claims after it were not written.
+    /// A request failed. The remaining PVCs were not patched.
     pub(crate) async fn mark_pvcs(&self, updates: &[PvcUpdate]) -> Result<(), ReconcileError> {
         let pvcs = self.pvcs();
         for update in updates {
@@ -34,10 +34,11 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Makes the claims of seats to come. What is refused here is left to the StatefulSet, which makes smaller ones.
+    /// Creates the PVCs of new seats. A PVC that the API server rejects is left to the StatefulSet controller, which
+    /// creates a smaller one.
     ///
     /// # Errors
-    /// A request failed, or an answer was that it is to be tried again.
+    /// A request failed for another reason than a rejection or an existing PVC.
     pub(super) async fn create_pvcs(&self, pvcs: Vec<PersistentVolumeClaim>) -> Result<(), ReconcileError> {
         let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(self.client.clone(), self.namespace);
         let parameters = PostParams {
@@ -49,7 +50,7 @@ impl Target<'_> {
             let made = api.create(&parameters, &Lenient(pvc)).await;
             match made.map_err(ReconcileError::writing(format!("create volume claim {name}"))) {
                 Err(error) if error.refused().is_some() => tracing::warn!(cluster = self.cluster.name, "{error}"),
-                // Somebody else's, or one that an earlier seat left.
+                // A foreign PVC, or one that an earlier seat left behind.
                 Err(error) if error.is_already_there() => {}
                 done => drop(done?),
             }
@@ -57,10 +58,10 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Asks for a larger volume. Returns the words with which the API server refuses that, if it does.
+    /// Raises a PVC's storage request. Returns the API server's message if it rejects the request.
     ///
     /// # Errors
-    /// The request failed, or the claim has changed.
+    /// The request failed, or the PVC has changed since it was read.
     pub(crate) async fn expand_pvc(&self, request: &SizeRequest) -> Result<Option<String>, ReconcileError> {
         let patch = json!({
             "metadata": { "resourceVersion": request.resource_version },
@@ -74,14 +75,14 @@ impl Target<'_> {
         }
     }
 
-    /// Gives up what is not to end with the EtcdCluster.
+    /// Removes the EtcdCluster's owner reference from the PVCs, Secrets and birth record that are to outlive it.
     ///
     /// # Errors
-    /// A request failed; what comes after it is still owned.
+    /// A request failed. The remaining objects keep their owner reference.
     pub(crate) async fn release(&self, release: &RetainPlan) -> Result<(), ReconcileError> {
         self.mark_pvcs(&release.pvcs).await?;
         let Some(record) = &release.record else { return Ok(()) };
-        // Before the record, whose owner is the sign that this is still to do.
+        // Before the birth record, whose owner reference shows that the Secrets have yet to be released.
         self.release_secrets().await?;
         let owners = record.owner_references.clone().unwrap_or_default();
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version, "ownerReferences": owners } });
@@ -91,7 +92,7 @@ impl Target<'_> {
     }
 }
 
-/// The merge patch of a claim's metadata.
+/// The merge patch for a PVC's metadata.
 fn patch(update: &PvcUpdate) -> Value {
     let mut metadata = json!({
         "resourceVersion": update.resource_version,

@@ -1,8 +1,8 @@
-//! The Job that brings a new cluster its snapshot, until the cluster is formed. Client required.
+//! Manages the Job that delivers a snapshot to a new cluster, until the cluster is formed.
 //!
-//! The agent of the founding seat waits for it, as the birth record names a snapshot. The Job goes on until it has succeeded:
-//! a Secret that somebody corrects counts for its next attempt. With `latestOf`, a first Job finds the key, which is noted in the
-//! birth record, so that every attempt restores the same snapshot.
+//! The founder's agent waits for the Job, because the birth record names a snapshot. The Job is retried until it
+//! succeeds, so a corrected Secret takes effect in the next attempt. With `latestOf`, a first Job resolves the
+//! snapshot's key. The operator writes the key to the birth record, so that every attempt restores the same snapshot.
 
 use std::time::Duration;
 
@@ -37,13 +37,14 @@ use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::{create_job, exactly, merging};
 use crate::runtime::context::Context;
 
-/// Time in which a cluster forms with a snapshot that it has, unless this is very large: then another Job waits in vain.
+/// The time for a cluster to form once its snapshot is delivered. A very large snapshot takes longer, and the next Job
+/// then waits needlessly.
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
-/// Annotation of the Job: a digest of its spec and of the pods' plan. After a change of either, the next attempt begins at once.
+/// The Job's annotation with a digest of its spec and of the pod plan. A change to either restarts the Job at once.
 const ORDER: &str = "etcd.etcd.io/order";
 
-/// Makes the Job of a cluster that is to be formed from a snapshot, or deletes it when the cluster is formed. `version` is the
-/// etcd that it begins with. Returns the sentence about what is in the way, if something is.
+/// Creates or replaces the restore Job of a cluster that awaits a snapshot, and deletes it once the cluster is formed.
+/// `version` is the cluster's initial etcd version. Returns a message if something blocks the restore.
 ///
 /// # Errors
 /// A request failed.
@@ -101,8 +102,8 @@ pub(crate) async fn advance(
     }
 }
 
-/// Deletes a Job that is outdated or finished, so that the next one can begin, and notes the key that it has resolved. Returns
-/// the message about what is in its way.
+/// Records the key that the Job has resolved, and deletes an outdated or finished Job so that the next can start.
+/// Returns a message if something blocks the Job.
 async fn follow(
     context: &Context,
     observed: &ObservedCluster,
@@ -131,8 +132,8 @@ async fn follow(
     Ok(problem(job).filter(|_| is_current))
 }
 
-/// True if a Job has done its work, and the cluster should have formed since: the seat may have lost its volume, and then needs
-/// the snapshot again.
+/// Whether the Job finished so long ago that the cluster should have formed. The founder may have lost its volume, and
+/// then needs the snapshot again.
 fn is_past(end: &JobEnd) -> bool {
     let since = end.at.as_ref().map(|at| Timestamp::now().duration_since(at.0));
     since.is_some_and(|since| Duration::try_from(since).is_ok_and(|since| since > TIME_TO_FORM))
@@ -142,13 +143,13 @@ fn waits(why: &str) -> String {
     format!("The cluster waits for its snapshot: {why}")
 }
 
-/// The stage of a founding, as far as the snapshot matters.
+/// The state of the bootstrap, as far as the restore is concerned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// The founding seat waits for the snapshot, or will.
+    /// The founder waits for the snapshot, or is about to.
     Awaited,
     Formed,
-    /// There is no record that asks for a snapshot.
+    /// No birth record asks for a snapshot to be delivered.
     Unknown,
 }
 
@@ -158,7 +159,7 @@ impl Stage {
         let record = data.and_then(|data| BirthRecord::from_data(data).ok());
         match record.map(|record| record.effective()) {
             Some(record) if matches!(record.phase, Founding::Formed(_)) => Self::Formed,
-            // The snapshot of a recovery is on the founder's volume.
+            // In a recovery, the snapshot is already on the founder's volume.
             Some(record) if record.snapshot.is_some() && record.predecessors.is_empty() => Self::Awaited,
             _ => Self::Unknown,
         }
@@ -178,7 +179,7 @@ async fn delete(context: &Context, namespace: &str, job: &JobView) -> Result<(),
     }
 }
 
-/// The sentence about what keeps the Job from its end, if something does.
+/// The message about what keeps the Job from succeeding, if anything does.
 fn problem(job: &JobView) -> Option<String> {
     let why = match (&job.words, &job.obstacle, &job.end) {
         (Some(BackupResult::Failed(failure)), ..) => format!("{} ({})", failure.message, failure.reason),
@@ -190,7 +191,7 @@ fn problem(job: &JobView) -> Option<String> {
     Some(waits(&why))
 }
 
-/// The Job of the next step, or the message that says why the snapshot is not known. `resolved` is the key of `latestOf`.
+/// The Job for the next step, or a message about why the snapshot is unknown. `resolved` is the key for `latestOf`.
 async fn wanted(
     context: &Context,
     cluster: &EtcdCluster,
@@ -228,7 +229,7 @@ async fn wanted(
     Ok(Ok(job))
 }
 
-/// The store and the key of an EtcdBackup's snapshot, or the sentence that says why there is none.
+/// The store and key of an EtcdBackup's snapshot, or a message about why it has none.
 async fn of_backup(
     context: &Context,
     namespace: &str,

@@ -1,5 +1,5 @@
-//! The owner of a cluster's Secrets. The CA and the root password stay exactly as long as the data does: with new ones, a
-//! cluster that resumes from retained volumes would lock out every client. Client required.
+//! The owner references of a cluster's Secrets. The CA and the root password have to exist exactly as long as the data:
+//! with new ones, a cluster that resumes from retained PVCs would lock out every client.
 
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -19,7 +19,8 @@ impl Target<'_> {
         Api::namespaced(self.client.clone(), self.namespace)
     }
 
-    /// Gives a Secret of the cluster this owner, or none. Other owners stay. Returns the Secret as it is afterwards.
+    /// Adds the EtcdCluster's owner reference to a Secret, or removes it if `owner` is `None`. Other owners are kept.
+    /// Returns the updated Secret.
     ///
     /// # Errors
     /// The Secret has changed since it was read, or the request failed.
@@ -43,7 +44,7 @@ impl Target<'_> {
         Ok(patched.into_inner())
     }
 
-    /// Does the same for the Secret of this name, if it exists and is the cluster's.
+    /// Calls [`Self::set_owner`] on the named Secret, if it exists and belongs to the cluster.
     ///
     /// # Errors
     /// A request failed.
@@ -58,7 +59,7 @@ impl Target<'_> {
         }
     }
 
-    /// Makes all Secrets of the cluster outlive the EtcdCluster.
+    /// Removes the owner reference from the TLS Secrets and the root password, so that they outlive the EtcdCluster.
     ///
     /// # Errors
     /// A request failed.

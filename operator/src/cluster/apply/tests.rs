@@ -1,4 +1,4 @@
-//! Applying a StatefulSet, against an API server that answers from a script.
+//! Tests of applying a StatefulSet, against a mock API server.
 
 use hyper::{Method, Request, Response};
 use kube::client::Body;
@@ -14,7 +14,7 @@ fn set(shrink: Option<&str>) -> Value {
     })
 }
 
-/// Applies a set to an API server that has this one; returns what was sent after the first request.
+/// Applies `wanted` to an API server that returns `live`. Returns the body of the follow-up patch, if there is one.
 async fn sent_after_applying(wanted: Value, live: Value) -> Option<Value> {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let client = Client::new(service, "ns");

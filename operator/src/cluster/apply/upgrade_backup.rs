@@ -1,13 +1,13 @@
-//! The backup before a minor upgrade of etcd: once members run the new version, there is no way back but this. Client
-//! required.
+//! The backup before a minor upgrade of etcd, which preserves the data as the old version wrote it.
 //!
 //! ```text
-//!   the spec wants a new minor version ─▶ the time is noted on the StatefulSet ─▶ a Job of the schedule ─▶ its EtcdBackup
-//!      is complete ─▶ the pod template gets the version, and nothing waits any more
+//!   spec has a new minor version ─▶ request time recorded on the StatefulSet ─▶ Job from the EtcdBackupSchedule
+//!      ─▶ EtcdBackup completes ─▶ pod template gets the new version
 //! ```
 //!
-//! Whatever good backup was taken after that time counts. The Job is named after it, so that it is made once however often
-//! this is interrupted. The cluster keeps its present version as if the new one could not follow yet.
+//! Any successful backup taken after the request time counts. The Job is named after that time, so it is created only
+//! once, however often the operator is interrupted. Meanwhile the cluster keeps its present version, as for any other
+//! version change that has to wait.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
@@ -33,13 +33,13 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
 
-/// The pause between a backup that has failed and the next one.
+/// The delay between a failed backup and the next attempt.
 const RETRY: SignedDuration = SignedDuration::from_mins(15);
-/// Time after which another backup is asked for: something else may have held the upgrade back for weeks.
+/// The age at which a backup is requested again: something else may have delayed the upgrade for weeks.
 const FRESH: SignedDuration = SignedDuration::from_hours(24);
 
-/// Requests a fresh backup before a minor upgrade, if a schedule backs the cluster up. Until the backup is complete, the
-/// returned spec keeps the present version.
+/// Requests a fresh backup before a minor upgrade, if a schedule backs the cluster up. Until the backup is complete,
+/// the returned spec keeps the present version.
 ///
 /// # Errors
 /// A request failed.
@@ -78,7 +78,7 @@ pub(super) async fn ensure(
         schedule.name_any(),
         cluster.name_any()
     );
-    // Without the template of before, nothing could stay as it is.
+    // This fails if the previous pod template is unknown, because the pods then cannot be kept as they are.
     Ok(match existing.resolve(cluster, Some(&until)) {
         Ok(held) => (held, requested(asked)),
         Err(error) => {
@@ -90,7 +90,7 @@ pub(super) async fn ensure(
     })
 }
 
-/// The backup that an upgrade waits for.
+/// The state of the backup that an upgrade waits for.
 #[derive(Debug, PartialEq)]
 enum BackupProgress {
     Complete,
@@ -98,7 +98,7 @@ enum BackupProgress {
         at: Timestamp,
         why: String,
     },
-    /// Not there yet, with a sentence about it.
+    /// Not finished yet, with a message for the status.
     Awaited(String),
 }
 
@@ -119,7 +119,7 @@ impl BackupProgress {
     }
 }
 
-/// Looks at the backup that was asked for at that time, and makes its Job if there is none.
+/// Checks the backup that was requested at `asked`, and creates its Job if there is none.
 async fn look(
     context: &Context,
     cluster: &EtcdCluster,
@@ -135,7 +135,7 @@ async fn look(
         return Ok(BackupProgress::of(&name, status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
-        // As after a mistake that was corrected: nobody has to wait for what is over.
+        // The user may have corrected a mistake and deleted the failed EtcdBackup, so retry without a delay.
         return Ok(BackupProgress::Failed {
             at: Timestamp::UNIX_EPOCH,
             why: format!("Somebody has deleted EtcdBackup {name}; another one follows."),
@@ -150,7 +150,7 @@ async fn look(
         image: &context.backup_image,
         users: context.users,
     };
-    // The schedule makes the EtcdBackup when it sees the Job.
+    // The schedule's controller creates the EtcdBackup when it sees the Job.
     match create_job(&context.client, &namespace, job(schedule, &setting, name.clone())).await {
         Err(error) if error.refused().is_some() => {
             Ok(BackupProgress::Awaited(format!("Its Job cannot be made: {error}.")))
@@ -159,7 +159,7 @@ async fn look(
     }
 }
 
-/// True if there is a Job of this name that has ended, and that the schedule makes no EtcdBackup for any more.
+/// Whether the named Job exists and is labelled as finished, so that no EtcdBackup will be created for it again.
 async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<bool, ReconcileError> {
     let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
     let job = jobs
@@ -169,7 +169,7 @@ async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<boo
     Ok(job.is_some_and(|job| job.labels().contains_key(BACKUP_ENDED)))
 }
 
-/// The Job that the schedule's CronJob would make now.
+/// The Job that the schedule's CronJob would create now.
 fn job(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>, name: String) -> Job {
     let template = cron_job::build(schedule, setting).spec.unwrap_or_default().job_template;
     let mut metadata = template.metadata.unwrap_or_default();
@@ -183,7 +183,7 @@ fn job(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>, name: String) -
     }
 }
 
-/// The schedule that backs the cluster up: one that works, if there are several.
+/// The cluster's EtcdBackupSchedule. Of several, one without a recorded failure is preferred.
 async fn schedule_of(context: &Context, cluster: &EtcdCluster) -> Result<Option<EtcdBackupSchedule>, ReconcileError> {
     let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
     let found = active::schedules(context, &namespace, &name).await?;
@@ -194,7 +194,7 @@ async fn schedule_of(context: &Context, cluster: &EtcdCluster) -> Result<Option<
     Ok(found.into_iter().min_by_key(fails))
 }
 
-/// True if a person wants the upgrade to that version without a backup.
+/// Whether the user has waived the backup for the upgrade to this version.
 fn is_waived(cluster: &EtcdCluster, version: Version) -> bool {
     let waived = cluster.annotations().get(UPGRADE_WITHOUT_BACKUP);
     waived.is_some_and(|waived| waived.parse() == Ok(version))
@@ -204,12 +204,12 @@ fn asked_at(set: &StatefulSet) -> Option<Timestamp> {
     set.annotations().get(BACKUP_ASKED)?.parse().ok()
 }
 
-/// True if a backup that was asked for at that time is fresh.
+/// Whether a request made at `asked` still counts.
 fn is_recent(asked: Timestamp, now: Timestamp) -> bool {
     asked <= now && now.duration_since(asked) < FRESH
 }
 
-/// A time without parts of a second.
+/// Formats a time in whole seconds.
 fn seconds(at: Timestamp) -> String {
     format!("{at:.0}")
 }
@@ -222,7 +222,7 @@ fn is_saved_since(published: &EtcdClusterStatus, asked: Timestamp) -> bool {
     taken.is_some_and(|taken: Timestamp| taken >= asked)
 }
 
-/// The warning about an upgrade that nobody backs up.
+/// The warning for an upgrade of a cluster that has no EtcdBackupSchedule.
 fn unsaved(version: Version, published: &EtcdClusterStatus) -> String {
     let last = match &published.last_backup {
         Some(last) => format!("the last backup is of {}", last.taken_at),

@@ -1,5 +1,4 @@
-//! The rights of a cluster's agents: to read what decides about their own
-//! seat, and to write what they know of it.
+//! The Role and RoleBinding of a cluster's agents, which read what their seat depends on and report its state.
 
 use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use muster_api::bounds::MAX_SIZE;
@@ -39,7 +38,7 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
     let pods: Vec<_> = pods.iter().map(String::as_str).collect();
     let mut rules = vec![
         rule("apps", &["statefulsets"], &["get", "list", "watch"], &[name]),
-        // Each agent reads its own pod; the token of one is no token to read the namespace's pods with.
+        // Each agent reads its own pod. Its token must not give access to the other pods of the namespace.
         rule("", &["pods"], &["get"], &pods),
         rule("discovery.k8s.io", &["endpointslices"], &["get", "list", "watch"], &[]),
         rule(
@@ -48,7 +47,7 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
             &["get", "create", "update", "patch"],
             &[&cluster.spec.names.birth_record()],
         ),
-        // Only new ones: an Event of somebody else is not the agent's to change.
+        // Only `create`: an agent must not change the Events of others.
         rule("events.k8s.io", &["events"], &["create"], &[]),
     ];
     if cluster.spec.owner.is_some() {
@@ -88,7 +87,7 @@ mod tests {
         rules(cluster).into_iter().find(has).unwrap()
     }
 
-    /// kube's recorder writes Events of this group, and not of the core group.
+    /// kube's recorder writes to `events.k8s.io`, not to the core group.
     #[test]
     fn agents_may_write_new_events_and_change_none() {
         for cluster in both() {

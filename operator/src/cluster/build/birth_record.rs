@@ -1,4 +1,4 @@
-//! The ConfigMap that says whether the cluster was ever formed.
+//! The birth record: the ConfigMap that records whether the cluster was ever bootstrapped.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::BirthRecord;
@@ -6,8 +6,7 @@ use muster_api::birth::BirthRecord;
 use super::data_metadata;
 use crate::cluster::desired::DesiredCluster;
 
-/// Builds the ConfigMap. It ends with the EtcdCluster only if the data does:
-/// retained volumes keep their record.
+/// Builds the ConfigMap. It is deleted with the EtcdCluster only if the data is, so retained PVCs keep their record.
 pub(crate) fn build(cluster: &DesiredCluster, record: &BirthRecord) -> ConfigMap {
     ConfigMap {
         data: Some(record.to_data()),
@@ -15,8 +14,7 @@ pub(crate) fn build(cluster: &DesiredCluster, record: &BirthRecord) -> ConfigMap
     }
 }
 
-/// The record of a plain manifest: without data, so that applying the manifest
-/// again never takes a cluster's birth back.
+/// Builds the ConfigMap without data, so that applying a plain manifest again never resets the bootstrap.
 pub(crate) fn empty(cluster: &DesiredCluster) -> ConfigMap {
     ConfigMap {
         metadata: data_metadata(&cluster.spec, &cluster.spec.names.birth_record()),

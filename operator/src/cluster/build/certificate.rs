@@ -1,4 +1,4 @@
-//! The Certificates by which cert-manager makes a cluster's certificates.
+//! The cert-manager Certificates of a cluster.
 
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use muster_api::names::Certificate;
@@ -8,12 +8,12 @@ use serde_json::json;
 use crate::cluster::spec::ValidSpec;
 use crate::pki::Request;
 
-/// The kind, which is cert-manager's.
+/// cert-manager's `Certificate` resource.
 pub(crate) fn kind() -> ApiResource {
     ApiResource::from_gvk(&GroupVersionKind::gvk("cert-manager.io", "v1", "Certificate"))
 }
 
-/// Builds the Certificate with the content that the operator would sign itself.
+/// Builds a Certificate that requests the same content as the operator would issue itself.
 pub(crate) fn build(
     cluster: &ValidSpec,
     request: &Request,

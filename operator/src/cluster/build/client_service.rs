@@ -7,7 +7,7 @@ use muster_api::template::{ServiceSettings, ServiceTemplate};
 use super::metadata_with;
 use crate::cluster::desired::DesiredCluster;
 
-/// Builds the Service, with what the spec adds to it.
+/// Builds the Service, with the settings of `spec.service`.
 pub(super) fn build(cluster: &DesiredCluster) -> Service {
     let ServiceTemplate { metadata, spec } = &cluster.spec.service;
     Service {
@@ -32,7 +32,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Service {
     }
 }
 
-/// The IP families alone, which clients and members share.
+/// A Service spec with only the IP family settings, which the client and peer Services share.
 pub(super) fn families(settings: &ServiceSettings) -> ServiceSpec {
     let families = settings.ip_families.iter().map(|family| family.name().to_owned());
     ServiceSpec {

@@ -1,4 +1,4 @@
-//! Keeps voluntary disruptions from taking two members at a time.
+//! The PodDisruptionBudget, which keeps voluntary disruptions from taking down too many members at once.
 
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
@@ -6,8 +6,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use super::{metadata, selector};
 use crate::cluster::desired::DesiredCluster;
 
-/// Builds the PodDisruptionBudget. A member that is not ready may always be
-/// evicted if its data stays behind on a volume; nothing is lost with it.
+/// Builds the PodDisruptionBudget. With PVCs, an unready pod may always be evicted, because its data survives.
 pub(super) fn build(cluster: &DesiredCluster) -> PodDisruptionBudget {
     let unhealthy = if cluster.spec.pvc.is_some() {
         "AlwaysAllow"
@@ -26,8 +25,8 @@ pub(super) fn build(cluster: &DesiredCluster) -> PodDisruptionBudget {
     }
 }
 
-/// Lets pods that are not ready be evicted, whatever they hold. With data in the pods this is only for the moment in which
-/// one of them is replaced that is known to hold none.
+/// Allows the eviction of unready pods, whatever data they hold. With ephemeral storage, this applies only while the
+/// operator replaces a pod that is known to hold no data.
 pub(super) fn allow_unready(budget: &mut PodDisruptionBudget) {
     let spec = budget.spec.get_or_insert_default();
     spec.unhealthy_pod_eviction_policy = Some("AlwaysAllow".into());

@@ -1,12 +1,12 @@
-//! The versions of the objects beside a cluster's StatefulSet, and the fingerprint by which the operator knows, also
-//! after a restart, that they are as it wrote them. No client.
+//! The fingerprint of a cluster's [`Dependents`]. It shows the operator, even after a restart, that they are still as
+//! it applied them.
 //!
 //! ```text
-//!   the objects as they are to be ─┐
-//!   the versions that are there  ──┴─▶ fingerprint, an annotation of the StatefulSet
+//!   Dependents (desired)         ─┐
+//!   DependentVersions (observed) ─┴─▶ fingerprint, an annotation of the StatefulSet
 //! ```
 //!
-//! Whoever edits one of the objects makes another version of it, and whoever deletes one leaves none.
+//! Editing an object changes its version, and a deleted object has none.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::json;
@@ -14,7 +14,7 @@ use sha1::{Digest, Sha1};
 
 use crate::cluster::build::Dependents;
 
-/// An object beside the StatefulSet.
+/// One of the objects in [`Dependents`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Dependent {
     Account,
@@ -23,7 +23,7 @@ pub(crate) enum Dependent {
     Peers,
     Clients,
     Budget,
-    /// The NetworkPolicy, which may be unwanted.
+    /// The NetworkPolicy, which the spec may disable.
     Policy,
 }
 
@@ -40,12 +40,12 @@ impl Dependent {
     ];
 }
 
-/// The versions of a cluster's dependents; none of those that are not there.
+/// A version for each dependent that exists.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DependentVersions([Option<u64>; 7]);
 
 impl DependentVersions {
-    /// Notes an object's version, or that it is gone; returns true if that is new.
+    /// Records an object's version, or its absence. Returns whether that is a change.
     pub(crate) fn note(&mut self, which: Dependent, metadata: Option<&ObjectMeta>) -> bool {
         let version = metadata.map(version);
         std::mem::replace(&mut self.0[which as usize], version) != version
@@ -60,7 +60,7 @@ impl DependentVersions {
         *self == Self::default()
     }
 
-    /// The fingerprint of the objects as they are to be and as they are; none if one is missing.
+    /// The digest of the desired objects and the observed versions; `None` if a desired object is missing.
     pub(crate) fn fingerprint(&self, wanted: &Dependents) -> Option<String> {
         let Dependents {
             account,
@@ -80,8 +80,8 @@ impl DependentVersions {
     }
 }
 
-/// The version of an object. The resource version of a disruption budget changes with each pod; its generation, which
-/// most kinds do not have, changes with the spec alone.
+/// A hash that changes when the object is edited. It uses the generation if the kind has one, which most do not: the
+/// resource version of a PodDisruptionBudget also changes with the state of its pods.
 fn version(metadata: &ObjectMeta) -> u64 {
     let changes = match metadata.generation {
         Some(generation) => generation.to_string(),

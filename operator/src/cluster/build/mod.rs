@@ -1,5 +1,5 @@
-//! The objects that make up a cluster: one file each, all of them functions of
-//! a validated cluster; and [`prepared`], the writes that a plan asks for. No client.
+//! Builds a cluster's Kubernetes objects from its [`DesiredCluster`], in one module per object. [`prepared`] turns a
+//! plan into the writes to make.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Service, ServiceAccount};
@@ -29,7 +29,7 @@ pub(crate) mod root_password;
 mod service_account;
 mod stateful_set;
 
-/// The EtcdCluster's objects beside its StatefulSet and its birth record: the pods need them to be there first.
+/// The objects that have to exist before the pods, other than the StatefulSet, the birth record and the Secrets.
 #[derive(Debug, Clone)]
 pub(crate) struct Dependents {
     pub(crate) account: ServiceAccount,
@@ -38,7 +38,7 @@ pub(crate) struct Dependents {
     pub(crate) peers: Service,
     pub(crate) clients: Service,
     pub(crate) budget: PodDisruptionBudget,
-    /// None if the spec wants none.
+    /// `None` if the spec disables it.
     pub(crate) policy: Option<NetworkPolicy>,
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn dependents(cluster: &DesiredCluster) -> Dependents {
     }
 }
 
-/// Builds the pod template of this release.
+/// Builds this release's pod template.
 pub(crate) fn template(cluster: &DesiredCluster, agent_image: &str) -> Template {
     Template {
         pod: pod::template(cluster, agent_image),
@@ -64,12 +64,12 @@ pub(crate) fn template(cluster: &DesiredCluster, agent_image: &str) -> Template 
     }
 }
 
-/// Builds the StatefulSet that a plan asks for.
+/// Builds the StatefulSet for a size plan and a pod template.
 pub(crate) fn stateful_set(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
     stateful_set::build(cluster, plan, template)
 }
 
-/// The metadata of an object of the cluster.
+/// The metadata of one of the cluster's objects: its name, namespace, labels and owner reference.
 pub(crate) fn metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     ObjectMeta {
         name: Some(name.to_owned()),
@@ -80,7 +80,7 @@ pub(crate) fn metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     }
 }
 
-/// The metadata of an object that stays as long as the cluster's data does.
+/// The metadata of an object that has to exist as long as the cluster's data does.
 pub(crate) fn data_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     ObjectMeta {
         owner_references: cluster.data_owner().map(|owner| vec![owner.clone()]),
@@ -88,7 +88,7 @@ pub(crate) fn data_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     }
 }
 
-/// The metadata of an object to which the spec adds something.
+/// The metadata of an object, with the user's labels and annotations. Muster's own labels take precedence.
 fn metadata_with(cluster: &DesiredCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
     let own = metadata(&cluster.spec, name);
     let mut labels = additions.labels.clone();

@@ -1,4 +1,4 @@
-//! Lets nobody but members and agents reach what is theirs.
+//! The NetworkPolicy, which restricts the internal ports of etcd and the agent to the cluster's own pods and Jobs.
 
 use k8s_openapi::api::core::v1::ContainerPort;
 use k8s_openapi::api::networking::v1::{
@@ -15,7 +15,7 @@ use muster_api::network::PolicyMode;
 use super::{metadata, selector};
 use crate::cluster::desired::DesiredCluster;
 
-/// The ports of etcd and the agent: a container that declares them opens them to nobody.
+/// The ports of etcd and the agent. Declaring one of them in a user's container does not open it.
 const OWN: [u16; 8] = [
     CLIENT_PORT,
     PEER_PORT,
@@ -27,7 +27,7 @@ const OWN: [u16; 8] = [
     SNAPSHOT_PORT,
 ];
 
-/// Builds the NetworkPolicy, if there is to be one. The kubelet reaches the pods of its node whatever it says.
+/// Builds the NetworkPolicy unless the spec disables it. No policy blocks the kubelet from the pods on its node.
 pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
     let network = &cluster.spec.network;
     if network.policy == PolicyMode::Disabled {
@@ -38,7 +38,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
         ..NetworkPolicyPeer::default()
     };
     let mut ingress = vec![
-        // On all ports: a service mesh carries their traffic on one of its own.
+        // All ports, because a service mesh carries the members' traffic on a port of its own.
         NetworkPolicyIngressRule {
             from: Some(vec![members]),
             ports: None,
@@ -48,7 +48,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
         rule(&[backups(cluster)], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
     ];
     if cluster.migrating {
-        // Nothing says where its members run.
+        // The old members of a migration may run anywhere.
         ingress.push(rule(&[], ports(&[PEER_PORT])));
     }
     let containers = cluster.spec.pods.settings.containers.iter();
@@ -72,7 +72,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
     })
 }
 
-/// The pods of the Jobs that back the cluster up and restore it.
+/// Selects the pods of the cluster's backup and restore Jobs.
 fn backups(cluster: &DesiredCluster) -> NetworkPolicyPeer {
     let label = (BACKUP_OF.to_owned(), cluster.spec.names.cluster().to_owned());
     NetworkPolicyPeer {
@@ -84,7 +84,7 @@ fn backups(cluster: &DesiredCluster) -> NetworkPolicyPeer {
     }
 }
 
-/// The rule for these sources, or for everybody if there are none.
+/// An ingress rule for these sources, or for all sources if `from` is empty.
 fn rule(from: &[NetworkPolicyPeer], ports: Vec<NetworkPolicyPort>) -> NetworkPolicyIngressRule {
     NetworkPolicyIngressRule {
         from: (!from.is_empty()).then(|| from.to_vec()),
@@ -97,7 +97,7 @@ fn ports(ports: &[u16]) -> Vec<NetworkPolicyPort> {
     ports.iter().map(tcp).collect()
 }
 
-/// The port of a container that the spec adds.
+/// The policy's entry for a port of a user's container.
 fn added(port: &ContainerPort) -> NetworkPolicyPort {
     port_of(port.container_port, port.protocol.as_deref().unwrap_or("TCP"))
 }

@@ -1,4 +1,4 @@
-//! The headless Service under which members find each other.
+//! The headless Service through which members find each other.
 
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use muster_api::names::{AGENT_PORT, PEER_PORT};
@@ -7,8 +7,7 @@ use super::client_service::families;
 use super::metadata;
 use crate::cluster::desired::DesiredCluster;
 
-/// Builds the Service. It publishes pods that are not ready: a member has to
-/// be reached in order to become ready.
+/// Builds the Service. It publishes unready pods, because a member has to be reachable to become ready.
 pub(super) fn build(cluster: &DesiredCluster) -> Service {
     let port = |name: &str, port: u16| ServicePort {
         name: Some(name.to_owned()),

@@ -1,5 +1,5 @@
-//! The pod of a seat: the agent as a native sidecar, and etcd's own image,
-//! started through the launcher that the agent has put in place.
+//! A seat's pod: the agent as a native sidecar, and the unmodified etcd image, started through the launcher that the
+//! agent installs.
 
 use k8s_openapi::DeepMerge;
 use k8s_openapi::api::core::v1::{
@@ -24,14 +24,14 @@ use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, OPTIONAL, SERVER_NAM
 mod tests;
 mod volumes;
 
-/// Folder in which clients of the API server look for their credentials.
+/// The directory in which Kubernetes clients look for service account credentials.
 const TOKEN_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
-/// The launcher, as the etcd container sees it. Its name is of a time when it was the agent's own program; another one would
-/// part the pod templates of this release from the agents of the one before.
+/// The launcher's path in the etcd container. The agents of format versions 1 and 2 install it under this name, so
+/// another name would make the pod template incompatible with them.
 const LAUNCHER: &str = "/run/muster/muster-agent";
-/// Time for a member to leave, or to hand on leadership.
+/// The time for a member to leave the cluster or to transfer leadership.
 const GRACE_SECONDS: i64 = 120;
-/// A joiner may wait for a sick cluster for days; its start never times out.
+/// 30 days of probes: a joining member may wait days for an unhealthy cluster, and its startup must not time out.
 const START_ATTEMPTS: i32 = 30 * 24 * 3600;
 
 /// Builds the pod template.
@@ -74,7 +74,8 @@ fn spec(cluster: &DesiredCluster, agent_image: &str) -> PodSpec {
     pod
 }
 
-/// The user's part of the pod. Merged by name, it adds to what is there: `validate` has refused what would replace that.
+/// The user's part of the pod spec. The merge by name only adds, because `spec::validate` rejects whatever would
+/// replace Muster's part.
 fn additions(settings: PodSettings) -> PodSpec {
     PodSpec {
         node_selector: Some(settings.node_selector).filter(|labels| !labels.is_empty()),
@@ -105,7 +106,7 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
         field("POD_NAMESPACE", "metadata.namespace"),
         field("POD_UID", "metadata.uid"),
         field("POD_IP", "status.podIP"),
-        // A Service may publish the pod in another family than its first one.
+        // A Service may publish the pod in another IP family than its primary one.
         field("POD_IPS", "status.podIPs"),
         value("MUSTER_CLUSTER", cluster.spec.names.cluster()),
         value(ETCD_IMAGE, &cluster.spec.pods.image),
@@ -129,7 +130,7 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
     ];
     if let Some(trust) = &cluster.trust {
         env.push(server_name(cluster));
-        // Without an operator nobody writes another one.
+        // The digest is empty without an operator, because nothing rotates the CA.
         env.extend((!trust.is_empty()).then(|| value(TRUST, trust)));
         env.extend(optional(cluster));
         mounts.push(mount(TLS_VOLUME, TLS_DIR, Some(true)));
@@ -160,8 +161,8 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
     }
 }
 
-/// At rest the agent takes less than 2m and about 8Mi. The limits are far above: one that throttled a join or a hook
-/// would cost more than it saves. They are there for namespaces whose ResourceQuota asks for limits.
+/// An idle agent uses under 2 millicores and about 8 MiB. The limits exist for namespaces whose ResourceQuota requires
+/// them. They are far higher, because throttling a join or a hook would cost more than it saves.
 fn default_agent_resources() -> ResourceRequirements {
     ResourceRequirements {
         requests: Some(quantities("10m", "24Mi")),
@@ -170,7 +171,7 @@ fn default_agent_resources() -> ResourceRequirements {
     }
 }
 
-/// Without a request, etcd would get next to no time on a node that is busy, and be the first to go when memory runs out.
+/// Without requests, etcd would get almost no CPU on a busy node, and be evicted first under memory pressure.
 fn default_etcd_resources() -> ResourceRequirements {
     ResourceRequirements {
         requests: Some(quantities("100m", "100Mi")),
@@ -192,9 +193,9 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         let file = |name: &str| format!("{TLS_DIR}/{}/{name}", Certificate::Agent.folder());
         env = vec![
             field("POD_NAMESPACE", "metadata.namespace"),
-            // For the hook.
+            // For the preStop hook.
             server_name(cluster),
-            // For whoever runs etcdctl here.
+            // For running etcdctl in this container.
             value("ETCDCTL_ENDPOINTS", &format!("https://localhost:{CLIENT_PORT}")),
             value("ETCDCTL_CACERT", &file("ca.crt")),
             value("ETCDCTL_CERT", &file("tls.crt")),
@@ -212,8 +213,9 @@ fn etcd(cluster: &DesiredCluster) -> Container {
             pre_stop: Some(exec(&[LAUNCHER, "leave"])),
             ..Lifecycle::default()
         }),
-        // The launcher passes on what etcd says as soon as it says it, and no failure but one that lasts. It also knows an etcd that is silent because it
-        // defragments its database. No launcher of another release is asked: a template changes together with the agent's image.
+        // The launcher answers the probes. It relays etcd's state at once, reports only failures that last, and allows
+        // for an etcd that is blocked by defragmentation. It is always of this release, because the pod template and
+        // the agent image change together.
         startup_probe: startup_probe(cluster),
         liveness_probe: Some(probe("/livez", READINESS_PORT, 10, 5, 6)),
         readiness_probe: Some(probe("/readyz", READINESS_PORT, 1, 5, 1)),
@@ -232,25 +234,25 @@ fn etcd(cluster: &DesiredCluster) -> Container {
     }
 }
 
-/// The startup probe, for a user who sets its times. It makes a pod ready a second later, and liveness holds without it until etcd
-/// has started.
+/// The startup probe, only if the user sets its timing. It delays readiness by a second, and the liveness probe passes
+/// without it until etcd has started.
 fn startup_probe(cluster: &DesiredCluster) -> Option<Probe> {
     let mut added = cluster.spec.pods.settings.containers.iter();
     let wanted = added.any(|container| container.name == "etcd" && container.startup_probe.is_some());
     wanted.then(|| probe("/startz", READINESS_PORT, 1, 5, START_ATTEMPTS))
 }
 
-/// The variable with the name that the certificate of every server has. `POD_NAMESPACE` comes before it.
+/// The variable with the DNS name that every server certificate has. It has to come after `POD_NAMESPACE`.
 fn server_name(cluster: &DesiredCluster) -> EnvVar {
     value(SERVER_NAME, &cluster.spec.names.server_name("$(POD_NAMESPACE)"))
 }
 
-/// The variable that says that plain text is understood, too.
+/// The variable that makes the pod accept plain text besides TLS.
 fn optional(cluster: &DesiredCluster) -> Option<EnvVar> {
     cluster.tls_is_optional().then(|| value(OPTIONAL, "true"))
 }
 
-/// Over nodes, where there are enough of them.
+/// Spreads the pods over nodes, if there are enough.
 fn default_spread(cluster: &DesiredCluster) -> TopologySpreadConstraint {
     TopologySpreadConstraint {
         max_skew: 1,
@@ -261,8 +263,8 @@ fn default_spread(cluster: &DesiredCluster) -> TopologySpreadConstraint {
     }
 }
 
-/// Over zones, where nodes name one. A spread constraint would not do: it does
-/// not count nodes that lack any of its labels, and then spreads over nothing.
+/// Prefers different zones, if nodes have a zone label. A topology spread constraint would not work: the scheduler
+/// skips nodes that lack any of the topology labels, and would then not spread the pods at all.
 fn default_affinity(cluster: &DesiredCluster) -> Affinity {
     let other_zone = WeightedPodAffinityTerm {
         weight: 100,

@@ -1,4 +1,4 @@
-//! The objects that a plan asks for, and what to do about each of them. No client.
+//! Turns a plan into the objects to write, and decides how to write each.
 
 use std::collections::BTreeMap;
 
@@ -17,35 +17,35 @@ use crate::cluster::plan::Plan;
 use crate::cluster::plan::birth_record::RecordStep;
 use crate::k8s::{managed_fields, template_digest};
 
-/// The objects of a cluster as they are to be. Applying them is the only way to an `Applied`.
+/// The writes to a cluster's objects. `apply` turns them into an `Applied`.
 #[derive(Debug)]
 pub(crate) struct Prepared {
-    /// The objects that the StatefulSet's pods need; none if they are known to be there.
+    /// `None` if they need not be applied.
     pub(crate) dependents: Option<Dependents>,
     pub(crate) record: RecordWrite,
-    /// The volume claims to make before the StatefulSet gets its replicas.
+    /// The PVCs to create before the StatefulSet is scaled up.
     pub(crate) pvcs: Vec<PersistentVolumeClaim>,
     pub(crate) set: SetWrite,
 }
 
-/// The keys of the birth record that get another value; none to remove one.
+/// Changes to the keys of the birth record. `None` removes a key.
 pub(crate) type Notes = BTreeMap<&'static str, Option<String>>;
 
-/// The write of the birth record.
+/// The write to the birth record.
 #[derive(Debug)]
 pub(crate) enum RecordWrite {
     None,
-    /// Create it, unless somebody else just did.
+    /// Create the record. This fails if it exists by then.
     Create(ConfigMap),
-    /// Make it this EtcdCluster's, if it has not changed since.
+    /// Take the record over for this EtcdCluster, unless it has changed since it was read.
     Claim {
         /// The resource version that was read.
         read: Option<String>,
-        /// The record with its new owner.
+        /// The record with its new owner reference and labels.
         wanted: ConfigMap,
         notes: Notes,
     },
-    /// Note what is new about the data, if the record has not changed since.
+    /// Update some keys, unless the record has changed since it was read.
     Note {
         /// The resource version that was read.
         read: Option<String>,
@@ -54,22 +54,23 @@ pub(crate) enum RecordWrite {
     },
 }
 
-/// The write of the StatefulSet.
+/// The write to the StatefulSet.
 #[derive(Debug)]
 pub(crate) enum SetWrite {
-    /// The StatefulSet is as it should be.
+    /// The StatefulSet is up to date.
     Keep(Box<StatefulSet>),
-    /// Apply it, if it has not changed since it was read.
+    /// Apply the StatefulSet, unless it has changed since it was read.
     Apply(Box<StatefulSet>),
-    /// Apply it, and remove what others have added to its spec.
+    /// Apply the StatefulSet, and remove what other field managers have added to its spec.
     PutBack {
-        /// The owners of its fields, with the operator in the place of the others.
+        /// The `managedFields` that make the operator the manager of the whole spec.
         owners: Vec<ManagedFieldsEntry>,
         wanted: Box<StatefulSet>,
     },
 }
 
-/// Builds what a plan asks for. `versions` are those of the dependents, if the watches have brought them.
+/// Builds the writes for a plan. `versions` is `None` until the cache has the dependents; until then they are applied
+/// only if the StatefulSet records no fingerprint of them.
 pub(crate) fn prepare(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
@@ -138,12 +139,12 @@ fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) 
         wanted.annotations_mut().insert(DIFFERING.to_owned(), differing);
     }
     if plan.template.is_none() {
-        // Until its digest is noted, nobody else has changed the new template.
+        // Clear the old template's digest, so that the new template does not look like another writer's change.
         wanted.annotations_mut().insert(POD_TEMPLATE.to_owned(), String::new());
     }
     if let (Some(wanted), Some(live)) = (&mut wanted.spec, &live.spec) {
         template_digest::keep_restart(&mut wanted.template, &live.template);
-        // Kubernetes does not change them, and would refuse the whole write. `takeover` has compared what matters.
+        // Immutable fields: a change would fail the whole write. `plan::takeover` has compared what matters.
         wanted.volume_claim_templates.clone_from(&live.volume_claim_templates);
         wanted.pod_management_policy.clone_from(&live.pod_management_policy);
     }
@@ -151,7 +152,7 @@ fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) 
     if plan.template.is_some() && noted && stateful_set::same(live, &wanted) {
         return SetWrite::Keep(Box::new(live.clone()));
     }
-    // Somebody who scales it meanwhile is not overwritten unseen.
+    // A precondition, so that concurrent scaling is not silently overwritten.
     wanted.metadata.resource_version = live.resource_version();
     let touched = plan.revert.is_some() || !stateful_set::same_strategy(live, &wanted);
     let owners = managed_fields::taken_over(live.metadata.managed_fields.as_deref().unwrap_or_default());
@@ -162,8 +163,8 @@ fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) 
     }
 }
 
-/// Adds the annotations that depend on the StatefulSet as it is: the generation that a shrink counts for, the question
-/// for a newer member list, and the fingerprint of the dependents.
+/// Adds the annotations that depend on the live StatefulSet: the fingerprint of the dependents, the generation for
+/// which a shrink is valid, and the request for a fresh member list.
 fn annotate(wanted: &mut StatefulSet, live: &StatefulSet, plan: &Plan) {
     let annotations = wanted.annotations_mut();
     if let Some(fingerprint) = live.annotations().get(DEPENDENTS) {
@@ -215,7 +216,7 @@ mod tests {
         }
     }
 
-    /// The write for a StatefulSet that is as it was built, but for a change.
+    /// The write for an up-to-date StatefulSet after `change`.
     fn write_after(change: impl FnOnce(&mut StatefulSet)) -> SetWrite {
         let valid = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
         let cluster = valid.owned_by(Some(OwnerReference::default()));
@@ -321,7 +322,7 @@ mod tests {
         annotate(&mut wanted, &live, &plan);
         wanted.metadata.generation = Some(8);
         assert_eq!(workload::wanted_seats(&wanted), 3);
-        // Somebody scales it to 7 and back.
+        // A user scales the StatefulSet to 7 and back.
         wanted.metadata.generation = Some(10);
         assert_eq!(workload::wanted_seats(&wanted), 5);
     }

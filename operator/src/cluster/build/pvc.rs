@@ -1,5 +1,5 @@
-//! The volume claims of seats to come, if the StatefulSet would make them with an earlier size. Apart from the size they are
-//! what its controller makes, which uses a claim that it finds.
+//! The PVCs of new seats, if the StatefulSet's PVC template is smaller than the spec requests. They are built from that
+//! template with the new size, and the StatefulSet controller uses a PVC that already exists.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
@@ -13,7 +13,7 @@ use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::stateful_set::template_size;
 use crate::cluster::plan::size::SizePlan;
 
-/// The claims to make before the StatefulSet gets its replicas.
+/// The PVCs to create before the StatefulSet is scaled up.
 pub(super) fn of_new_seats(
     cluster: &DesiredCluster,
     observed: &ObservedCluster,
@@ -87,7 +87,7 @@ mod tests {
         }
     }
 
-    /// The claims that are made when three seats with volumes of 1 GiB become five.
+    /// The PVCs that are created when a cluster with 1 GiB volumes grows from 3 to 5 seats.
     fn made(size: &str, pvcs: Vec<PvcView>) -> Vec<PersistentVolumeClaim> {
         let before = cluster("1Gi");
         let observed = ObservedCluster {

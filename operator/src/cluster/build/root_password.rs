@@ -1,4 +1,4 @@
-//! The Secret with the password of etcd's user root.
+//! The Secret with the password of etcd's root user.
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -7,21 +7,21 @@ use rand::distr::{Alphanumeric, SampleString};
 use super::data_metadata;
 use crate::cluster::spec::ValidSpec;
 
-/// The keys of a Secret of the type `kubernetes.io/basic-auth`.
+/// The keys of a `kubernetes.io/basic-auth` Secret.
 pub(super) const KEY: &str = "password";
 const USER: &str = "username";
 
-/// Letters and digits of a password, of 62 kinds: 190 bits.
+/// 32 alphanumeric characters give 190 bits.
 const LENGTH: usize = 32;
 
-/// True if a Secret has a password that agents can read.
+/// Whether the Secret has a password that agents can use: UTF-8, and not empty.
 pub(crate) fn is_in(secret: &Secret) -> bool {
     let password = secret.data.as_ref().and_then(|data| data.get(KEY));
     let text = password.and_then(|bytes| std::str::from_utf8(&bytes.0).ok());
     text.is_some_and(|text| !text.trim_end_matches(['\r', '\n']).is_empty())
 }
 
-/// Builds it with a password that nobody has had. People may write another one into it.
+/// Builds the Secret with a random password, which users may replace.
 pub(crate) fn build(cluster: &ValidSpec) -> Secret {
     let password = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
     let data = [(USER, "root".to_owned()), (KEY, password)];

@@ -1,11 +1,11 @@
-//! The identity of a cluster's agents.
+//! The ServiceAccount of a cluster's agents.
 
 use k8s_openapi::api::core::v1::ServiceAccount;
 
 use super::metadata_with;
 use crate::cluster::desired::DesiredCluster;
 
-/// Builds the ServiceAccount. Its token is mounted into the agent alone.
+/// Builds the ServiceAccount. Its token is mounted only into the agent's container.
 pub(super) fn build(cluster: &DesiredCluster) -> ServiceAccount {
     ServiceAccount {
         metadata: metadata_with(

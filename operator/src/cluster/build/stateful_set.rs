@@ -1,4 +1,4 @@
-//! The StatefulSet: its annotations, its claim templates, and the comparison with the one that runs.
+//! The StatefulSet: its annotations, its PVC template, and the comparison with the live object.
 
 use std::collections::BTreeMap;
 
@@ -22,8 +22,9 @@ use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::SizePlan;
 use crate::cluster::spec::PvcPlan;
 
-/// True if a StatefulSet already says what another one would, its owner included. Its template is compared by what it
-/// was built from, and with [`crate::k8s::template_digest`]; the fields that are not compared cannot change, or change no pod.
+/// Whether `live` already matches `wanted`, including the owner reference. The pod template is compared by the
+/// fingerprint of its inputs, and separately by [`crate::k8s::template_digest`]. The fields that are not compared are
+/// immutable or affect no pod.
 pub(crate) fn same(live: &StatefulSet, wanted: &StatefulSet) -> bool {
     let spec = |set: &StatefulSet| {
         let spec = set.spec.clone()?;
@@ -40,8 +41,8 @@ pub(crate) fn same(live: &StatefulSet, wanted: &StatefulSet) -> bool {
         && wanted.owner_references().iter().all(owned)
 }
 
-/// True if pods are replaced and numbered in the same way: Kubernetes must not replace them by itself, and seats begin
-/// with 0.
+/// Whether the update strategy, the first ordinal and `minReadySeconds` match. Kubernetes must not replace pods by
+/// itself, and seats have to start at 0.
 pub(super) fn same_strategy(live: &StatefulSet, wanted: &StatefulSet) -> bool {
     let strategy = |set: &StatefulSet| {
         let spec = set.spec.as_ref()?;
@@ -81,7 +82,7 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
             replicas: Some(plan.replicas as i32),
             selector: selector(cluster),
             service_name: Some(cluster.spec.names.peer_service()),
-            // Members join in an order of their own.
+            // The agents decide the order in which members join.
             pod_management_policy: Some("Parallel".into()),
             // The built-in rolling update replaces a pod even while another is down.
             update_strategy: Some(StatefulSetUpdateStrategy {
@@ -117,8 +118,9 @@ fn annotations(plan: &SizePlan, template: &Template) -> BTreeMap<String, String>
     annotations
 }
 
-/// The StatefulSet never deletes volumes. Its scaling must not: at size 0 that would be the end of a hibernating
-/// cluster. Its deletion must not: the operator makes it again. [`crate::cluster::plan::pvcs`] has the owner that may.
+/// The StatefulSet never deletes PVCs: on scale-down that would destroy a hibernating cluster, and a deleted
+/// StatefulSet is recreated by the operator. [`crate::cluster::plan::pvcs`] sets the owner reference that may delete
+/// them.
 fn retention() -> StatefulSetPersistentVolumeClaimRetentionPolicy {
     StatefulSetPersistentVolumeClaimRetentionPolicy {
         when_deleted: Some("Retain".into()),
@@ -223,7 +225,7 @@ mod tests {
         );
     }
 
-    /// Otherwise it would be written in each pass, and no pod replaced in any.
+    /// Otherwise every reconciliation would write the StatefulSet, and none would replace a pod.
     #[test]
     fn data_in_the_pods_leaves_nothing_for_the_api_server_to_fill_in() {
         let set = set(&plan(3, None), |spec| spec.storage.ephemeral = Some(Default::default()));

@@ -1,4 +1,4 @@
-//! The way from the events of a watch into the store, and to the clusters that are to be looked at. No client.
+//! Applies watch events to the [`Cache`], and finds the clusters that need a reconciliation.
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
@@ -13,17 +13,17 @@ use super::Cache;
 use super::part::CachedKind;
 use crate::cluster::cache::ClusterKey;
 
-/// Passes the events of a watch on to the store.
+/// Applies the events of one watch to the cache.
 pub(crate) struct Feed<K> {
     cache: Arc<Cache>,
-    /// During a list: the objects that were here before and have not come again.
+    /// During a list: the cached objects that the list has not returned yet, as (cluster, name).
     left: BTreeSet<(String, String)>,
     listed: bool,
     kind: PhantomData<fn() -> K>,
 }
 
 impl<K: CachedKind> Feed<K> {
-    /// A feed whose first list the store waits for.
+    /// Creates a feed, and makes the cache wait for its initial list.
     pub(crate) fn new(cache: &Arc<Cache>) -> Self {
         cache.expect_list();
         Self {
@@ -34,14 +34,14 @@ impl<K: CachedKind> Feed<K> {
         }
     }
 
-    /// Takes an event; returns the clusters of which it says something new. There are none before the first lists of all
-    /// watches are complete: then every cluster is looked at.
+    /// Applies an event and returns the clusters that it changes. Returns none until [`Cache::has_begun`], at which
+    /// point every cluster is reconciled anyway.
     pub(crate) fn take(&mut self, event: Event<K>) -> Vec<ObjectRef<ClusterKey>> {
         let new = self.pass(event);
         if self.cache.has_begun() { new } else { Vec::new() }
     }
 
-    /// Passes an event on; returns the clusters of which it says something new.
+    /// Applies an event and returns the clusters that it changes.
     fn pass(&mut self, event: Event<K>) -> Vec<ObjectRef<ClusterKey>> {
         match event {
             Event::Init => {
@@ -68,7 +68,7 @@ impl<K: CachedKind> Feed<K> {
         }
     }
 
-    /// Returns the clusters of which the object says something new.
+    /// Stores or removes an object, and returns the clusters that this changes.
     fn put(&self, place: Option<(String, String)>, object: Option<K>) -> Vec<ObjectRef<ClusterKey>> {
         let Some((cluster, name)) = place else {
             return Vec::new();
@@ -82,7 +82,7 @@ impl<K: CachedKind> Feed<K> {
                 changed.push(ObjectRef::new(cluster).within(namespace));
             }
         };
-        // Somebody may have given the object another cluster's label: then it is gone from the one that its name is of.
+        // If the object was relabelled for another cluster, remove it from the cluster that it is named after.
         let named = [name.as_str(), named_after(&name)];
         if !named.contains(&cluster_name) {
             named.iter().for_each(|cluster| put(cluster, None));
@@ -93,8 +93,8 @@ impl<K: CachedKind> Feed<K> {
 }
 
 impl Feed<DynamicObject> {
-    /// Takes an event of the EtcdClusters; returns what it says of their names. Those of a list come one by one, as if
-    /// each had changed, so that nobody waits for the end of a long one.
+    /// Applies an EtcdCluster event and returns the events for the controller's queue. The items of a list become
+    /// individual changes, so that no cluster waits for the end of a long list.
     pub(crate) fn names(&mut self, event: Event<DynamicObject>) -> Vec<Event<ClusterKey>> {
         let there = match &event {
             Event::InitApply(cluster) | Event::Apply(cluster) => Some(Event::Apply(key(&cluster.metadata))),
@@ -114,7 +114,7 @@ impl Feed<DynamicObject> {
     }
 }
 
-/// An EtcdCluster for the queue: its name alone.
+/// The queue key of an EtcdCluster: only its namespace and name.
 pub(crate) fn key(cluster: &ObjectMeta) -> ClusterKey {
     let metadata = ObjectMeta {
         name: cluster.name.clone(),
@@ -128,7 +128,7 @@ pub(crate) fn key(cluster: &ObjectMeta) -> ClusterKey {
     }
 }
 
-/// The cluster that an object is named after, if its name has more parts: `db` of `db-0`, `db-peer` and `data-db-0`.
+/// The cluster that an object's name derives from: `db` for `db-0`, `db-peer` and `data-db-0`.
 pub(super) fn named_after(name: &str) -> &str {
     let without_number = name.rsplit_once('-').map_or(name, |(cluster, _)| cluster);
     without_number
@@ -137,7 +137,7 @@ pub(super) fn named_after(name: &str) -> &str {
         .unwrap_or(without_number)
 }
 
-/// The cluster of an object, as `namespace/name`, and the object's own name.
+/// An object's cluster as `namespace/name`, and the object's own name.
 fn place(object: &impl CachedKind) -> Option<(String, String)> {
     Some((
         format!("{}/{}", object.namespace()?, object.cluster()?),

@@ -1,11 +1,12 @@
-//! The clusters as the watches have brought them, small enough for ten thousand. No client.
+//! The watched state of all clusters, compact enough for 10,000 of them.
 //!
 //! ```text
-//!   watches ─▶ feed ─▶ Cache ─▶ SeenCluster ─▶ at_rest      nothing to do: no request
-//!                 └──▶ clusters to look at  └─▶ dereference …   read freshly, and act on that alone
+//!   watch ─▶ Feed ─▶ Cache ─▶ CachedCluster ─▶ steady::is_steady ─┬─▶ yes: no request
+//!              └─▶ the clusters to reconcile                      └─▶ no: observe, and act on those fresh reads
 //! ```
 //!
-//! What is here may be a moment old. So it decides one thing only: whether a reconciliation would write anything.
+//! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
+//! apply of the dependents, prioritize changed specs, and export metrics.
 
 use std::collections::{ HashMap};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -34,33 +35,32 @@ pub(crate) mod part;
 #[cfg(test)]
 mod tests;
 
-/// Everything that the watches have brought.
+/// The objects that the watches have delivered, grouped by cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
-    /// By `namespace/name` of the EtcdCluster.
+    /// Keyed by the EtcdCluster's `namespace/name`.
     clusters: Mutex<HashMap<String, ClusterEntry>>,
-    /// Number of watches whose first list is not complete.
+    /// The number of watches whose initial list is incomplete.
     incomplete: AtomicUsize,
-    /// True once the first lists are complete, or are not waited for any more.
+    /// Whether the initial lists are complete, or the operator has stopped waiting for them.
     begun: AtomicBool,
     beginning: Notify,
-    /// The state of the watches.
     pub(crate) watches: WatchHealth,
 }
 
-/// The objects of one cluster.
+/// The cached objects of one cluster, and the values for its metrics.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ClusterEntry {
     cluster: Option<Packed<DynamicObject>>,
-    /// True if the spec has changed since the operator acted on it last.
+    /// Whether `metadata.generation` differs from `status.observedGeneration`.
     changed: bool,
     conditions: Vec<ConditionKey>,
     set: Option<Packed<StatefulSet>>,
-    /// The time of the last good backup, in seconds since 1970.
+    /// The Unix time of the last successful backup.
     backed_up: Option<i64>,
-    /// The end of the first certificate, in seconds since 1970.
+    /// The Unix time at which the first certificate expires.
     certificates_end: Option<i64>,
-    /// The time of the next step of a CA rotation, in seconds since 1970.
+    /// The Unix time of the next step of a CA rotation.
     ca_rotation: Option<i64>,
     record: Option<Packed<ConfigMap>>,
     pods: Vec<PodView>,
@@ -68,25 +68,26 @@ pub(crate) struct ClusterEntry {
     dependents: DependentVersions,
 }
 
-/// One cluster, decoded. The EtcdCluster itself may be one that this release cannot read.
+/// One cluster's objects, unpacked. The EtcdCluster stays untyped, because this release may be unable to decode it.
 #[derive(Debug, Clone)]
 pub(crate) struct CachedCluster {
     pub(crate) cluster: DynamicObject,
     pub(crate) set: StatefulSet,
     pub(crate) record: ConfigMap,
-    /// The pods, by seat.
+    /// Sorted by seat.
     pub(crate) pods: Vec<PodView>,
     pub(crate) pvcs: Vec<PvcView>,
     pub(crate) dependents: DependentVersions,
 }
 
 impl Cache {
-    /// Returns a cluster; none before every watch has brought its first list, or if one of its objects is missing.
+    /// Returns the cluster with this `namespace/name`. `None` until all initial lists are complete, or if its
+    /// EtcdCluster, StatefulSet or birth record is missing or too large to cache.
     pub(crate) fn get(&self, cluster: &str) -> Option<CachedCluster> {
         if !self.is_complete() {
             return None;
         }
-        // Decoded without the lock, which all watches and reconciliations need.
+        // Unpack outside the lock, which all watches and reconciliations need.
         let entry = self.lock().get(cluster)?.clone();
         Some(CachedCluster {
             cluster: entry.cluster?.unpack()?,
@@ -98,7 +99,7 @@ impl Cache {
         })
     }
 
-    /// The versions of a cluster's dependents; none before the first lists.
+    /// The versions of a cluster's dependents; `None` until [`Self::has_begun`].
     pub(crate) fn dependents(&self, cluster: &str) -> Option<DependentVersions> {
         let known = || {
             self.lock()
@@ -109,36 +110,36 @@ impl Cache {
         self.has_begun().then(known)
     }
 
-    /// True if somebody waits for the operator: the spec has changed since it acted on it last.
+    /// Whether the spec has changed since the operator last acted on it, so that a user is waiting.
     pub(crate) fn has_changed(&self, cluster: &str) -> bool {
         self.lock().get(cluster).is_some_and(|entry| entry.changed)
     }
 
-    /// True once all clusters are to be looked at.
+    /// Whether the wait for the initial lists is over, so that all clusters are reconciled.
     pub(crate) fn has_begun(&self) -> bool {
         self.begun.load(Ordering::Relaxed)
     }
 
-    /// Waits until all clusters are to be looked at. For one waiter.
+    /// Waits until [`Self::has_begun`]. Supports only one waiter.
     pub(crate) async fn beginning(&self) {
         while !self.has_begun() {
             self.beginning.notified().await;
         }
     }
 
-    /// Waits for the first lists no longer. As long as one is missing, every cluster is read freshly.
+    /// Ends the wait for the initial lists. While one is incomplete, every reconciliation reads from the API server.
     pub(crate) fn begin(&self) {
         if !self.begun.swap(true, Ordering::Relaxed) {
             self.beginning.notify_one();
         }
     }
 
-    /// True if every watch has brought its first list.
+    /// Whether every watch has delivered its initial list.
     fn is_complete(&self) -> bool {
         self.incomplete.load(Ordering::Relaxed) == 0
     }
 
-    /// Puts an object into its place, or takes it out; returns true if that says something new.
+    /// Stores an object, or removes it if `object` is `None`. Returns whether the cluster needs a reconciliation.
     fn put<K: CachedKind>(&self, cluster: &str, name: &str, object: Option<K>) -> bool {
         let Some((_, cluster_name)) = cluster.split_once('/') else {
             return false;
@@ -146,14 +147,14 @@ impl Cache {
         let mut clusters = self.lock();
         let entry = clusters.entry(cluster.to_owned()).or_default();
         let new = K::put(entry, &Names::new(cluster_name), name, object);
-        // Nothing is kept of an object that only has the label: everybody may give it one label after another.
+        // Keep no entry for an object that merely has the label: a user could relabel one object endlessly.
         if *entry == ClusterEntry::default() {
             clusters.remove(cluster);
         }
         new
     }
 
-    /// The objects of a kind that are here: the cluster, and their name.
+    /// The cached objects of a kind, as (cluster, name).
     fn listed<K: CachedKind>(&self) -> Vec<(String, String)> {
         let clusters = self.lock();
         let of_cluster = |(cluster, entry): (&String, &ClusterEntry)| {
@@ -180,7 +181,7 @@ impl Cache {
     }
 }
 
-/// An EtcdCluster in the queue: its name. [`Cache`](crate::cluster::cache::Cache) has the rest.
+/// The queue key of an EtcdCluster, with only its namespace and name. The [`Cache`] has the rest.
 pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;
 
 impl ClusterSource for Cache {

@@ -1,4 +1,5 @@
-//! An object as compressed text: a small part of the memory that it takes as a value, and decoded only when its cluster is looked at.
+//! Objects stored as compressed JSON, which takes a fraction of their decoded size. They are decoded only when their
+//! cluster is reconciled.
 
 use std::marker::PhantomData;
 
@@ -8,12 +9,12 @@ use serde::de::DeserializeOwned;
 
 use crate::k8s::template_digest::digest;
 
-/// Longest text of an object that is kept, in bytes. Ten times what an ordinary StatefulSet takes: whoever may write
-/// objects could fill the operator's memory with longer ones.
+/// The longest JSON that is stored, in bytes: ten times that of an ordinary StatefulSet. Without a limit, anyone who
+/// may write objects could exhaust the operator's memory.
 const LONGEST: usize = 64 << 10;
 
-/// An object without what nothing here reads. Of one that is too long only a digest is kept: it is still known when it
-/// changes, and is read from the API server each time.
+/// A compressed object. Of one that is too long, only a digest is kept: its changes are still detected, but each
+/// reconciliation reads it from the API server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Packed<K> {
     text: Box<[u8]>,
@@ -21,26 +22,26 @@ pub(super) struct Packed<K> {
 }
 
 impl<K: Serialize + DeserializeOwned> Packed<K> {
-    /// Packs an object; none if it cannot be written as text, which does not happen to one that was read from text.
+    /// Returns `None` if the object cannot be serialized, which never happens to one that was decoded from JSON.
     pub(super) fn new(object: &K) -> Option<Self> {
         let mut text = serde_json::to_vec(object).ok()?;
         if text.len() > LONGEST {
             text = digest(object).into_bytes();
         }
         Some(Self {
-            // A copy: thousands of buffers that were cut down would leave the heap full of holes.
+            // Copy to an exact allocation: shrinking thousands of buffers in place would fragment the heap.
             text: lz4_flex::compress_prepend_size(&text).as_slice().into(),
             kind: PhantomData,
         })
     }
 
-    /// The object; none if it was too long.
+    /// Returns `None` if the object was too long to store.
     pub(super) fn unpack(&self) -> Option<K> {
         serde_json::from_slice(&lz4_flex::decompress_size_prepended(&self.text).ok()?).ok()
     }
 }
 
-/// Removes what changes without a meaning, or is large and read by nobody here.
+/// Removes the metadata that changes without meaning, or that is large and unused.
 pub(super) fn trim(metadata: &mut ObjectMeta) {
     metadata.managed_fields = None;
     metadata.resource_version = None;

@@ -1,4 +1,4 @@
-//! The place of each kind of object in a cluster's entry, and what is kept of it. No client.
+//! What the cache keeps of each kind of object, and where in a [`ClusterEntry`].
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
@@ -20,15 +20,16 @@ use crate::k8s::conditions::told;
 use crate::k8s::managed_fields;
 use crate::pki::CertificateState;
 
-/// A kind of object that is watched.
+/// A kind of object that is watched and cached.
 pub(crate) trait CachedKind: ResourceExt + Sized {
-    /// Puts the object of that name into its place, or takes it out; returns true if that says something new.
+    /// Stores the named object, or removes it if `object` is `None`. Returns whether the cluster needs a
+    /// reconciliation.
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool;
 
-    /// The names of the objects of this kind that are there.
+    /// The names of the entry's objects of this kind.
     fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String>;
 
-    /// The cluster that the object belongs to.
+    /// The name of the cluster that the object belongs to.
     fn cluster(&self) -> Option<&str> {
         self.labels().get(CLUSTER_LABEL).map(String::as_str)
     }
@@ -40,13 +41,13 @@ fn replace<T: PartialEq>(place: &mut T, value: T) -> bool {
     new
 }
 
-/// Packs an object without the parts of its metadata that nothing here reads.
+/// Packs an object without its unused metadata.
 fn pack<K: ResourceExt + Serialize + DeserializeOwned>(mut object: K) -> Option<Packed<K>> {
     trim(object.meta_mut());
     Packed::new(&object)
 }
 
-/// Puts a view into a list that is sorted by `key`, in the place of the one with the same key.
+/// Inserts a view into a list sorted by `key`, replacing one with the same key. Returns whether the list changed.
 fn insert<T: PartialEq, Key: Ord>(list: &mut Vec<T>, view: T, key: impl Fn(&T) -> Key) -> bool {
     match list.binary_search_by_key(&key(&view), key) {
         Ok(index) => replace(&mut list[index], view),
@@ -58,7 +59,7 @@ fn insert<T: PartialEq, Key: Ord>(list: &mut Vec<T>, view: T, key: impl Fn(&T) -
     }
 }
 
-/// True if an EtcdCluster's spec has changed since the operator acted on it last.
+/// Whether an EtcdCluster's spec has changed since the operator last acted on it.
 pub(crate) fn has_new_spec(cluster: &DynamicObject) -> bool {
     cluster.metadata.generation != cluster.data["status"]["observedGeneration"].as_i64()
 }
@@ -66,7 +67,7 @@ pub(crate) fn has_new_spec(cluster: &DynamicObject) -> bool {
 impl CachedKind for DynamicObject {
     fn put(entry: &mut ClusterEntry, _: &Names, _: &str, object: Option<Self>) -> bool {
         let object = object.map(|mut object| {
-            // Kept only while the operator has something to give up.
+            // Keep `managedFields` only while the operator manages a field of the spec, which it has to give up.
             let owners = object.metadata.managed_fields.take();
             trim(&mut object.metadata);
             object.metadata.managed_fields = owners.filter(|owners| managed_fields::given_up(owners).is_some());
@@ -125,7 +126,7 @@ impl CachedKind for Pod {
             entry.pods.retain(|pod| pod.name != name);
             return entry.pods.len() != before;
         };
-        // What keeps a pod from running is in its status, of which nothing is kept.
+        // Any event of an unready pod counts: its obstacle is in its status, which is not cached.
         let waits = !view.ready;
         insert(&mut entry.pods, view, |pod| pod.seat) || waits
     }
@@ -154,9 +155,9 @@ impl CachedKind for PartialObjectMeta<PersistentVolumeClaim> {
     }
 }
 
-/// A kind of object beside the StatefulSet, of which only the version is kept.
+/// A kind of dependent, of which only the version is cached.
 trait DependentKind {
-    /// The objects of this kind, by name.
+    /// The dependents of this kind, with their names.
     fn places(names: &Names) -> Vec<(Dependent, String)>;
 }
 

@@ -1,4 +1,4 @@
-//! Events of watches, and what is known after them.
+//! Tests of the cache's contents after watch events.
 
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ fn cluster(generation: i64, status: Value) -> DynamicObject {
     serde_json::from_value(json!({ "metadata": metadata, "spec": { "size": 3 }, "status": status })).unwrap()
 }
 
-/// Takes an event; returns the names of the clusters to look at.
+/// Applies an event and returns the names of the clusters to reconcile.
 fn take<K: CachedKind>(feed: &mut Feed<K>, event: Event<K>) -> Vec<String> {
     feed.take(event).into_iter().map(|cluster| cluster.name).collect()
 }

@@ -4,13 +4,13 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Founding};
 use muster_api::id::HexId;
 
-/// The mistake in a record that agents cannot read.
+/// The parse error of a birth record that agents cannot read.
 pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
     let data = record.data.clone().unwrap_or_default();
     BirthRecord::from_data(&data).err().map(|error| error.to_string())
 }
 
-/// The seat that has claimed to found, as long as the cluster is not known to have served: nobody has joined then.
+/// The seat that holds the bootstrap claim, while no cluster ID is published. Until then no other member has joined.
 pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> Option<u32> {
     let data = record?.data.clone().unwrap_or_default();
     match BirthRecord::from_data(&data).ok()?.effective().phase {
@@ -19,13 +19,13 @@ pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> 
     }
 }
 
-/// The cluster that a person has given up, while no other one has taken its place.
+/// The ID of the etcd cluster that an administrator has abandoned, until another cluster replaces it.
 pub(crate) fn given_up(record: Option<&ConfigMap>) -> Option<HexId> {
     let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
     record.abandoned.filter(|_| record.is_given_up())
 }
 
-/// True if the etcd cluster may exist already.
+/// Whether the etcd cluster may already exist. Only a readable record without a cluster ID can rule that out.
 pub(crate) fn may_be_formed(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> bool {
     let unclaimed = |record: &ConfigMap| {
         let data = record.data.clone().unwrap_or_default();

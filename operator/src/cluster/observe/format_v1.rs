@@ -1,8 +1,8 @@
-//! Clusters of format version 1, whose objects have other labels. No client.
+//! Support for clusters of format version 1, whose objects have different labels.
 //!
-//! Kubernetes cannot change the selector of a StatefulSet, and replacing the StatefulSet or its pods would interrupt a
-//! cluster of one. So such a cluster keeps its selector, and its pods run until the spec replaces them. The birth record
-//! and the PVCs get the cluster's label at once, the pods with their next template.
+//! A StatefulSet's selector is immutable, and replacing the StatefulSet or its pods would interrupt a single-member
+//! cluster. Such a cluster therefore keeps its selector, and its pods run until a spec change replaces them. The birth
+//! record and the PVCs get the cluster label at once; the pods get it with their next template.
 
 use std::collections::BTreeMap;
 
@@ -11,18 +11,18 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::Names;
 use muster_api::names::CLUSTER_LABEL;
 
-/// True if a StatefulSet of format version 1 made this PVC: it has the labels of the selector, and no others.
+/// Whether a StatefulSet of format version 1 created this PVC, which then has exactly the labels of the selector.
 pub(crate) fn is_pvc(metadata: &ObjectMeta, names: &Names) -> bool {
     metadata.labels.as_ref() == Some(&names.legacy_selector())
 }
 
-/// True if the StatefulSet has the selector of format version 1.
+/// Whether the StatefulSet has the selector of format version 1.
 pub(crate) fn has_selector(set: &StatefulSet, names: &Names) -> bool {
     let selector = set.spec.as_ref().and_then(|spec| spec.selector.match_labels.as_ref());
     selector == Some(&names.legacy_selector())
 }
 
-/// True if the pods of the StatefulSet lack the cluster's label, so that no watch shows them.
+/// Whether the pod template lacks the cluster label, so that the operator's watch misses the pods.
 pub(crate) fn hides_pods(set: &StatefulSet) -> bool {
     let template = set.spec.as_ref().and_then(|spec| spec.template.metadata.as_ref());
     let labels = template.and_then(|metadata| metadata.labels.as_ref());
@@ -38,7 +38,8 @@ pub(crate) fn selector(names: &Names, is_legacy: bool) -> BTreeMap<String, Strin
     }
 }
 
-/// The fingerprint that format version 1 recorded for the same pod plan, given as JSON. One field had another name.
+/// The fingerprint that format version 1 recorded for the same pod plan, given as JSON. That version called the field
+/// `settings` `scheduling`.
 pub(crate) fn fingerprint(plan: &str) -> String {
     muster_api::digest(plan.replacen(r#","settings":{"#, r#","scheduling":{"#, 1).as_bytes())
 }

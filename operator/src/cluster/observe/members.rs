@@ -6,7 +6,7 @@ use muster_api::version::Version;
 
 use crate::cluster::observe::PodView;
 
-/// The number of published members that belong to no seat.
+/// The number of published members whose peer URL belongs to no seat.
 pub(crate) fn without_seat(names: &Names, published: &EtcdClusterStatus) -> usize {
     let members = published.members.iter();
     members
@@ -14,12 +14,12 @@ pub(crate) fn without_seat(names: &Names, published: &EtcdClusterStatus) -> usiz
         .count()
 }
 
-/// True unless the pod is known to be no member, so that it has no data.
+/// Whether the pod may be a member, and so may have data. Any pod may while no members are published.
 pub(crate) fn may_be_member(published: &EtcdClusterStatus, pod: &str) -> bool {
     published.members.is_empty() || published.members.iter().any(|member| member.name == pod)
 }
 
-/// The version that the pod's agent read from etcd.
+/// The etcd version that the pod's agent reports.
 pub(crate) fn reported_version(pod: &PodView, published: &EtcdClusterStatus) -> Option<Version> {
     let entry = published.seats.iter().find(|entry| entry.name == pod.name)?;
     entry.version.as_ref()?.parse().ok()

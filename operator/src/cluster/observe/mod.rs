@@ -1,4 +1,4 @@
-//! Reads what a reconciliation depends on, from the API server alone. Client required.
+//! Reads the inputs of a reconciliation from the API server, never from the cache.
 
 use std::collections::BTreeMap;
 
@@ -30,61 +30,59 @@ mod revision;
 pub(crate) mod stateful_set;
 pub(crate) mod volumes;
 
-/// The objects of a cluster as they were read.
+/// A cluster's objects as they were read.
 #[derive(Debug, Clone)]
 pub(crate) struct ObservedCluster {
     pub(crate) cluster: EtcdCluster,
-    /// The StatefulSet of its name, whoever it belongs to.
+    /// The StatefulSet with the cluster's name, whatever owns it.
     pub(crate) set: Option<StatefulSet>,
-    /// The birth record of its name, whoever it belongs to.
+    /// The birth record with the cluster's name, whatever owns it.
     pub(crate) record: Option<ConfigMap>,
-    /// Its pods, by seat.
+    /// Sorted by seat.
     pub(crate) pods: Vec<PodView>,
-    /// Its volume claims: those of its label, and by name those that its ready pods use; while it has no StatefulSet or
-    /// no birth record, those of every seat.
+    /// The PVCs with the cluster label, and the unlabelled PVCs of ready pods. Those of all seats if the StatefulSet or
+    /// the birth record is missing, or the StatefulSet is of format version 1.
     pub(crate) pvcs: Vec<PvcView>,
-    /// The revision that its pods were made from, if they have outlived their StatefulSet; or that of its pod template
-    /// before somebody changed it.
+    /// The ControllerRevision of pods that have outlived their StatefulSet, or that of the operator's pod template if
+    /// another writer has changed the template since.
     pub(crate) revision: Option<ControllerRevision>,
-    /// The obstacles that keep wanted pods from running, by seat.
+    /// What keeps wanted pods from running, by seat.
     pub(crate) obstacles: BTreeMap<u32, Obstacle>,
-    /// True if its pods are selected by the labels of format version 1; see [`format_v1`].
+    /// Whether the pods are selected by the labels of format version 1; see [`format_v1`].
     pub(crate) legacy_selector: bool,
 }
 
-/// A pod of the cluster.
+/// The parts of a seat's pod that the operator uses.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PodView {
     pub(crate) name: String,
     pub(crate) seat: u32,
     pub(crate) uid: String,
-    /// True if Kubernetes counts it as ready.
+    /// Whether the pod's `Ready` condition is true.
     pub(crate) ready: bool,
-    /// The time since which it is not.
+    /// When the pod became unready.
     pub(crate) unready_since: Option<Timestamp>,
-    /// The time since which its agent cannot report, and the cause.
+    /// Since when the pod's agent has been unable to report, and why.
     pub(crate) silence: Option<Silence>,
-    /// True if it is being deleted.
     pub(crate) terminating: bool,
-    /// True if no StatefulSet controls it.
+    /// Whether the pod has no controller.
     pub(crate) orphaned: bool,
-    /// The revision of the template that it was made from.
+    /// The name of the ControllerRevision that the pod was created from.
     pub(crate) revision: Option<String>,
-    /// The node that it runs on.
     pub(crate) node: Option<String>,
 }
 
 impl ObservedCluster {
-    /// The status as it is stored, with the agents' fields; empty if there is none yet.
+    /// The stored status, including the agents' fields; empty if there is none yet.
     pub(crate) fn published(&self) -> EtcdClusterStatus {
         self.cluster.status.clone().unwrap_or_default()
     }
 }
 
-/// Reads the cluster; nothing if it is gone or going.
+/// Reads a cluster's objects. Returns `None` if the EtcdCluster does not exist or is being deleted.
 ///
 /// # Errors
-/// A request failed, or this release cannot read the EtcdCluster.
+/// A request failed, or this release cannot decode the EtcdCluster.
 pub(crate) async fn observe(
     client: &Client,
     namespace: &str,
@@ -115,7 +113,7 @@ pub(crate) async fn observe(
     let has_selector = set.as_ref().is_some_and(|set| format_v1::has_selector(set, &names));
     let is_legacy = |record: &ConfigMap| has_v1_labels(&record.metadata, &names);
     let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
-    // Without a StatefulSet, pods of the old one may still run.
+    // If the StatefulSet is missing, its pods of format version 1 may still run.
     let (found, legacy_selector) = match has_selector || was_legacy && set.is_none() {
         true => with_legacy_pods(&pods, &names, found, has_selector).await?,
         false => (found, false),
@@ -156,7 +154,7 @@ pub(crate) async fn observe(
     }))
 }
 
-/// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need its selector.
+/// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need that selector.
 async fn with_legacy_pods(
     api: &Api<Lenient<Pod>>,
     names: &Names,
@@ -172,7 +170,7 @@ async fn with_legacy_pods(
     Ok((pods, needs_selector))
 }
 
-/// A view of a seat's pod, and the pod without what may be large and says nothing of an obstacle.
+/// The view of a seat's pod, and the pod without the large fields that the diagnosis of obstacles does not need.
 fn seen(names: &Names, mut pod: Pod) -> Option<(PodView, Pod)> {
     let view = PodView::of(names, &pod)?;
     pod.spec = None;
@@ -181,15 +179,15 @@ fn seen(names: &Names, mut pod: Pod) -> Option<(PodView, Pod)> {
     Some((view, pod))
 }
 
-/// True of a pod that a StatefulSet of the cluster's name has made, the present one or an earlier one, or that none
-/// controls at the moment: labels alone make no pod a seat.
+/// Whether the pod has no controller, or a present or earlier StatefulSet with the cluster's name controls it. Labels
+/// alone do not make a pod a seat.
 fn is_of_set(names: &Names, pod: &Pod) -> bool {
     let controller = ownership::controller(&pod.metadata);
     controller.is_none_or(|owner| ownership::is_stateful_set(owner, names.stateful_set()))
 }
 
 impl PodView {
-    /// A view of a pod; none if it is not a seat's pod.
+    /// Returns `None` if the pod does not belong to a seat.
     pub(crate) fn of(names: &Names, pod: &Pod) -> Option<Self> {
         let name = pod.name_any();
         Some(Self {

@@ -1,5 +1,5 @@
-//! The obstacles that keep wanted pods from running. Client required: Events are read only of objects that something
-//! is wrong with and that do not say what.
+//! Finds what keeps wanted pods from running. Events are read only for objects that have a problem and whose own status
+//! does not explain it.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::k8s::error::named;
 #[cfg(test)]
 mod tests;
 
-/// The objects that the obstacles of a cluster are told from.
+/// The objects from which a cluster's obstacles are diagnosed.
 pub(super) struct ObstacleInput<'a> {
     pub(super) cluster: &'a EtcdCluster,
     pub(super) names: &'a Names,
@@ -31,7 +31,7 @@ pub(super) struct ObstacleInput<'a> {
     pub(super) now: Timestamp,
 }
 
-/// Reads the obstacles of the seats that the StatefulSet and the EtcdCluster want, by seat.
+/// Returns the obstacles by seat, for the seats within both the StatefulSet's replicas and `spec.size`.
 pub(super) async fn read(client: &Client, namespace: &str, sight: &ObstacleInput<'_>) -> BTreeMap<u32, Obstacle> {
     let events = Events::new(client, namespace, named(sight.cluster));
     let wanted = replicas(sight.set).min(sight.cluster.spec.size.max(0) as u32);
@@ -71,7 +71,7 @@ impl ObstacleInput<'_> {
         }
     }
 
-    /// The time at which the cluster was whole last, as far as its status tells.
+    /// When the cluster was last ready, according to its `Ready` condition.
     fn whole_until(&self) -> Option<Timestamp> {
         let ready = previous(self.cluster, READY)?;
         Some(match ready.status.as_str() {

@@ -1,4 +1,4 @@
-//! The volume claims of a cluster, by their metadata. Client required for [`read`].
+//! Reads the metadata of a cluster's PVCs, and defines the operator's views of a PVC and of its volume.
 
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -19,10 +19,10 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, ClusterIdentity};
 use crate::k8s::response_limits;
 
-/// The annotation that the volume controller writes once a claim is bound to a volume.
+/// The annotation that the PersistentVolume controller sets once a PVC is bound.
 const BOUND: &str = "pv.kubernetes.io/bind-completed";
 
-/// A volume claim of the cluster's name.
+/// The metadata of a PVC that has the name of a seat's PVC.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct PvcView {
     pub(crate) name: String,
@@ -31,24 +31,24 @@ pub(crate) struct PvcView {
     pub(crate) resource_version: Option<String>,
     pub(crate) created: Option<Time>,
     pub(crate) owners: Vec<OwnerReference>,
-    /// True if it has the label that the StatefulSet gives to the claims that it makes.
+    /// Whether the PVC has the labels that the cluster's StatefulSet gives to its PVCs.
     pub(crate) labelled: bool,
-    /// True if it is `labelled` only by the labels of format version 1, and is still to get the cluster's own.
+    /// Whether the PVC has only the labels of format version 1, and has yet to get the cluster label.
     pub(crate) legacy: bool,
-    /// True if it is bound to a volume: the scheduler does not write to it any more.
+    /// Whether the PVC is bound, after which the scheduler no longer writes to it.
     pub(crate) bound: bool,
-    /// True if it is being deleted.
+    /// Whether the PVC has a deletion timestamp.
     pub(crate) deleted: bool,
-    /// The etcd cluster that used it last, as the operator noted it.
+    /// The ID of the etcd cluster that last used the PVC, from the operator's annotation.
     pub(crate) used_by: Option<HexId>,
-    /// Bytes that its volume is known to have, as the operator noted them.
+    /// The known minimum size of the volume in bytes, from the operator's annotation.
     pub(crate) noted_size: Option<f64>,
-    /// Its volume, if it was read: only of claims whose volume may be too small.
+    /// Read only if the volume may be too small.
     pub(crate) volume: Option<Box<VolumeView>>,
 }
 
 impl PvcView {
-    /// A view of a claim; none if its name is not that of a seat's claim.
+    /// Returns `None` if the name is not that of a seat's PVC.
     pub(crate) fn of(names: &Names, metadata: &ObjectMeta) -> Option<Self> {
         let name = metadata.name.clone()?;
         let annotation = |key: &str| metadata.annotations.as_ref()?.get(key);
@@ -69,22 +69,23 @@ impl PvcView {
         })
     }
 
-    /// True if it is being deleted, or is about to be with an owner that is gone: an earlier EtcdCluster of the name, or
-    /// its StatefulSet, while there is none. Another owner may live for ever, and the claim with it.
+    /// Whether the PVC is being deleted, or will be garbage-collected because its owner is an earlier EtcdCluster or
+    /// StatefulSet with the cluster's name. Assumes that no StatefulSet exists now. Any other owner may exist
+    /// indefinitely, and the PVC with it.
     pub(crate) fn is_going(&self, cluster: ClusterIdentity<'_>) -> bool {
         let set = |owner: &OwnerReference| ownership::is_stateful_set(owner, cluster.name);
         let gone = |owner: &OwnerReference| cluster.succeeds(owner) || set(owner);
         self.deleted || self.owners.iter().any(gone)
     }
 
-    /// True if somebody else than the EtcdCluster of that UID owns it.
+    /// Whether the PVC has an owner other than the EtcdCluster with this UID.
     pub(crate) fn is_owned_by_others(&self, owner_uid: &str) -> bool {
         self.owners.iter().any(|owner| owner.uid != owner_uid)
     }
 }
 
-/// Reads the claims: those with the cluster's label, and by name those that its ready pods use or, with `all`, those of
-/// every seat: claims of an older cluster may lack the label.
+/// Lists the PVCs with the cluster label, and gets the other PVCs of ready pods by name; with `all`, those of every
+/// seat. PVCs of format version 1 lack the label.
 ///
 /// # Errors
 /// A request failed.
@@ -114,32 +115,33 @@ pub(super) async fn read(
     Ok(pvcs)
 }
 
-/// The seats whose claims are to be read by name.
+/// The seats whose PVCs have to be read by name.
 fn unseen(pvcs: &[PvcView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
     let ready = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.ready);
     let seen = |seat: &u32| pvcs.iter().any(|pvc| pvc.seat == *seat);
     (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || ready(seat)))
 }
 
-/// True if the StatefulSet made the claim. No other StatefulSet of its name can have been there at that time.
+/// Whether the StatefulSet created the PVC, judged by their creation times: no other StatefulSet with this name can
+/// have existed since.
 pub(crate) fn was_made_by(set: &StatefulSet, pvc: &PvcView) -> bool {
     let (set, claimed) = (&set.metadata.creation_timestamp, &pvc.created);
     let both = set.as_ref().zip(claimed.as_ref());
     both.is_some_and(|(set, pvc)| set <= pvc)
 }
 
-/// A volume and what is asked for, as the claim has them.
+/// The requested and the actual size of a PVC's volume.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct VolumeView {
-    /// Bytes that the claim asks for.
+    /// The storage request, in bytes.
     pub(crate) asked: f64,
-    /// Bytes that the volume has.
+    /// The capacity, in bytes.
     pub(crate) has: f64,
-    /// The same, as Kubernetes writes it.
+    /// The capacity as a Kubernetes quantity.
     pub(crate) size: String,
-    /// True if only the file system is still to grow.
+    /// Whether only the file system has yet to be resized.
     pub(crate) file_system_is_small: bool,
-    /// The cause why it does not grow, in the words of who tried.
+    /// The error message of a failed expansion.
     pub(crate) failure: Option<String>,
 }
 
@@ -167,7 +169,7 @@ impl VolumeView {
         })
     }
 
-    /// True if Kubernetes is at work on it.
+    /// Whether the request exceeds the capacity, so that an expansion is pending.
     pub(crate) fn grows(&self) -> bool {
         self.has < self.asked
     }
@@ -218,7 +220,7 @@ mod tests {
             ("etcd.etcd.io/v1alpha1", "EtcdCluster", "db", "mine", false),
             ("etcd.etcd.io/v1alpha1", "EtcdCluster", "db", "earlier", true),
             ("apps/v1", "StatefulSet", "db", "earlier", true),
-            // They may be there for ever.
+            // These owners may exist indefinitely.
             ("etcd.etcd.io/v1alpha1", "EtcdCluster", "other", "1", false),
             ("operator.example.com/v1", "EtcdCluster", "db", "1", false),
             ("backup.example.com/v1", "Backup", "db", "1", false),

@@ -1,4 +1,4 @@
-//! Reads the revision that has a pod template which the StatefulSet has no more. Client required.
+//! Reads the ControllerRevision of a pod template that the StatefulSet no longer has.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use kube::{Api, Client};
@@ -8,8 +8,8 @@ use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::template_digest;
 
-/// Reads the revision of pods without a StatefulSet, or that of the template before somebody changed it. Nothing is
-/// read for a StatefulSet that is as the operator wrote it.
+/// Reads the revision of pods that have no StatefulSet, or that of the operator's template if another writer has
+/// changed the template since. Makes no request if the template is as the operator wrote it.
 ///
 /// # Errors
 /// A request failed.
@@ -39,8 +39,7 @@ pub(super) async fn read(
     Ok(None)
 }
 
-/// The revisions that somebody still names: the pods, and the status of the StatefulSet, which may not know of the
-/// change yet.
+/// The revisions named by the pods and by the StatefulSet's status, which may not reflect the change yet.
 fn candidates(set: Option<&StatefulSet>, pods: &[PodView]) -> Vec<String> {
     let status = set.and_then(|set| set.status.as_ref());
     let named = status.map(|status| [&status.update_revision, &status.current_revision]);

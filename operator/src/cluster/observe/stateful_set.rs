@@ -15,7 +15,7 @@ use crate::cluster::spec::PvcPlan;
 use crate::k8s::template::image;
 use crate::k8s::template_digest;
 
-/// The template as the operator wrote it last; none if somebody has changed it, and no revision has what it was.
+/// The pod template that the operator last wrote; `None` if another writer has changed it and no revision has it.
 pub(crate) fn last_applied_template<'a>(
     live: &'a StatefulSet,
     former: Option<&ControllerRevision>,
@@ -26,20 +26,20 @@ pub(crate) fn last_applied_template<'a>(
     }
 }
 
-/// The revision of a StatefulSet's present template; none while Kubernetes computes it.
+/// The revision of the current pod template; `None` until the StatefulSet controller has observed this generation.
 pub(crate) fn revision(set: &StatefulSet) -> Option<&str> {
     let status = set.status.as_ref();
     let current = status.filter(|status| status.observed_generation == set.metadata.generation)?;
     current.update_revision.as_deref()
 }
 
-/// The version of a StatefulSet's template: the operator's annotation, or the image's tag where a manifest made it.
+/// The etcd version of the pod template, from the operator's annotation or, for a plain manifest, from the image tag.
 pub(crate) fn template_version(set: &StatefulSet) -> Option<Version> {
     let noted = set.annotations().get(VERSION).and_then(|text| text.parse().ok());
     noted.or_else(|| Version::of_image(&image(set)?))
 }
 
-/// The volume claims that a StatefulSet makes for its seats.
+/// The size and storage class of the StatefulSet's PVC template.
 pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<PvcPlan> {
     let templates = spec.volume_claim_templates.iter().flatten();
     let data = |pvc: &&PersistentVolumeClaim| pvc.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
@@ -55,7 +55,7 @@ pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<PvcPlan> {
     })
 }
 
-/// The bytes that a StatefulSet's own claims ask for.
+/// The storage request of the StatefulSet's PVC template, in bytes.
 pub(crate) fn template_size(set: &StatefulSet) -> Option<f64> {
     quantity(&stateful_set::pvc_template(set.spec.as_ref()?)?.size)
 }

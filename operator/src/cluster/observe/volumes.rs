@@ -1,5 +1,6 @@
-//! The volumes that may be smaller than the spec says. Client required for [`read`]: the watch shows nothing of a claim but
-//! its metadata, so that whole claims are read only while volumes grow.
+//! Reads the sizes of volumes that may be smaller than the spec requests.
+//!
+//! The operator otherwise watches and reads only the metadata of PVCs, so it gets whole PVCs only during an expansion.
 
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -17,7 +18,7 @@ use crate::k8s::diagnose::read::Events;
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::lenient::Lenient;
 
-/// Reads the volumes of bound claims, as far as they may be smaller than the spec says.
+/// Sets [`PvcView::volume`] for the bound PVCs that may be too small.
 ///
 /// # Errors
 /// A request failed.
@@ -38,7 +39,7 @@ pub(super) async fn read(
     let reads = unsure.map(|pvc| async move {
         let whole = api.get_opt(&pvc.name).await?;
         pvc.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
-        // Not every release of Kubernetes says it in the claim.
+        // Some Kubernetes versions report the failure only in an Event.
         if let Some(volume) = pvc
             .volume
             .as_mut()
@@ -52,14 +53,14 @@ pub(super) async fn read(
     done.map(drop).map_err(ReconcileError::reading("volume claims"))
 }
 
-/// The bytes that each volume is to have; none if there are no volumes.
+/// The desired size of each volume in bytes; `None` if storage is ephemeral.
 pub(crate) fn wanted_bytes(storage: &Storage) -> Option<f64> {
     let size = storage.size.as_deref().unwrap_or(DEFAULT_VOLUME_SIZE);
     quantity(size).filter(|_| storage.ephemeral.is_none())
 }
 
-/// True if the volume of a claim may have less than `wanted`, for all that is known without reading the whole claim. While
-/// there is no StatefulSet, nobody asks.
+/// Whether the volume may have fewer than `wanted` bytes, judging by the PVC's metadata. False without a StatefulSet,
+/// and for a PVC that is unbound or being deleted.
 pub(crate) fn may_be_small(pvc: &PvcView, set: Option<&StatefulSet>, wanted: f64) -> bool {
     let Some(set) = set.filter(|_| pvc.bound && !pvc.deleted) else {
         return false;

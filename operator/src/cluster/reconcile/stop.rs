@@ -1,7 +1,7 @@
 //! The end of a reconciliation that does not apply its plan.
 //!
-//! It writes only the status, and removes the EtcdCluster as the owner of data that the spec retains: a user may switch to
-//! `Retain` and delete the cluster while it is paused or stuck.
+//! It writes only the status, and removes the EtcdCluster as the owner of data that the spec retains: a user may switch
+//! to `Retain` and delete the cluster while it is paused or stuck.
 
 use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
@@ -35,8 +35,8 @@ pub(super) async fn without_outcome(context: &Context, observed: &ObservedCluste
     report_released(context, observed).await
 }
 
-/// Handles the error of a stage, and reports it in the status if a user can act on it. Succeeds if the cluster merely has to
-/// wait for another object or for its certificates.
+/// Handles the error of a stage, and reports it in the status if a user can act on it. Succeeds if the cluster merely
+/// has to wait for another object or for its certificates.
 ///
 /// # Errors
 /// Any other `error`, or a request failed.

@@ -1,4 +1,4 @@
-//! The writes of a whole reconciliation, against an API server that has an EtcdCluster and nothing else.
+//! Tests of the writes of a whole reconciliation, against a mock API server that starts with only an EtcdCluster.
 
 use hyper::{Method, Request, Response, StatusCode};
 use kube::Client;
@@ -20,7 +20,7 @@ fn stored(spec: &Value) -> Value {
     })
 }
 
-/// The answer to a read.
+/// The response to a GET request.
 fn found(path: &str, spec: &Value, pvcs: &Value) -> Option<Value> {
     match path {
         CLUSTER => Some(stored(spec)),
@@ -33,14 +33,14 @@ fn found(path: &str, spec: &Value, pvcs: &Value) -> Option<Value> {
 /// A write: the method, the path and the body.
 type Write = (Method, String, Value);
 
-/// Reconciles once; returns each write but Events. Writes succeed and change nothing.
+/// Reconciles once and returns all writes except Events. Writes succeed but are not stored.
 async fn writes(spec: Value) -> Vec<Write> {
     let (done, written) = reconciled(spec, json!([])).await;
     done.unwrap();
     written
 }
 
-/// An operator that has begun.
+/// The state of a controller that no longer waits for the initial lists.
 pub(crate) fn context(client: Client) -> ControllerState {
     let context = Context {
         events: EventRecorder::new(client.clone(), "me"),
@@ -56,7 +56,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
     state
 }
 
-/// Reconciles a cluster with these volume claims once, which the API server refuses to change.
+/// Reconciles once, with these PVCs. The API server refuses to change them.
 async fn reconciled(spec: Value, pvcs: Value) -> (Result<Action, ReconcileError>, Vec<Write>) {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let context = context(Client::new(service, "ns"));
@@ -118,7 +118,7 @@ async fn a_paused_cluster_gets_no_write_but_its_status() {
     );
 }
 
-/// The last status that is written for a cluster whose claim cannot be given up.
+/// The last status written for a cluster whose PVC cannot be released.
 async fn status_of_unreleased(spec: Value) -> Value {
     let pvcs = json!([{ "metadata": {
         "name": "data-db-0", "uid": "c", "resourceVersion": "1", "labels": { "etcd.etcd.io/cluster": "db" },
@@ -141,7 +141,7 @@ async fn a_claim_that_cannot_be_given_up_hides_no_other_cause() {
     assert!(message.contains("mark volume claim data-db-0: not here"), "{message}");
     let paused = status_of_unreleased(json!({ "size": 3, "paused": true })).await;
     assert_eq!(paused["reason"], "RefusedByKubernetes");
-    // People wait for this number before they delete the EtcdCluster.
+    // Users wait for `observedGeneration` before they delete the EtcdCluster.
     for status in [wrong, paused] {
         assert_eq!(status["observedGeneration"], Value::Null);
         assert_eq!(status["whenDeleted"], "Delete");
@@ -153,7 +153,7 @@ async fn a_cluster_that_waits_for_its_turn_takes_little_memory() {
     let (service, _server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let key: ClusterKey = serde_json::from_value(stored(&json!({ "size": 3 }))).unwrap();
     let context = context(Client::new(service, "ns"));
-    // After a restart all of them wait.
+    // After a restart of the operator, every cluster has such a future waiting.
     let bytes = size_of_val(&reconcile(&key, &context));
     assert!(bytes < 1024, "{bytes}");
 }

@@ -1,7 +1,7 @@
 //! The writes that follow from a plan, as stages in a fixed order.
 //!
-//! A stage that fails stops the later ones, and the next reconciliation starts from whatever it then observes. Only the status
-//! is still written after a failed eviction or restore Job.
+//! A stage that fails stops the later ones, and the next reconciliation starts from whatever it then observes. Only the
+//! status is still written after a failed eviction or restore Job.
 
 use std::time::Instant;
 
@@ -67,13 +67,13 @@ impl<'a> Writes<'a> {
         }
     }
 
-    /// Runs the stages. Returns true if the cluster has to be polled, because it waits for something that no watch reports.
+    /// Runs the stages. Returns whether the cluster has to be polled, as it waits for something that no watch reports.
     ///
     /// # Errors
     /// A request failed, or an object belongs to something else.
     pub(super) async fn run(&self, prepared: Prepared) -> Result<bool, ReconcileError> {
         let applied = self.apply_objects(prepared).await?;
-        // After the StatefulSet, which may still own PVCs, and before the status says that the retention policy is in effect.
+        // After the StatefulSet, which may still own PVCs, and before the status reports the retention policy.
         self.target.mark_pvcs(&self.plan.pvcs).await?;
         let small_volumes = self.expand_pvc().await?;
         let replacement = self.evict_pod(&applied).await;
@@ -94,14 +94,14 @@ impl<'a> Writes<'a> {
         Ok(replacement != Replacement::Done || self.pvcs_are_expanding())
     }
 
-    /// Writes the StatefulSet and the objects that it needs. If the StatefulSet was scaled directly, `spec.size` follows first.
+    /// Writes the StatefulSet and the objects that it needs. If it was scaled directly, updates `spec.size` first.
     async fn apply_objects(&self, prepared: Prepared) -> Result<Applied, ReconcileError> {
         let adopted = match self.plan.size.adopt {
             Some(size) => Some(self.target.adopt(self.cluster, size).await?),
             None => None,
         };
         let applied = self.target.apply(prepared).await?;
-        // While the operator is the field manager of `spec.size`, the size is known to be adopted: see `SizeInput::adopted`.
+        // While the operator is the field manager of `spec.size`, the size counts as adopted: see `SizeInput::adopted`.
         self.target
             .give_up_size(adopted.as_ref().unwrap_or(&self.cluster.metadata))
             .await?;
@@ -206,7 +206,8 @@ impl<'a> Writes<'a> {
         }
     }
 
-    /// Whether PVCs are too small and not known to be stuck. Stuck ones are polled rarely: all clusters may share the cause.
+    /// Whether PVCs are too small and not known to be stuck. Stuck ones are polled rarely, because all clusters may
+    /// share the cause.
     fn pvcs_are_expanding(&self) -> bool {
         let reported = previous(self.cluster, VOLUMES_TOO_SMALL);
         self.plan.expansion.small.is_some()
@@ -235,7 +236,7 @@ impl<'a> Writes<'a> {
         context.events.publish(self.cluster, &events).await;
     }
 
-    /// Logs and publishes the revert of a foreign change to the pod template, if the write changed the StatefulSet's spec.
+    /// Logs and publishes the revert of a foreign change to the pod template, if the StatefulSet's spec has changed.
     async fn announce_revert(&self, applied: &Applied) {
         let before = self.observed.set.as_ref().and_then(|set| set.metadata.generation);
         let Some(note) = self

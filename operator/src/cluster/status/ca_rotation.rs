@@ -1,4 +1,4 @@
-//! The condition of a CA rotation: what clients must do, and by when. No client.
+//! The condition of a CA rotation: what clients must do, and by when.
 
 use muster_api::Reason;
 use muster_api::names::Certificate;
@@ -7,7 +7,7 @@ use crate::cluster::desired::DesiredCluster;
 use crate::k8s::conditions::{CA_ROTATION, Finding};
 use crate::pki::{Rotation, RotationStep};
 
-/// The condition `CARotation`, while a step is ahead that can cut off clients.
+/// The `CARotation` condition, while a step that can lock out clients is still ahead.
 pub(super) fn finding(cluster: &DesiredCluster) -> Option<Finding> {
     let Rotation { next, at, held } = cluster.certificates.as_ref()?.rotation?;
     let secret = cluster.spec.names.certificate(Certificate::Client);

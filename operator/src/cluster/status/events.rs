@@ -1,4 +1,4 @@
-//! Events of an EtcdCluster: changes, published once. No client; [`recorder`] sends them.
+//! Builds the Events of an EtcdCluster, one for each change. The callers publish them.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::runtime::events::{Event, EventType};
@@ -13,7 +13,7 @@ use crate::k8s::conditions::{
 };
 use crate::k8s::events::{event, named_event};
 
-/// Conditions whose beginning is worth an Event.
+/// The conditions that cause an Event when they become true.
 const NOTED: &[(&str, EventType)] = &[
     (READY, EventType::Normal),
     (DEGRADED, EventType::Warning),
@@ -33,7 +33,8 @@ const NOTED: &[(&str, EventType)] = &[
     (VOLUMES_TOO_SMALL, EventType::Normal),
 ];
 
-/// Events for conditions that did not hold before, or hold for another reason.
+/// The Events for conditions that have become true or changed their reason, and for the end of a CA rotation. A new
+/// message of `Stalled` also counts as a change.
 pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> Vec<Event> {
     let begun = |condition: &Condition| {
         let before = previous(cluster, &condition.type_);
@@ -52,7 +53,7 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
     };
     let mut events: Vec<Event> = Vec::new();
     for condition in conditions.iter().filter(|condition| begun(condition)) {
-        // Several conditions may begin for one reason.
+        // Several conditions may become true for the same reason.
         let told = events.iter().any(|event| event.reason == condition.reason);
         if let Some(type_) = noted(condition).filter(|_| !told) {
             events.push(named_event(type_, &condition.reason, &condition.message));
@@ -66,7 +67,7 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
     events
 }
 
-/// Events for the size that was just written to the StatefulSet. Waiting is none.
+/// The Events for the size that was just written to the StatefulSet. A step that only waits has none.
 pub(crate) fn of_size(plan: &SizePlan) -> Vec<Event> {
     let adopted = plan.adopt.map(|size| {
         let note = format!("The StatefulSet was scaled directly: the cluster's size is now {size}.");

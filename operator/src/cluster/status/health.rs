@@ -1,4 +1,4 @@
-//! The health of a cluster, from its pods, its plan, and what agents publish. No client.
+//! Derives a cluster's phase and conditions from its pods, its plan, and what the agents publish.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,38 +29,38 @@ mod tests;
 mod trouble;
 mod warnings;
 
-/// The facts that the health of a cluster is judged from.
+/// The input of [`assess`].
 #[derive(Debug, Clone)]
 pub(crate) struct HealthInput<'a> {
     pub(crate) cluster: &'a DesiredCluster,
     pub(crate) plan: &'a SizePlan,
     pub(crate) pods: &'a [PodView],
-    /// The status that agents have published.
+    /// The stored status, with what the agents have published.
     pub(crate) status: &'a EtcdClusterStatus,
-    /// Number of pods that wait to be replaced.
+    /// The number of pods that have yet to be replaced.
     pub(crate) outdated: usize,
-    /// True if Kubernetes has yet to look at the StatefulSet as it is now: nobody knows which pods are outdated.
+    /// Whether the pods have yet to be compared with the current StatefulSet, so that `outdated` is not reliable.
     pub(crate) unseen: bool,
     pub(crate) record_missing: bool,
-    /// The mistake in a birth record that agents cannot read.
+    /// The parse error of a birth record that agents cannot read.
     pub(crate) record_damage: Option<String>,
-    /// The obstacles that keep wanted pods from running, by seat.
+    /// What keeps wanted pods from running, by seat.
     pub(crate) obstacles: &'a BTreeMap<u32, Obstacle>,
-    /// The clause that says which eviction is refused, and why.
+    /// The message about a refused eviction.
     pub(crate) refusal: Option<&'a str>,
-    /// The sentence about what keeps the snapshot away that the cluster is to be formed from.
+    /// The message about what blocks the restore of a new cluster.
     pub(crate) awaited_snapshot: Option<&'a str>,
-    /// The state of volumes that are smaller than the spec says.
+    /// The state of volumes that are smaller than the spec requests.
     pub(crate) small_volumes: Option<SmallVolumes>,
-    /// The sentence about volumes that cannot become what the spec says.
+    /// The message about volumes that cannot be changed to match the spec.
     pub(crate) other_volumes: Option<String>,
-    /// The sentence about pods that run another version than the template says.
+    /// The message about pods that run another etcd version than the template specifies.
     pub(crate) mismatch: Option<String>,
-    /// The reason why outdated pods are not evicted.
+    /// Why outdated pods are not evicted.
     pub(crate) hold: Option<RolloutHold>,
     /// The namespace from which the cluster's objects were copied.
     pub(crate) copied_from: Option<&'a str>,
-    /// True until the founder has recorded the snapshot that it started from.
+    /// Whether the founder has yet to record the snapshot that it started from.
     pub(crate) unrecorded: bool,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct HealthInput<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Health {
     pub(crate) phase: Phase,
-    /// The cause of what is out of order, if something is.
+    /// The value of `status.reason`, if something is wrong.
     pub(crate) cause: Option<Reason>,
     pub(crate) findings: Vec<Finding>,
 }
@@ -101,7 +101,7 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
         input.ready(quorum, trouble.as_ref(), progress.as_ref()),
         match progress {
             Some(progress) => {
-                // kstatus takes a cluster for one that makes progress if both are true.
+                // kstatus treats a cluster as in progress if both `Reconciling` and `Stalled` are true.
                 let goes_on = progress.reason != Reason::Paused && stalled.is_none();
                 Finding::new(RECONCILING, goes_on, progress.reason, progress.message)
             }
@@ -118,9 +118,9 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
     Health { phase, cause, findings }
 }
 
-/// Every volume is gone: nothing happens until a person decides.
+/// The health of a cluster that has lost every volume. Nothing happens until an administrator decides.
 fn lost(input: &HealthInput<'_>, message: &str) -> Health {
-    // The seat's message ends with the command, which without a snapshot in the spec gives an empty cluster.
+    // The seat's message ends with a command that starts an empty cluster, unless the spec names a snapshot.
     let last = input.status.last_backup.as_ref();
     let last = last.map(|backup| format!(" (the last good one is {} of {})", backup.name, backup.taken_at));
     let message = match input.cluster.spec.snapshot {
@@ -154,7 +154,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// The step, and what keeps it from its end unless the step's own sentence has it.
+    /// Appends the messages about what blocks this step, except those that its message already contains.
     fn held_up_by(mut self, sentences: &[String]) -> Self {
         for sentence in sentences {
             if !self.message.contains(sentence) {
@@ -166,7 +166,7 @@ impl Progress {
 }
 
 impl<'a> HealthInput<'a> {
-    /// `set` is the StatefulSet as it is now.
+    /// `set` is the current StatefulSet: the applied one, if it was just written.
     pub(crate) fn new(
         cluster: &'a DesiredCluster,
         observed: &'a ObservedCluster,
@@ -199,9 +199,8 @@ impl<'a> HealthInput<'a> {
         &self.cluster.spec.names
     }
 
-    /// Lost only if nobody sees a quorum: a member that is cut off does not
-    /// speak for the others. A pod that is not ready may not have spoken at all:
-    /// what its seat saw is what the pod before it saw.
+    /// Quorum is lost only if no seat sees one, because a partitioned member does not speak for the others. A seat
+    /// counts as seeing a quorum only while its pod is ready: otherwise its entry may be from the previous pod.
     fn quorum(&self) -> Quorum {
         let views: Vec<Quorum> = self
             .alive()
@@ -214,12 +213,12 @@ impl<'a> HealthInput<'a> {
             .unwrap_or(Quorum::Unknown)
     }
 
-    /// True if the seat's pod is ready: what a seat said before its pod stopped to run is of the past.
+    /// Whether the seat's pod is ready. If not, the seat's entry may be stale.
     fn is_ready(&self, seat: &SeatStatus) -> bool {
         self.pods.iter().any(|pod| pod.name == seat.name && pod.ready)
     }
 
-    /// The entries of seats whose pods are there to stay: what others said is of the past.
+    /// The entries of seats that have a pod and are within the planned replicas. The other entries are stale.
     fn alive(&self) -> impl Iterator<Item = &SeatStatus> {
         self.status.seats.iter().filter(|seat| {
             let stays = |pod: &PodView| pod.name == seat.name && pod.seat < self.plan.replicas;
@@ -227,20 +226,20 @@ impl<'a> HealthInput<'a> {
         })
     }
 
-    /// The sentence of a seat that found every volume empty. It does not count while a member runs
-    /// anywhere, or while the number of pods changes: the seat may be about to change its mind.
+    /// The message of a seat that has found every volume empty. It is ignored while any member runs or the number of
+    /// pods is changing, because the seat may be about to revise its verdict.
     fn cluster_lost(&self) -> Option<String> {
         let settled = matches!(
             self.plan.step,
             SizeStep::Keep | SizeStep::AwaitReady | SizeStep::AwaitMembers
         );
         let seat = self.alive().find(|seat| seat.phase == SeatPhase::Lost)?;
-        // Without the seat's name: whichever of them says it, it is the same.
+        // The message omits the seat's name, so that it is the same whichever seat reports it.
         let nobody_runs = self.alive().all(|seat| seat.quorum == Quorum::Unknown);
         (settled && nobody_runs).then(|| format!("A person has to decide: {}", seat.why))
     }
 
-    /// The state in one word, the worst first.
+    /// The value of `status.phase`. The worst state takes precedence.
     fn phase(&self, quorum: Quorum, trouble: Option<&Trouble>, progress: Option<&Progress>) -> Phase {
         let paused = self.cluster.spec.paused;
         match (trouble, progress) {
@@ -254,12 +253,12 @@ impl<'a> HealthInput<'a> {
         }
     }
 
-    /// True if the cluster hibernates, as it was asked to: nothing more is to come.
+    /// Whether hibernation is complete.
     fn sleeps(&self) -> bool {
         self.plan.size == 0 && self.plan.step == SizeStep::Keep && self.pods.is_empty()
     }
 
-    /// The step as it is, or as one that waits because the operator is paused. The steps of agents go on.
+    /// Marks a step of the operator as waiting if `spec.paused` is set. The agents' steps continue.
     fn unless_paused(&self, progress: Progress) -> Progress {
         let operators = self.plan.step != SizeStep::Keep || progress.reason == Reason::Updating;
         if !self.cluster.spec.paused || !operators {
@@ -272,7 +271,7 @@ impl<'a> HealthInput<'a> {
         }
     }
 
-    /// The condition that clients are served, as other Kubernetes objects have it.
+    /// The `Available` condition: whether clients are served.
     fn available(&self, quorum: Quorum) -> Finding {
         let finding = |holds, reason, message: &str| Finding::new(AVAILABLE, holds, reason, message);
         match quorum {
@@ -288,8 +287,8 @@ impl<'a> HealthInput<'a> {
         }
     }
 
-    /// The condition that all is as it should be. What is out of order comes before what is under way: it may be why
-    /// nothing moves. A cluster that hibernates is what was asked for.
+    /// The `Ready` condition. Trouble takes precedence over progress, because it may be what blocks the progress. A
+    /// hibernated cluster is ready, because it matches its spec.
     fn ready(&self, quorum: Quorum, trouble: Option<&Trouble>, progress: Option<&Progress>) -> Finding {
         let finding = |reason, message: &str| Finding::new(READY, false, reason, message);
         match (trouble, progress) {
@@ -304,7 +303,7 @@ impl<'a> HealthInput<'a> {
             }
             _ if quorum == Quorum::Lost => finding(Reason::QuorumLost, &self.lost_quorum()),
             (Some(trouble), _) => match &self.cluster.versions.next {
-                // What is out of order may be what a newer spec has corrected.
+                // The spec may already correct the trouble, but it waits for a version change.
                 Some(next) => {
                     let version = self.cluster.spec.version;
                     let message = format!(
@@ -346,7 +345,7 @@ impl<'a> HealthInput<'a> {
         })
     }
 
-    /// Replicas are right; pods and members may not be there yet.
+    /// The progress of the pods and members once the StatefulSet has the right replicas.
     fn settling(&self) -> Option<Progress> {
         if self.plan.size == 0 {
             return (!self.pods.is_empty()).then(|| Progress {
@@ -410,14 +409,14 @@ impl<'a> HealthInput<'a> {
         })
     }
 
-    /// The sentence about a size that waits until somebody can join.
+    /// The message about a scale-up that waits during a downgrade, until etcd lets members join.
     fn held_growth(&self) -> Option<String> {
         let (size, version) = (self.cluster.spec.size, self.cluster.spec.version);
         let held = self.cluster.versions.holds_growth && size > self.plan.size;
         held.then(|| format!("The cluster grows to {size} members when the first one runs {version}: until then etcd lets nobody join."))
     }
 
-    /// The sentence about authentication that is on its way to where the spec wants it.
+    /// The message about authentication that the agents are about to enable or disable.
     fn awaited_auth(&self) -> Option<String> {
         let wanted = self
             .cluster

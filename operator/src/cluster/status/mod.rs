@@ -1,5 +1,5 @@
-//! The operator's part of an EtcdCluster's status: rendered from what was applied (no client), and written by
-//! [`report()`].
+//! The operator's part of an EtcdCluster's status. [`render`] derives it from an [`Outcome`], and [`report()`] writes
+//! it.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
@@ -36,20 +36,20 @@ mod report;
 #[cfg(test)]
 mod tests;
 
-/// The end of a reconciliation.
+/// How a reconciliation ended.
 #[derive(Debug)]
 pub(crate) enum Outcome<'a> {
-    /// Everything is as it was built.
+    /// The objects are up to date.
     Applied(&'a Applied, HealthInput<'a>),
-    /// Nothing was touched, as the spec says so.
+    /// Nothing was applied, because `spec.paused` is set.
     Paused(HealthInput<'a>),
-    /// Nothing was touched yet: an object of the past has to go first.
+    /// Nothing was applied yet, because an object of an earlier EtcdCluster has to be deleted first.
     Waiting(Blocker),
-    /// Nothing was touched, or something could not be.
+    /// The spec could not be applied, or only in part.
     Stalled(Blocker),
 }
 
-/// The obstacle that keeps a reconciliation from its end.
+/// What keeps a reconciliation from completing.
 #[derive(Debug)]
 pub(crate) struct Blocker {
     phase: Phase,
@@ -58,7 +58,7 @@ pub(crate) struct Blocker {
 }
 
 impl Outcome<'_> {
-    /// The spec cannot work.
+    /// The spec is invalid.
     pub(crate) fn invalid(invalid: &Invalid) -> Self {
         Self::Stalled(Blocker {
             phase: Phase::Invalid,
@@ -67,7 +67,7 @@ impl Outcome<'_> {
         })
     }
 
-    /// The API server refused an object for what it contains.
+    /// The API server rejected an object.
     pub(crate) fn refused(error: &ReconcileError) -> Self {
         Self::Stalled(Blocker {
             phase: Phase::Refused,
@@ -76,7 +76,7 @@ impl Outcome<'_> {
         })
     }
 
-    /// Certificates that somebody else makes are missing, or cannot be used.
+    /// Certificates from the user or cert-manager are missing or unusable.
     pub(crate) fn uncertified(error: &ReconcileError) -> Self {
         Self::Stalled(Blocker {
             phase: Phase::Blocked,
@@ -85,7 +85,8 @@ impl Outcome<'_> {
         })
     }
 
-    /// An object is in the way: for good, or until it is deleted.
+    /// An existing object is in the way. The cluster waits if the object is about to be deleted, and is stalled
+    /// otherwise.
     pub(crate) fn blocked(blocked: &Blocked) -> Self {
         let blocker = |phase| Blocker {
             phase,
@@ -98,7 +99,7 @@ impl Outcome<'_> {
         }
     }
 
-    /// The same end, with what the API server says if it refuses to let go of the volumes that the spec keeps.
+    /// Adds the API server's message if it refuses to remove the owner references of the data that the spec retains.
     fn unreleased(self, error: &ReconcileError) -> Self {
         let add = |mut blocker: Blocker| {
             let (message, more) = (blocker.message.trim_end_matches('.'), error.to_string());
@@ -116,7 +117,7 @@ impl Outcome<'_> {
     }
 }
 
-/// Renders the status of an EtcdCluster that this release cannot read: why, and what was last known beside it.
+/// Renders the status of an EtcdCluster that this release cannot decode: the cause, and the last known values.
 pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClusterStatus {
     let cluster = &unreadable.cluster;
     let blocker = Blocker {
@@ -144,7 +145,7 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
     }
 }
 
-/// Conditions that a stalled reconciliation leaves as they are.
+/// The conditions that keep their stored value when a reconciliation waits or is stalled.
 const KEPT: &[&str] = &[
     AVAILABLE,
     DEGRADED,
@@ -165,7 +166,7 @@ const KEPT: &[&str] = &[
     VOLUMES_TOO_SMALL,
 ];
 
-/// Renders the operator's fields, and nothing of anybody else's.
+/// Renders the status fields that the operator owns, and no others.
 pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Time) -> EtcdClusterStatus {
     let cluster = &observed.cluster;
     let published = observed.published();
@@ -173,8 +174,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         Outcome::Applied(applied, _) => replicas(applied.set()),
         _ => observed.set.as_ref().map_or(0, replicas),
     };
-    // Pods above the replicas are about to be deleted: they do not count even
-    // before they are.
+    // Pods beyond the replicas are about to be deleted, and do not count even before they terminate.
     let ready = observed
         .pods
         .iter()
@@ -182,7 +182,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         .count();
     let version = existing::running_version(observed, &published).map(|version| version.to_string());
     let when_deleted = when_deleted(observed, matches!(outcome, Outcome::Applied(..)));
-    // Nothing new is known of the members when the reconciliation did not get to its end.
+    // A reconciliation that did not complete has learned nothing new about the members.
     let (phase, cause, mut findings, target, kept) = match outcome {
         Outcome::Applied(_, input) | Outcome::Paused(input) => {
             let health = health::assess(input);
@@ -250,8 +250,9 @@ fn warnings(
     findings.into_iter().flatten()
 }
 
-/// The retention policy in effect. What the spec keeps was given up before any report. The operator owns claims only once
-/// the status says `Delete`: nobody deletes an EtcdCluster without being able to know what ends with it.
+/// The retention policy in effect. `Retain` is in effect at once, because retained data is released before any status
+/// is written. The EtcdCluster owns PVCs only once the status says `Delete`, so a user can always see what deleting it
+/// would destroy.
 fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
     let storage = &observed.cluster.spec.storage;
     if storage.ephemeral.is_some() {
@@ -265,7 +266,7 @@ fn when_deleted(observed: &ObservedCluster, applied: bool) -> Option<String> {
     observed.published().when_deleted
 }
 
-/// The condition that certificates end soon, if they do.
+/// The `CertificatesExpiring` condition, if a certificate expires soon.
 fn expiring(cluster: &DesiredCluster, now: Timestamp) -> Option<Finding> {
     let noted = cluster.certificates.as_ref();
     let end = noted.filter(|noted| !noted.awaits_certificates())?.end;
@@ -283,8 +284,8 @@ fn expiring(cluster: &DesiredCluster, now: Timestamp) -> Option<Finding> {
     (end.warning <= now).then(|| Finding::new(CERTIFICATES_EXPIRING, true, Reason::CertificatesExpiring, message))
 }
 
-/// The condition that a cluster serves in plain text, if nobody has asked for that: it was created before clusters had TLS,
-/// or `spec.tls` was removed on the way there.
+/// The `PlainText` condition, if the cluster accepts plain text although the spec does not ask for it. Either the
+/// cluster was created without TLS, as in format version 1, or `spec.tls` was removed during the switch to TLS.
 fn plain_text(cluster: &EtcdCluster, valid: &DesiredCluster) -> Option<Finding> {
     let message = match valid.spec.transport {
         Transport::Plain => {
@@ -299,7 +300,7 @@ fn plain_text(cluster: &EtcdCluster, valid: &DesiredCluster) -> Option<Finding> 
     unasked.then(|| Finding::new(PLAIN_TEXT, true, Reason::PlainText, message))
 }
 
-/// The condition that the operator is paused, if it is.
+/// The `Paused` condition, if `spec.paused` is set.
 fn paused(cluster: &EtcdCluster) -> Option<Finding> {
     let message = "The operator changes nothing of this cluster, as spec.paused is true. Its agents go on.";
     cluster
@@ -308,7 +309,8 @@ fn paused(cluster: &EtcdCluster) -> Option<Finding> {
         .then(|| Finding::new(PAUSED, true, Reason::Paused, message))
 }
 
-/// The conditions that were found, and those of the kinds in `kept` as they are stored; sorted by type.
+/// The new conditions and the stored ones of the types in `kept`, sorted by type. `Progressing` is added as a
+/// deprecated alias of `Reconciling`.
 fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: &[&str], now: &Time) -> Vec<Condition> {
     let kept = kept.iter().filter_map(|kind| previous(cluster, kind).cloned());
     let found = findings.into_iter().map(|finding| finding.condition(cluster, now));
@@ -338,7 +340,7 @@ impl Blocker {
         findings
     }
 
-    /// Errors begin small and end without a full stop; sentences do not.
+    /// The error message as a sentence, with a capital letter and a full stop.
     fn sentence(&self) -> String {
         let mut letters = self.message.trim_end_matches('.').chars();
         let first = letters.next().map(|letter| letter.to_uppercase().to_string());
@@ -346,11 +348,11 @@ impl Blocker {
     }
 }
 
-/// True if the status that is stored already says the same.
+/// Whether the operator's fields in the stored status already equal `status`.
 pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> bool {
     let Some(stored) = &cluster.status else { return false };
     let mut stored_conditions = stored.conditions.clone();
-    // Somebody else writes it.
+    // The backup controller writes this condition.
     stored_conditions.retain(|condition| condition.type_ != BACKED_UP);
     stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     stored.observed_generation == status.observed_generation

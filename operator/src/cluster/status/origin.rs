@@ -1,4 +1,4 @@
-//! The origin of the cluster's data in its status: what it started from, and whether that is what the spec asks for. No client.
+//! Reports where a cluster's data came from, and whether that is what the spec asks for.
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::backup::restore::AWAITED_FILE;
@@ -11,7 +11,8 @@ fn parsed(record: Option<&ConfigMap>) -> Option<BirthRecord> {
     BirthRecord::from_data(record?.data.as_ref()?).ok()
 }
 
-/// The value of `status.restoredFrom`. It stays as it is while a recovery may still be withdrawn, and when the record was lost.
+/// The value of `status.restoredFrom`. It keeps its stored value while a recovery can still be withdrawn, and if the
+/// birth record was lost.
 pub(super) fn restored_from(observed: &ObservedCluster) -> Option<SnapshotSource> {
     let published = || observed.cluster.status.as_ref()?.restored_from.clone();
     let Some(record) = parsed(observed.record.as_ref()).map(|record| record.effective()) else {
@@ -23,14 +24,14 @@ pub(super) fn restored_from(observed: &ObservedCluster) -> Option<SnapshotSource
         Founding::Claimed(_) if !record.predecessors.is_empty() && !record.begun => published(),
         Founding::Claimed(_) | Founding::Unclaimed => None,
     }?;
-    // Only here: the record must keep the name that the spec has, or the restore would look like one from another source.
+    // Only in the status: if the record's name differed from the spec's, the restore would seem to have another source.
     if source.source == AWAITED_FILE {
         "a file".clone_into(&mut source.source);
     }
     Some(source)
 }
 
-/// True if a new cluster may serve before its founder has recorded what it started from.
+/// Whether the founder has yet to record the snapshot that it starts from. The cluster may already serve by then.
 pub(super) fn is_unrecorded(record: Option<&ConfigMap>) -> bool {
     parsed(record).map(|record| record.effective()).is_some_and(|record| {
         let is_certain = record.predecessors.is_empty() || record.begun;
@@ -38,7 +39,7 @@ pub(super) fn is_unrecorded(record: Option<&ConfigMap>) -> bool {
     })
 }
 
-/// True if the cluster had formed before the present EtcdCluster was created.
+/// Whether the cluster was formed before the present EtcdCluster was created.
 pub(super) fn is_inherited(record: Option<&ConfigMap>) -> bool {
     let inherited = record.and_then(|record| record.data.as_ref()?.get(key::INHERITED)?.parse().ok());
     inherited.is_some_and(|id| {
@@ -46,13 +47,13 @@ pub(super) fn is_inherited(record: Option<&ConfigMap>) -> bool {
     })
 }
 
-/// The message about a snapshot that the spec names and that was not restored, or about a cluster that was not joined.
+/// The message if the snapshot that the spec names was not restored, or the cluster that it names was not joined.
 pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Option<&ConfigMap>) -> Option<String> {
     let record = parsed(object)?.effective();
     let Founding::Formed(formed) = &record.phase else {
         return None;
     };
-    // A recovery replaces the founder and the snapshot. A cluster that has joined another, or whose record was lost, has none.
+    // A recovery overwrites the founder and the snapshot. After a migration or a lost record there is no founder.
     let has_founder = formed.claim.is_some() && record.predecessors.is_empty();
     if !joins.is_empty() && has_founder {
         return Some(format!(
@@ -63,7 +64,7 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
     let wanted = wanted?;
     let is_other = match has_founder {
         true => record.snapshot.as_deref() != Some(wanted),
-        // It was waiting for the snapshot when a member with data appeared.
+        // The cluster was waiting for the snapshot when a member with data appeared.
         false => formed.claim.is_none() && record.snapshot.is_some(),
     };
     (is_other || is_inherited(object)).then(|| {
@@ -77,7 +78,7 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
 mod tests {
     use super::*;
 
-    /// A record of these `key=value` pairs.
+    /// A birth record with these `key=value` pairs.
     fn record(pairs: &str) -> ConfigMap {
         let pairs = pairs.split_whitespace().map(|pair| pair.split_once('=').unwrap());
         ConfigMap {

@@ -1,4 +1,4 @@
-//! Writes the operator's part of the status, and Events about what began. Client required.
+//! Writes the operator's part of the status, and publishes and logs the Events for its changes.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
@@ -21,7 +21,7 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::patch::apply_status;
 use crate::runtime::context::Context;
 
-/// Writes the status if it says something new, and Events about conditions that began.
+/// Writes the status if it has changed, and publishes Events for new conditions and for a completed restore.
 ///
 /// # Errors
 /// The status could not be written.
@@ -43,8 +43,8 @@ pub(crate) async fn report(
     Ok(())
 }
 
-/// Writes the status of a cluster whose volumes would still end with it, although its spec keeps them. The spec is not
-/// observed before they are given up: people wait for that before they delete the EtcdCluster.
+/// Writes the status after a failure to release the data that the spec retains. `observedGeneration` does not advance,
+/// because users wait for it before they delete the EtcdCluster.
 ///
 /// # Errors
 /// The status could not be written.
@@ -67,8 +67,8 @@ pub(crate) async fn report_unreleased(
     publish(context, &observed.cluster, status).await
 }
 
-/// Writes that the volumes do not end with the EtcdCluster any more, and leaves the rest of the status as it is. For a
-/// reconciliation that gets no further.
+/// Changes `status.whenDeleted` from `Delete` to `Retain` once the data is released, and keeps the rest of the status.
+/// This is for a reconciliation that stops without an outcome.
 ///
 /// # Errors
 /// The status could not be written.
@@ -100,7 +100,7 @@ pub(crate) async fn report_released(context: &Context, observed: &ObservedCluste
     publish(context, &observed.cluster, status).await
 }
 
-/// Writes the status of an EtcdCluster that this release cannot read.
+/// Writes the status of an EtcdCluster that this release cannot decode.
 ///
 /// # Errors
 /// The status could not be written.
@@ -125,8 +125,8 @@ async fn publish(context: &Context, cluster: &EtcdCluster, status: EtcdClusterSt
     Ok(())
 }
 
-/// The level of an Event's line in the log, as docs/operations.md promises it: an error waits for a person, and so does a
-/// cluster with the condition `Stalled`.
+/// The log level of an Event. The documentation reserves `error` for what needs an administrator, as a `Stalled`
+/// cluster does.
 fn level(event: &Event, conditions: &[Condition]) -> Level {
     let stalled = |condition: &&Condition| condition.type_ == STALLED && condition.status == "True";
     let mut stalled = conditions.iter().filter(stalled);

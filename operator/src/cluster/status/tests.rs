@@ -1,4 +1,4 @@
-//! Statuses of reconciliations that did not reach their end, and the fields of other writers.
+//! Tests of the status after an incomplete reconciliation, and of the fields that other writers own.
 
 use std::collections::BTreeMap;
 
@@ -179,7 +179,7 @@ fn plain_text_is_told_unless_somebody_asked_for_it() {
     };
     let mut cluster = observed().cluster;
     assert!(told(&cluster, None));
-    // What the operator makes of a spec that says nothing.
+    // The operator's default for a spec without `tls`.
     assert!(!told(&cluster, Some(Tls::default())));
     let off = Tls {
         mode: TlsMode::Disabled,

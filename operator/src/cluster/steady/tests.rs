@@ -1,4 +1,4 @@
-//! A cluster that the operator has brought where it should be, and what ends its rest.
+//! Tests of which changes end the steady state of a fully reconciled cluster.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -41,7 +41,7 @@ fn versions() -> DependentVersions {
     versions
 }
 
-/// A cluster of one ready member, as agents publish it. The operator has not seen it yet.
+/// A cluster with one ready member and only the agents' status, before the operator has seen it.
 fn published() -> EtcdCluster {
     let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
     cluster.spec.tls = Some(Tls {
@@ -61,7 +61,7 @@ fn published() -> EtcdCluster {
     cluster
 }
 
-/// The StatefulSet and the birth record that the operator makes, and what Kubernetes adds to them.
+/// The StatefulSet and the birth record that the operator creates, with what Kubernetes adds to them.
 fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
     let valid = of_new(cluster).unwrap();
     let observed = ObservedCluster {
@@ -98,7 +98,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
     (*set, record)
 }
 
-/// A cluster after its last reconciliation, changed by `change` before that.
+/// A fully reconciled cluster. `change` is applied before the reconciliation.
 fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
     let mut cluster = published();
     let (set, record) = objects(&cluster);
@@ -160,7 +160,7 @@ fn dynamic(cluster: &EtcdCluster) -> DynamicObject {
     serde_json::from_value(serde_json::to_value(cluster).unwrap()).unwrap()
 }
 
-/// True if a settled cluster is at rest after that change.
+/// Whether a fully reconciled cluster is still steady after `change`.
 fn rests(change: impl FnOnce(&mut CachedCluster)) -> bool {
     let mut seen = settled(|_| ());
     change(&mut seen);
@@ -170,7 +170,7 @@ fn rests(change: impl FnOnce(&mut CachedCluster)) -> bool {
 #[test]
 fn a_cluster_that_is_where_it_should_be_is_at_rest() {
     assert!(rests(|_| ()));
-    // A new release of the operator restarts no pod.
+    // An upgrade of the operator restarts no pod.
     assert!(is_steady(settled(|_| ()), defaults("agent:2"), Timestamp::now()));
     let rolling = |cluster: &mut EtcdCluster| {
         let update = AgentUpdate::Rolling;
@@ -228,7 +228,7 @@ fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
     assert!(!is_steady(untold, defaults("agent:1"), Timestamp::now()));
 }
 
-/// Nor does one end the operator, which would be for all clusters.
+/// No annotation may cause a panic either, which would stop the operator for all clusters.
 #[test]
 fn no_annotation_of_the_operators_passes_for_another() {
     let good = settled(|_| ());

@@ -1,7 +1,8 @@
-//! The specs that change while the first list of EtcdClusters comes.
+//! Detects the specs that change during the initial list of EtcdClusters.
 //!
-//! A watch brings its list first and changes after it: with 10,000 clusters, three seconds later. So a second watch, without a
-//! list, runs for that long. It only names clusters. The store never hears of it, since the two watches have no common order.
+//! A watch delivers changes only after its list, which takes 3 s with 10,000 clusters. A second watch, without a list,
+//! covers that time. It only queues clusters and never writes to the cache, because the events of two watches have no
+//! common order.
 
 use futures::{Stream, StreamExt, future, stream};
 use kube::Api;
@@ -10,7 +11,8 @@ use kube::api::{DynamicObject, ListParams, ObjectMeta, WatchEvent, WatchParams};
 use crate::cluster::cache::part::has_new_spec;
 use crate::k8s::lenient::Lenient;
 
-/// The clusters that get a new spec from now on. Failures are not told: the first watch brings the same, and tells its own.
+/// The clusters whose spec changes from now on. Errors are ignored: the main watch delivers the same changes, and
+/// reports its own errors.
 pub(super) fn new_specs(api: Api<Lenient<DynamicObject>>) -> impl Stream<Item = ObjectMeta> + Send {
     let watch = async move {
         let first = api.list(&ListParams::default().limit(1)).await.ok()?;

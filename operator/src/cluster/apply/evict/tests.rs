@@ -1,4 +1,4 @@
-//! The answers of a real API server to evictions.
+//! Tests with a real API server's responses to evictions.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! The pods that a spec makes.
+//! Tests of the pod template that a spec produces.
 
 use k8s_openapi::api::core::v1::LocalObjectReference;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
@@ -9,7 +9,7 @@ use crate::cluster::desired::tests::desired;
 use crate::k8s::container::USER;
 use crate::k8s::platform::Users;
 
-/// The agent container's resources, and the fingerprint that decides about restarts.
+/// The agent container's resources, and the fingerprint that decides whether pods are replaced.
 fn agent_of(agent: Option<AgentSettings>) -> (ResourceRequirements, String) {
     let spec = EtcdClusterSpec {
         agent,
@@ -35,7 +35,7 @@ fn a_pod_names_its_user_unless_the_platform_does() {
             [security.run_as_user, security.run_as_group, security.fs_group],
             [user; 3]
         );
-        // What the Pod Security Standard `restricted` asks for either way.
+        // The `restricted` Pod Security Standard requires this in both cases.
         assert_eq!(security.run_as_non_root, Some(true));
         assert_eq!(security.seccomp_profile.unwrap().type_, "RuntimeDefault");
     }

@@ -1,4 +1,4 @@
-//! The pod's volumes, beside that of a claim.
+//! The pod's volumes, other than its PVC.
 
 use k8s_openapi::api::core::v1::{
     ConfigMapProjection, DownwardAPIProjection, DownwardAPIVolumeFile, EmptyDirVolumeSource, KeyToPath,
@@ -46,7 +46,7 @@ pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
     volumes
 }
 
-/// The certificates of the pod. The kubelet changes all files of the volume at once.
+/// The pod's certificates and the root password, in one projected volume, which the kubelet updates atomically.
 fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
     let secret = |certificate: Certificate| {
         let file = |name: &str| KeyToPath {
@@ -64,7 +64,7 @@ fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
         }
     };
     let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
-    // It may come while the pod runs. Without an operator nobody makes it.
+    // Optional, because the Secret may be created while the pod runs. Only the operator creates it.
     sources.extend(cluster.spec.owner.is_some().then(|| VolumeProjection {
         secret: Some(SecretProjection {
             name: cluster.spec.names.root_password(),
@@ -83,7 +83,7 @@ fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
     }
 }
 
-/// The credentials that Kubernetes would mount by itself into every container.
+/// The service account credentials that Kubernetes would otherwise mount into every container.
 fn credentials() -> ProjectedVolumeSource {
     let token = VolumeProjection {
         service_account_token: Some(ServiceAccountTokenProjection {

@@ -1,4 +1,4 @@
-//! Which Events are read, and what becomes of them, against an API server that answers from a table.
+//! Tests which Events are read and which obstacles result, against a mock API server.
 
 use std::sync::Mutex;
 
@@ -15,12 +15,12 @@ use crate::k8s::conditions::Finding;
 
 const NOW: &str = "2026-11-27T12:00:00Z";
 
-/// A cluster `q` of one seat, with a claim that is bound and no pod.
+/// A cluster `q` with one seat, a bound PVC and no pod.
 struct Fixture {
     cluster: EtcdCluster,
     pods: Vec<Pod>,
     pvcs: Vec<PvcView>,
-    /// The Events by the UID of their object; none if the API server refuses to list them.
+    /// The Events by the UID of their object; `None` if the API server refuses to list them.
     events: Option<BTreeMap<&'static str, Vec<Value>>>,
 }
 

@@ -1,15 +1,15 @@
-//! The releases of the agents beside the operator's own.
+//! The warning about agents that are older than the operator.
 
 use muster_api::version::Version;
 
 use super::HealthInput;
 
-/// The operator's release, and so that of the agents in new pods.
+/// The operator's version, which is also that of the agents in new pods.
 const OWN: &str = env!("CARGO_PKG_VERSION");
 
 impl HealthInput<'_> {
-    /// The agents of an earlier release than the operator, and the way to replace them; none if there are none. One that
-    /// does not say its release is of an earlier one, which could not.
+    /// The message that lists the outdated agents and says how to replace them. An agent that reports no version is
+    /// outdated: those of format version 1 do not report one.
     pub(super) fn outdated_agents(&self) -> Option<String> {
         let own = OWN.parse::<Version>().ok()?;
         let wanted = |name: &str| (0..self.plan.size).any(|seat| self.names().pod(seat) == name);

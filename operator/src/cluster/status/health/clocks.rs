@@ -1,9 +1,9 @@
-//! Clocks of nodes that differ from the API server's.
+//! The warning about clock skew between nodes and the API server.
 
 use super::HealthInput;
 
 impl HealthInput<'_> {
-    /// The members whose clock is wrong, and what to do; none if there are none.
+    /// The message that lists the seats with clock skew and says what to do.
     pub(super) fn wrong_clocks(&self) -> Option<String> {
         let wrong = self.alive().filter_map(|seat| {
             let ahead = seat.clock_ahead_seconds?;

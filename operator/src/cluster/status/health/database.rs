@@ -1,4 +1,4 @@
-//! The room in the databases, and what etcd's alarms mean. No client.
+//! Reports etcd's alarms, members with inconsistent data, and databases near their space quota.
 
 use muster_api::Reason;
 
@@ -6,13 +6,13 @@ use super::HealthInput;
 use super::trouble::Trouble;
 
 impl HealthInput<'_> {
-    /// True if a member that serves tells of this alarm.
+    /// Whether a ready member reports this alarm.
     pub(super) fn is_raised(&self, alarm: &str) -> bool {
         let mut seats = self.alive().filter(|seat| self.is_ready(seat));
         seats.any(|seat| seat.alarms.iter().any(|raised| raised == alarm))
     }
 
-    /// The trouble of an etcd that refuses writes by an alarm of its own, or whose members have different data.
+    /// The trouble if an alarm makes etcd refuse writes, or if the members' data is inconsistent.
     pub(super) fn alarm(&self) -> Option<Trouble> {
         let (reason, message) = if self.is_raised("CORRUPT") {
             (
@@ -41,7 +41,7 @@ impl HealthInput<'_> {
         })
     }
 
-    /// The sentence about members whose data are not those of most, as their agents have found.
+    /// The message about members whose agents have found that their data differs from the majority's.
     fn difference(&self) -> Option<String> {
         let members = self
             .alive()
@@ -64,7 +64,7 @@ impl HealthInput<'_> {
         })
     }
 
-    /// The sentence about databases that come near their quota.
+    /// The message about databases that are near their space quota.
     pub(super) fn nearly_full(&self) -> Option<String> {
         let full = self.alive().filter(|seat| seat.database_is_nearly_full);
         let names: Vec<&str> = full.map(|seat| seat.name.as_str()).collect();

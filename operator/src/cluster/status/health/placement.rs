@@ -1,5 +1,5 @@
-//! The warning about members that share a node. Whether another node would do is not known: the operator has no right
-//! to read nodes. No client.
+//! The warning about members that share a node. The operator cannot tell whether another node would fit, because it has
+//! no RBAC permission to read nodes.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,7 @@ use super::HealthInput;
 use crate::cluster::observe::PodView;
 
 impl HealthInput<'_> {
-    /// The nodes that run several members, what the loss of each costs, and the way out, in sentences; none while each
-    /// wanted pod has a node of its own.
+    /// The message that lists the nodes with several members, what losing each would cost, and what to do.
     pub(super) fn shared_nodes(&self) -> Option<String> {
         let size = self.plan.size;
         let mut nodes: BTreeMap<&str, Vec<&PodView>> = BTreeMap::new();

@@ -1,18 +1,18 @@
-//! Entries of seats that nobody keeps up to date.
+//! The warning about seats whose agents cannot update their status entries.
 
 use muster_api::status::SeatStatus;
 
 use super::HealthInput;
 
 impl HealthInput<'_> {
-    /// The seats whose entries are old, and since when; none if there are none.
+    /// The message that lists the seats with stale entries, and since when they are stale.
     pub(super) fn silent_seats(&self) -> Option<String> {
         let silent = self.alive().filter_map(|seat| self.silence(seat));
         let silent: Vec<String> = silent.collect();
         (!silent.is_empty()).then(|| format!("{}. status.seats has the news from before.", silent.join(". ")))
     }
 
-    /// The sentence that takes the place of a seat's own, if that is old.
+    /// The message to show instead of the seat's own, if its entry is stale.
     pub(super) fn silence(&self, seat: &SeatStatus) -> Option<String> {
         let silence = self.pods.iter().find(|pod| pod.name == seat.name)?.silence?;
         Some(format!(

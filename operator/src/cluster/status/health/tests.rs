@@ -24,7 +24,7 @@ struct Case {
     refusal: Option<&'static str>,
 }
 
-/// A cluster of `n` members, at rest.
+/// A healthy cluster of `n` members in a steady state.
 fn at_rest(n: u32) -> Case {
     let cluster = desired("db", &EtcdClusterSpec::of_size(n as i32)).unwrap();
     let names = cluster.spec.names.clone();
@@ -116,7 +116,7 @@ impl Case {
         }
     }
 
-    /// The case with a seat whose pod something keeps from running.
+    /// Adds an obstacle that keeps the seat's pod from running.
     fn with_obstacle(mut self, seat: u32, reason: Reason, clause: &str) -> Self {
         self.pods[seat as usize].ready = false;
         let clause = clause.to_owned();
@@ -333,7 +333,7 @@ fn a_cluster_that_hibernates_is_what_was_asked_for() {
     );
 }
 
-/// kstatus reads the first of the two conditions that is true.
+/// kstatus uses whichever of `Reconciling` and `Stalled` it finds true first.
 #[test]
 fn a_step_that_waits_for_a_person_is_not_told_as_progress() {
     let mut case = at_rest(3);
@@ -372,7 +372,7 @@ fn a_refused_seat_and_a_missing_record_are_degradations() {
     assert_eq!(case.assess().finding(DEGRADED).unwrap().reason.name(), "SeatRefused");
 }
 
-/// A cluster of which every seat found an empty volume.
+/// A cluster in which every seat has found an empty volume.
 fn all_gone() -> Case {
     let mut case = at_rest(3);
     for (pod, seat) in case.pods.iter_mut().zip(&mut case.status.seats) {
@@ -407,7 +407,7 @@ fn a_cluster_whose_every_volume_is_gone_is_lost_until_a_person_decides() {
     }
 }
 
-/// The published members are of the past, and so may be the cluster's ID, if it was claimed and never formed.
+/// The published members are stale. The cluster ID may be missing if the bootstrap was claimed but never completed.
 #[test]
 fn a_founding_whose_volume_is_gone_is_lost_and_not_being_created() {
     let mut case = all_gone();

@@ -1,4 +1,4 @@
-//! Trouble of a cluster, if something is out of order: the cause in one word, and in a sentence. No client.
+//! Finds the worst problem of a cluster, and its reason and message.
 
 use muster_api::Reason;
 use muster_api::status::{Quorum, SeatPhase, SeatStatus};
@@ -8,15 +8,14 @@ use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::diagnose::Obstacle;
 
-/// Something that is out of order.
+/// A problem that makes a cluster `Degraded`.
 pub(super) struct Trouble {
     pub(super) reason: Reason,
-    /// A sentence for people.
     pub(super) message: String,
 }
 
 impl Trouble {
-    /// True if nothing gets better before a person has decided or corrected something.
+    /// Whether the problem lasts until a user acts, which makes the cluster `Stalled`.
     pub(super) fn waits_for_user(&self) -> bool {
         matches!(
             self.reason,
@@ -26,8 +25,8 @@ impl Trouble {
 }
 
 impl HealthInput<'_> {
-    /// The trouble, if something is out of order; the worst first. Pods that cannot run are told also while the cluster
-    /// changes, which will not end without them; pods that are only not ready yet are not.
+    /// The worst problem, if there is one. Pods that cannot run are reported even during a change, which cannot finish
+    /// without them. Pods that are merely unready are reported only if the cluster is not `progressing`.
     pub(super) fn trouble(&self, quorum: Quorum, progressing: bool) -> Option<Trouble> {
         let trouble = |reason, message| Some(Trouble { reason, message });
         let record = self.names().birth_record();
@@ -55,7 +54,7 @@ impl HealthInput<'_> {
         if quorum == Quorum::Lost {
             return trouble(Reason::QuorumLost, self.lost_quorum());
         }
-        // etcd's own words say more than that its container ends again and again.
+        // Before the obstacles: etcd's own error says more than `CrashLoopBackOff`.
         if let Some(seat) = self.without_start() {
             return trouble(Reason::EtcdDoesNotStart, sentence(seat));
         }
@@ -91,7 +90,7 @@ impl HealthInput<'_> {
         trouble(Reason::AuthenticationUnsettled, message)
     }
 
-    /// The sentence about authentication that the operator or the agents cannot bring where it should be.
+    /// The message about why the operator or the agents cannot bring authentication to the requested state.
     pub(super) fn unsettled_auth(&self) -> Option<String> {
         let published = self.status.auth.as_ref().map(|auth| auth.message.clone());
         let said = published.filter(|message| !message.is_empty());
@@ -101,7 +100,7 @@ impl HealthInput<'_> {
             .or(said)
     }
 
-    /// The beginning of a command for the cluster's namespace.
+    /// The start of a kubectl command for the cluster's namespace.
     fn kubectl(&self) -> String {
         let namespace = self
             .cluster
@@ -140,7 +139,8 @@ impl HealthInput<'_> {
         }
     }
 
-    /// The certificates that nobody can make again whom the pods trust, and the way out: all pods get others at once.
+    /// The message about lost certificates that no CA trusted by the pods can issue again. The remedy is to give all
+    /// pods new certificates at once.
     fn lost_certificates(&self) -> Option<String> {
         let noted = self
             .cluster
@@ -166,27 +166,27 @@ impl HealthInput<'_> {
         ))
     }
 
-    /// The cause of what is out of order: of a quorum that is lost, what keeps the other pods from running.
+    /// The value of `status.reason`. For a lost quorum, it is the obstacle that keeps a pod from running, if any.
     pub(super) fn cause(&self, trouble: Option<&Trouble>) -> Option<Reason> {
         let reason = trouble?.reason;
         let obstacle = self.obstructed().next().filter(|_| reason == Reason::QuorumLost);
         Some(obstacle.map_or(reason, |(_, obstacle)| obstacle.reason))
     }
 
-    /// A seat whose etcd ends before it serves, again and again.
+    /// A seat whose etcd keeps exiting before it serves.
     fn without_start(&self) -> Option<&SeatStatus> {
         let unready: Vec<String> = self.unready().iter().map(|seat| self.names().pod(*seat)).collect();
         let fails = |seat: &&SeatStatus| seat.reason == Reason::EtcdDoesNotStart.name();
         self.alive().filter(fails).find(|seat| unready.contains(&seat.name))
     }
 
-    /// The wanted seats whose pods something keeps from running.
+    /// The wanted seats that are unready and have an obstacle.
     fn obstructed(&self) -> impl Iterator<Item = (u32, &Obstacle)> {
         let unready = self.unready().into_iter();
         unready.filter_map(|seat| Some((seat, self.obstacles.get(&seat)?)))
     }
 
-    /// The sentences of what Kubernetes does not do: run a pod, or evict one.
+    /// The messages about pods that Kubernetes cannot run or refuses to evict.
     pub(super) fn hindrances(&self) -> Vec<String> {
         let obstacles = self.obstructed().filter_map(|(seat, _)| self.seat_sentence(seat));
         let refusal = self
@@ -195,7 +195,7 @@ impl HealthInput<'_> {
         obstacles.chain(refusal).collect()
     }
 
-    /// The sentences of the seats that are not ready.
+    /// The messages of the unready seats.
     pub(super) fn waiting_seats(&self) -> String {
         let unready = self.unready();
         let said: Vec<String> = unready.iter().filter_map(|seat| self.seat_sentence(*seat)).collect();
@@ -210,16 +210,16 @@ impl HealthInput<'_> {
         }
     }
 
-    /// The seats that miss the quorum, the sentences of the others, and the next command for a person.
+    /// The message about a lost quorum: the seats that report it, the state of the others, and the command to run next.
     pub(super) fn lost_quorum(&self) -> String {
         let (lost, others): (Vec<&SeatStatus>, Vec<&SeatStatus>) =
             self.alive().partition(|seat| seat.quorum == Quorum::Lost);
         let names: Vec<&str> = lost.iter().map(|seat| seat.name.as_str()).collect();
         let voters = lost.iter().map(|seat| seat.voters).max().unwrap_or(0);
-        // The sentence of one that is left has the command that fits how it stands.
+        // Prefer a remaining voter, whose message has the command that fits its state.
         let first = lost.iter().min_by_key(|seat| seat.phase != SeatPhase::Voter);
         let own: String = first.iter().map(|seat| format!(" {}.", sentence(seat))).collect();
-        // What an agent said before its pod stopped to run is of the past.
+        // The entry of a pod that cannot run is stale.
         let obstructed: Vec<String> = self.obstructed().map(|(seat, _)| self.names().pod(seat)).collect();
         let others = others.iter().filter(|seat| !obstructed.contains(&seat.name));
         let mut said: String = others.map(|seat| format!(" {}.", self.news(seat))).collect();
@@ -238,7 +238,7 @@ impl HealthInput<'_> {
         )
     }
 
-    /// The sentence about a seat that is not ready: of Kubernetes, if that keeps its pod from running, else the agent's.
+    /// The message about a seat: its obstacle if its pod cannot run, otherwise its agent's message.
     pub(super) fn seat_sentence(&self, seat: u32) -> Option<String> {
         let pod = self.names().pod(seat);
         if let Some(obstacle) = self.obstacles.get(&seat).filter(|_| self.unready().contains(&seat)) {
@@ -251,13 +251,13 @@ impl HealthInput<'_> {
             .map(|entry| self.news(entry))
     }
 
-    /// A seat's own sentence, unless that is old.
+    /// The seat's own message or, if its entry is stale, the message that says so.
     fn news(&self, seat: &SeatStatus) -> String {
         self.silence(seat).unwrap_or_else(|| sentence(seat))
     }
 }
 
-/// A seat's sentence, with the reason that its agent gives, which may be a word of another release.
+/// Formats a seat's entry. The reason stays a string, because an agent of another release may report an unknown one.
 fn sentence(seat: &SeatStatus) -> String {
     let reason = match seat.reason.as_str() {
         "" => String::new(),

@@ -1,4 +1,4 @@
-//! Conditions that block nothing, and are there only while they hold.
+//! The warning conditions, which block nothing and are present only while they are true.
 
 use muster_api::Reason;
 

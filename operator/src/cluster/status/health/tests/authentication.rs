@@ -1,4 +1,4 @@
-//! A cluster whose spec asks for etcd's authentication.
+//! Tests of the health of a cluster whose spec enables authentication.
 
 use muster_api::auth::AuthStatus;
 

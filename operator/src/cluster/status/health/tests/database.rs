@@ -1,4 +1,4 @@
-//! Databases without room, and the alarms of etcd.
+//! Tests of full databases and etcd's alarms.
 
 use super::*;
 use crate::k8s::conditions::{AVAILABLE, DATABASE_NEARLY_FULL};
@@ -7,7 +7,7 @@ use crate::k8s::conditions::{AVAILABLE, DATABASE_NEARLY_FULL};
 fn an_alarm_of_etcd_is_told_with_the_way_out() {
     let told = |alarm: &str| {
         let mut case = at_rest(3);
-        // Every member knows the alarms of all.
+        // Every member reports the alarms of all members.
         case.status.seats[1].alarms = vec![alarm.to_owned()];
         let health = case.assess();
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Agents and clocks in running pods that are not as they should be.
+//! Tests of the warnings about outdated agents and clock skew.
 
 use super::*;
 
@@ -12,7 +12,7 @@ fn agents_of_an_earlier_release_are_named() {
     let told = health.finding(AGENTS_OUTDATED).unwrap();
     assert!(told.message.contains("of db-1 (0.0.9), db-2 are"), "{}", told.message);
     assert_eq!(health.holds(READY), Some(true), "a warning");
-    // An operator that was rolled back has nothing to complain about.
+    // Agents that are newer than the operator, as after a rollback, cause no warning.
     case.status.seats.truncate(1);
     case.status.seats[0].agent_version = Some("999.0.0".into());
     assert_eq!(case.assess().holds(AGENTS_OUTDATED), None);

@@ -1,4 +1,4 @@
-//! Pods that cannot run: told in one word and in a sentence, whatever else is under way, and no longer than it lasts.
+//! Tests that a pod which cannot run is reported during any change, and only while the obstacle lasts.
 
 use super::*;
 
@@ -81,7 +81,7 @@ fn a_lost_quorum_names_the_obstacles_of_the_pods_that_are_missed() {
     let mut case = at_rest(3)
         .with_obstacle(1, Reason::Unschedulable, NO_NODE)
         .with_obstacle(2, Reason::FailedCreate, "Kubernetes cannot create the pod: no quota");
-    // The pod of seat 2 is not there at all; the agent of seat 1 said something before its pod went.
+    // Seat 2 has no pod, and the entry of seat 1 is from its previous pod.
     case.pods.truncate(2);
     case.pods[0].ready = false;
     for seat in &mut case.status.seats {

@@ -1,4 +1,4 @@
-//! A cluster whose operator is paused: what is true is told, and what waits.
+//! Tests that a paused cluster still reports its health, and the steps that wait.
 
 use super::*;
 

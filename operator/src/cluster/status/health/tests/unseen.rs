@@ -1,8 +1,8 @@
-//! A StatefulSet that was just changed.
+//! Tests of a StatefulSet whose latest change Kubernetes has not observed yet.
 
 use super::*;
 
-/// Whoever waits for the condition would take the cluster for one that has changed already.
+/// Otherwise a client that waits for `Ready` would assume that the rollout has finished.
 #[test]
 fn a_cluster_is_not_ready_before_kubernetes_has_looked_at_its_changed_pods() {
     let case = at_rest(3);
