@@ -1,58 +1,58 @@
-//! A cluster's conditions, and its phase in one word. No client.
+//! The condition types and phases of an EtcdCluster's status.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use muster_api::cluster::EtcdCluster;
 use muster_api::reasons::{Place, Reason};
 use serde_json::Value;
 
-/// The cluster is what was asked for: all members wanted vote and are ready, or it hibernates.
+/// The cluster matches its spec: all desired members are voters and ready, or the cluster is hibernated.
 pub(crate) const READY: &str = "Ready";
-/// A quorum serves, whatever else is to come.
+/// A quorum is serving, even if changes are pending.
 pub(crate) const AVAILABLE: &str = "Available";
-/// The cluster is changing towards its spec. Tools that follow kstatus know this type and [`STALLED`].
+/// The cluster is converging on its spec. kstatus-based tools recognize this type and [`STALLED`].
 pub(crate) const RECONCILING: &str = "Reconciling";
 /// The deprecated alias of [`RECONCILING`], from format version 1.
 pub(crate) const PROGRESSING: &str = "Progressing";
-/// Something that should work does not.
+/// A part of the cluster is failing.
 pub(crate) const DEGRADED: &str = "Degraded";
-/// The cluster does not serve.
+/// The cluster has no quorum and is not serving.
 pub(crate) const QUORUM_LOST: &str = "QuorumLost";
-/// Nothing happens until somebody changes something.
+/// The operator cannot make progress until the user intervenes.
 pub(crate) const STALLED: &str = "Stalled";
-/// The operator changes nothing, because the spec says so.
+/// `spec.paused` is set, so the operator changes nothing.
 pub(crate) const PAUSED: &str = "Paused";
-/// The last backup is complete. Only of clusters that are backed up; see `backup::report`, which writes it.
+/// The last backup succeeded. Only clusters with backups have this condition, which `backup::report` writes.
 pub(crate) const BACKED_UP: &str = "BackedUp";
-/// A warning: agents are of an earlier release than the operator.
+/// Warning: some agents are from an older release than the operator.
 pub(crate) const AGENTS_OUTDATED: &str = "AgentsOutdated";
-/// A warning: the CA is being rotated, and clients must reload their files.
+/// Warning: the CA is being rotated, and clients must reload their certificate files.
 pub(crate) const CA_ROTATION: &str = "CARotation";
-/// A warning: certificates were not renewed, and end soon.
+/// Warning: certificates were not renewed and expire soon.
 pub(crate) const CERTIFICATES_EXPIRING: &str = "CertificatesExpiring";
-/// A warning: a database comes near its quota.
+/// Warning: a member's database is close to its space quota.
 pub(crate) const DATABASE_NEARLY_FULL: &str = "DatabaseNearlyFull";
-/// A warning: the clock of a member's node is wrong.
+/// Warning: the clock of a member's node is wrong.
 pub(crate) const CLOCK_SKEW: &str = "ClockSkew";
-/// A warning: the cluster had data, and nothing was restored over it.
+/// Warning: the requested restore was skipped because the cluster already had data.
 pub(crate) const NOT_RESTORED: &str = "NotRestored";
-/// A warning: traffic is plain text, and nobody has asked for that.
+/// Warning: plain-text traffic is allowed, and the spec does not ask for that.
 pub(crate) const PLAIN_TEXT: &str = "PlainText";
-/// A warning: the size is even.
+/// Warning: the number of members is even.
 pub(crate) const EVEN_SIZE: &str = "EvenSize";
-/// A warning: what the status says of some seats is old.
+/// Warning: some agents cannot report, so the status of their seats is stale.
 pub(crate) const SEATS_SILENT: &str = "SeatsSilent";
-/// A warning: several members run on one node.
+/// Warning: several members run on the same node.
 pub(crate) const SHARED_NODE: &str = "SharedNode";
-/// A warning: the etcd version has known defects.
+/// Warning: the etcd version has known defects.
 pub(crate) const VERSION_ADVISORY: &str = "VersionAdvisory";
-/// A warning: what runs is not the version that the spec says.
+/// Warning: the running etcd version differs from the spec.
 pub(crate) const VERSION_MISMATCH: &str = "VersionMismatch";
-/// A warning: volumes are made larger than the spec says, or of another class.
+/// Warning: new PVCs are larger than the spec requests, or have another storage class.
 pub(crate) const VOLUMES_OUTDATED: &str = "VolumesOutdated";
-/// A warning: volumes are smaller than the spec says.
+/// Warning: volumes are smaller than the spec requests.
 pub(crate) const VOLUMES_TOO_SMALL: &str = "VolumesTooSmall";
 
-/// Every type of condition.
+/// All condition types except the deprecated [`PROGRESSING`].
 const TYPES: &[&str] = &[
     READY,
     AVAILABLE,
@@ -78,7 +78,7 @@ const TYPES: &[&str] = &[
     VOLUMES_TOO_SMALL,
 ];
 
-/// A condition without its sentence, as the metrics count it. Every word is of a fixed list.
+/// A condition without its message, as metric labels. All values come from fixed lists, which bounds the cardinality.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct ConditionKey {
     pub(crate) condition: &'static str,
@@ -86,7 +86,8 @@ pub(crate) struct ConditionKey {
     pub(crate) reason: &'static str,
 }
 
-/// The conditions of a stored status, as far as this release knows them.
+/// The conditions of a stored status. Skips those of an unknown type or status, and maps an unknown reason to
+/// `Unknown`.
 pub(crate) fn told(status: &Value) -> Vec<ConditionKey> {
     let known = |words: &[&'static str], word: &Value| words.iter().copied().find(|known| word == known);
     let conditions = status["conditions"].as_array();
@@ -103,8 +104,8 @@ pub(crate) fn told(status: &Value) -> Vec<ConditionKey> {
 
 macro_rules! phases {
     ($($name:ident),+) => {
-        /// The state of a cluster in one word: `status.phase`. Lost: every volume is gone. Waiting, Blocked, Refused
-        /// and Invalid: the reconciliation did not reach its end.
+        /// The value of `status.phase`. `Lost` means that every volume is gone. `Waiting`, `Blocked`, `Refused` and
+        /// `Invalid` mean that the reconciliation stopped early.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Phase { $($name),+ }
 
@@ -124,14 +125,13 @@ phases! {
     Hibernating, Hibernated, Waking, Paused, Lost, Waiting, Blocked, Refused, Invalid
 }
 
-/// A condition before it is put beside the one that was there.
+/// A newly computed condition, still without its transition time and observed generation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Finding {
     pub(crate) kind: &'static str,
-    /// The condition's status; none means unknown.
+    /// The condition's status; `None` means `Unknown`.
     pub(crate) holds: Option<bool>,
     pub(crate) reason: Reason,
-    /// A sentence for people.
     pub(crate) message: String,
 }
 
@@ -152,7 +152,7 @@ impl Finding {
         }
     }
 
-    /// The condition, keeping the time of its last transition.
+    /// Builds the condition. Keeps the stored `lastTransitionTime` if the condition's status has not changed.
     pub(crate) fn condition(self, cluster: &EtcdCluster, now: &Time) -> Condition {
         let status = match self.holds {
             Some(true) => "True",
@@ -171,7 +171,7 @@ impl Finding {
     }
 }
 
-/// The condition of that type that is stored.
+/// The condition of that type in the cluster's stored status.
 pub(crate) fn previous<'a>(cluster: &'a EtcdCluster, kind: &str) -> Option<&'a Condition> {
     cluster
         .status

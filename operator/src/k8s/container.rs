@@ -1,4 +1,4 @@
-//! Builders for the parts that etcd pods, backup Jobs and the operator's Deployment share.
+//! Builders for the parts of a pod spec that etcd pods, backup Jobs and the operator's Deployment share.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,11 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
 use crate::k8s::platform::Users;
 
-/// The numeric user and group of every process.
+/// The UID and GID of every process, unless the platform assigns them.
 pub(crate) const USER: i64 = 65532;
 
-/// etcd's image names no user but root, so the pod has to name another one, unless the platform does.
+/// The security context of a non-root pod. The etcd image runs as root by default, so the pod sets a UID unless the
+/// platform assigns one.
 pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
     let user = match users {
         Users::OfPod => Some(USER),
@@ -33,7 +34,7 @@ pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
     }
 }
 
-/// The security context of a container without privileges.
+/// A container security context with no capabilities, no privilege escalation and a read-only root file system.
 pub(crate) fn confined() -> SecurityContext {
     SecurityContext {
         allow_privilege_escalation: Some(false),
@@ -46,7 +47,7 @@ pub(crate) fn confined() -> SecurityContext {
     }
 }
 
-/// Amounts of CPU and memory.
+/// CPU and memory quantities for resource requests or limits.
 pub(crate) fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> {
     [("cpu", cpu), ("memory", memory)]
         .map(|(resource, quantity)| (resource.to_owned(), Quantity(quantity.to_owned())))
@@ -62,7 +63,7 @@ pub(crate) fn mount(name: &str, path: &str, read_only: Option<bool>) -> VolumeMo
     }
 }
 
-/// A variable with a fixed value.
+/// An environment variable with a literal value.
 pub(crate) fn value(name: &str, value: &str) -> EnvVar {
     EnvVar {
         name: name.into(),
@@ -71,7 +72,7 @@ pub(crate) fn value(name: &str, value: &str) -> EnvVar {
     }
 }
 
-/// A variable with a field of the pod.
+/// An environment variable that the downward API sets from a field of the pod.
 pub(crate) fn field(name: &str, path: &str) -> EnvVar {
     let source = EnvVarSource {
         field_ref: Some(field_selector(path)),

@@ -1,8 +1,8 @@
-//! An EtcdCluster as it is stored, and as this release reads it. No client.
+//! Decodes stored EtcdClusters one by one.
 //!
-//! The API server checks an object against the definition of its day. An object that was stored under an older or a
-//! later definition, and a number that no type here can hold, must hold up that one cluster and no other: the watch
-//! reads metadata only, and each object is decoded here, by itself.
+//! The API server validates an object against the CRD that is installed when the object is written. An object stored
+//! under an older or newer CRD, or with a number too large for its Rust type, must block only that cluster. So the
+//! operator reads its custom resources as [`DynamicObject`] and decodes each one separately.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{ApiResource, DynamicObject};
@@ -18,27 +18,27 @@ use crate::k8s::lenient::Lenient;
 #[cfg(test)]
 mod tests;
 
-/// The EtcdClusters of a namespace, not decoded.
+/// The API for the EtcdClusters of a namespace, which returns them undecoded.
 pub(crate) fn clusters(client: &Client, namespace: &str) -> Api<Lenient<DynamicObject>> {
     Api::namespaced_with(client.clone(), namespace, &ApiResource::erase::<EtcdCluster>(&()))
 }
 
-/// An EtcdCluster that this release cannot read.
+/// An EtcdCluster that this release cannot decode.
 #[derive(Debug, thiserror::Error)]
 #[error("this release cannot read {problem}")]
 pub(crate) struct Unreadable {
-    /// The object for reports: its metadata, and of its status what can be read. Its spec is a placeholder that
-    /// nothing is built from.
+    /// The object to report on: its metadata and the decodable part of its status. The spec is a placeholder, and
+    /// nothing is built from it.
     pub(crate) cluster: EtcdCluster,
-    /// The field, and what is wrong with it.
+    /// The field's path and the decoding error.
     problem: String,
 }
 
-/// Decodes an EtcdCluster. Of the status, fields that cannot be decoded count as not published.
+/// Decodes an EtcdCluster. Status fields that cannot be decoded are treated as unset.
 ///
 /// # Errors
-/// The spec, or the cluster ID in the status, cannot be decoded. Without the cluster ID, a cluster that exists could
-/// be taken for one that was never formed.
+/// The spec or `status.clusterID` cannot be decoded. Without its ID, an existing cluster could be mistaken for one that
+/// was never bootstrapped.
 pub(crate) fn read(stored: DynamicObject) -> Result<EtcdCluster, Box<Unreadable>> {
     let DynamicObject { metadata, mut data, .. } = stored;
     let (status, lost) = status(data["status"].take());
@@ -55,7 +55,7 @@ pub(crate) fn read(stored: DynamicObject) -> Result<EtcdCluster, Box<Unreadable>
     }))
 }
 
-/// The status without the fields that cannot be decoded, and what is wrong with each of those.
+/// Decodes the status, dropping the fields that cannot be decoded. Also returns an error message for each such field.
 fn status(mut stored: Value) -> (Option<EtcdClusterStatus>, Vec<String>) {
     let mut lost = Vec::new();
     if stored.is_null() {
@@ -67,7 +67,7 @@ fn status(mut stored: Value) -> (Option<EtcdClusterStatus>, Vec<String>) {
             Err(error) => error,
         };
         lost.push(problem);
-        // Whole fields: a list without one of its entries would say that a member is gone.
+        // Drop the whole field: a list that lacks one entry would imply that a member is gone.
         let removed = stored.as_object_mut().and_then(|fields| fields.remove(&field));
         if removed.is_none() {
             return (Some(EtcdClusterStatus::default()), lost);
@@ -75,7 +75,7 @@ fn status(mut stored: Value) -> (Option<EtcdClusterStatus>, Vec<String>) {
     }
 }
 
-/// Decodes a value; an error is the field of `value` that it is in, and the sentence.
+/// Decodes `value`. An error holds the top-level field that failed, and a message with the full path below `name`.
 pub(crate) fn decode<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T, (String, String)> {
     serde_path_to_error::deserialize(value).map_err(|error| {
         let path = error.path().to_string();
@@ -88,7 +88,7 @@ pub(crate) fn decode<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T
     })
 }
 
-/// The stored objects of a kind of our own: none is decoded before it is looked at.
+/// The API for one of Muster's custom resources, which returns the objects undecoded.
 pub(crate) fn objects<K>(client: &Client, namespace: &str) -> Api<Lenient<DynamicObject>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,

@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use crate::k8s::decode::Unreadable;
 use crate::k8s::ownership::Blocked;
 
-/// A step that failed. All of them are tried again.
+/// A failed step of a reconciliation. The controller retries it, but an undecodable EtcdCluster waits for a change.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ReconcileError {
     #[error("cannot read the {what}: {}", error_message(source))]
@@ -21,10 +21,10 @@ pub(crate) enum ReconcileError {
     Blocked(#[from] Blocked),
     #[error("cannot make a certificate: {0}")]
     Certificate(#[from] rcgen::Error),
-    /// Pods cannot start before somebody else has made their certificates.
+    /// The pods cannot start until their external certificates have been issued.
     #[error("the pods wait for their certificates: {0}")]
     Uncertified(String),
-    /// The Secret for the password of etcd's user root has none.
+    /// The Secret for the password of etcd's root user contains no password.
     #[error("Secret {0} has no text under the key password: write one into it, or delete the Secret to have one made")]
     NoPassword(String),
     #[error(transparent)]
@@ -34,7 +34,7 @@ pub(crate) enum ReconcileError {
 }
 
 impl ReconcileError {
-    /// Wraps the error of a read.
+    /// Wraps the error of a read; `what` completes "cannot read the …".
     pub(crate) fn reading(what: &'static str) -> impl Fn(kube::Error) -> Self {
         move |source| Self::Read {
             what,
@@ -51,8 +51,8 @@ impl ReconcileError {
         }
     }
 
-    /// The category: `blocked`, `certificate`, `conflict`, `deadline`, `refused`, `read`, `unreadable` or `write`. The label `result`
-    /// of the metric `reconciliations` has one of these, or `ok`.
+    /// The value of the label `result` in the metric `reconciliations`: `blocked`, `certificate`, `conflict`,
+    /// `deadline`, `refused`, `read`, `unreadable` or `write`. A successful reconciliation has `ok`.
     pub(crate) fn category(&self) -> &'static str {
         match self {
             Self::Blocked(_) | Self::NoPassword(_) => "blocked",
@@ -66,23 +66,22 @@ impl ReconcileError {
         }
     }
 
-    /// True if somebody else has just changed the object: it is read again at
-    /// once.
+    /// Whether a write conflicted with a concurrent change. The controller retries a conflict at once.
     pub(crate) fn is_conflict(&self) -> bool {
         self.api_status().is_some_and(kube::core::Status::is_conflict)
     }
 
-    /// True if there is an object of that name already.
+    /// Whether the API server responded with `AlreadyExists`.
     pub(crate) fn is_already_there(&self) -> bool {
         self.api_status().is_some_and(kube::core::Status::is_already_exists)
     }
 
-    /// True if trying again does not help before somebody has changed something.
+    /// Whether retries will fail until the user changes something.
     pub(crate) fn needs_user(&self) -> bool {
         matches!(self, Self::Blocked(_) | Self::NoPassword(_)) || self.refused().is_some()
     }
 
-    /// The message of the API server, if it refused an object for what it contains.
+    /// The API server's message, if it rejected the request as invalid, malformed or forbidden.
     pub(crate) fn refused(&self) -> Option<&str> {
         let status = self
             .api_status()
@@ -101,7 +100,7 @@ impl ReconcileError {
     }
 }
 
-/// The text of an error for a person: the API server's own words, if it answered.
+/// The error's message for the user: the API server's own message if it responded.
 pub(crate) fn error_message(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) => status.message.clone(),
@@ -109,7 +108,7 @@ pub(crate) fn error_message(error: &kube::Error) -> String {
     }
 }
 
-/// `namespace/name`, for logs.
+/// An object's `namespace/name`, for logs and as a map key.
 pub(crate) fn named(cluster: &impl ResourceExt) -> String {
     format!("{}/{}", cluster.namespace().unwrap_or_default(), cluster.name_any())
 }

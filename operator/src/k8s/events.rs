@@ -1,4 +1,4 @@
-//! Sends Events. They are for people: one that cannot be sent changes nothing. Client required.
+//! Publishes Kubernetes Events, with a rate limit. Events are informational, so a failure to publish one is ignored.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,26 +12,26 @@ use muster_api::reasons::{Place, Reason};
 
 use crate::k8s::error::error_message;
 
-/// Time in which the same Event is sent a few times at most: a field that somebody changes there and back all the time,
-/// and a pod that is ready now and then, would fill the API server's store.
+/// The window in which an identical Event is published at most [`MOST`] times. Without the limit, a field that is
+/// toggled constantly or a pod with flapping readiness would fill the API server's storage.
 const WINDOW: Duration = Duration::from_secs(600);
 const MOST: u32 = 5;
 
-/// Sends Events in the operator's name.
+/// Publishes Events with the operator as the reporting controller.
 pub(crate) struct EventRecorder {
     client: Client,
     reporter: Reporter,
     sent: Mutex<Sent>,
 }
 
-/// The Events of the present window: how many of each.
+/// The count of each Event in the current window, by its hash.
 struct Sent {
     since: Instant,
     events: HashMap<u64, u32>,
 }
 
 impl Sent {
-    /// Counts an Event; false if it was sent often enough.
+    /// Counts an Event. Returns false if it exceeds the limit.
     fn count(&mut self, event: impl Hash, now: Instant) -> bool {
         if now.duration_since(self.since) >= WINDOW {
             *self = Self {
@@ -48,7 +48,7 @@ impl Sent {
 }
 
 impl EventRecorder {
-    /// A recorder for the operator called `identity`.
+    /// Creates a recorder that uses `identity` as the reporting instance.
     pub(crate) fn new(client: Client, identity: &str) -> Self {
         let reporter = Reporter {
             controller: "muster-operator".into(),
@@ -66,10 +66,10 @@ impl EventRecorder {
         sent.count(event, Instant::now())
     }
 
-    /// Sends Events about a cluster.
+    /// Publishes Events about a cluster, except those over the rate limit.
     pub(crate) async fn publish(&self, cluster: &EtcdCluster, events: &[Event]) {
-        // A recorder that is kept counts a reason that repeats, and drops what the next one says: the
-        // second mistake in a spec, the second pod that is replaced. Only changes come here anyway.
+        // A reused `Recorder` merges Events of the same reason into a series and drops the later messages, such as a
+        // second error in a spec or a second replaced pod. Callers publish only changes, so no merging is needed.
         let recorder = || Recorder::new(self.client.clone(), self.reporter.clone());
         for event in events {
             if !self.is_wanted((cluster.uid(), &event.reason, &event.note)) {
@@ -82,13 +82,13 @@ impl EventRecorder {
     }
 }
 
-/// An Event about the EtcdCluster.
+/// Builds an Event about an EtcdCluster.
 pub(crate) fn event(type_: EventType, reason: Reason, note: &str) -> Event {
     debug_assert!(reason.places().contains(&Place::OperatorEvent), "{reason} in an Event");
     named_event(type_, reason.name(), note)
 }
 
-/// An Event with the reason of a condition, which is from the same table.
+/// Builds an Event whose reason is a string taken from a condition. Conditions and Events share one table of reasons.
 pub(crate) fn named_event(type_: EventType, reason: &str, note: &str) -> Event {
     Event {
         type_,

@@ -1,7 +1,7 @@
-//! Objects that others may write, decoded without the fields that no type here can hold. No client.
+//! Lenient decoding of objects that others can write: a field that does not fit its Rust type is dropped.
 //!
-//! A list or a watch is decoded object by object, and ends at the first that cannot be: a time in the last hours of the
-//! year 9999, which the API server accepts, would keep the operator from every other object of the kind.
+//! Decoding a list or a watch fails at the first object that cannot be decoded. A single timestamp in the last hours of
+//! the year 9999, which the API server accepts, would otherwise hide every other object of that kind from the operator.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -15,19 +15,18 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use serde_path_to_error::{Path, Segment};
 
-/// An object without the fields that cannot be decoded.
+/// An object that is deserialized without the fields that cannot be decoded.
 #[derive(Debug, Clone, Serialize)]
 #[serde(transparent)]
 pub(crate) struct Lenient<K>(pub(crate) K);
 
 impl<K> Lenient<K> {
-    /// The object.
     pub(crate) fn into_inner(self) -> K {
         self.0
     }
 }
 
-/// The event of a watch, with the object itself.
+/// Unwraps the object in a watch event.
 pub(crate) fn event<K>(event: Event<Lenient<K>>) -> Event<K> {
     match event {
         Event::Init => Event::Init,
@@ -49,16 +48,16 @@ impl<'de, K: DeserializeOwned> Deserialize<'de> for Lenient<K> {
 }
 
 fn read<K: DeserializeOwned>(text: &str) -> Result<K, Box<dyn std::error::Error>> {
-    // Nearly every object is read at once.
+    // Fast path: nearly every object decodes as it is.
     if let Ok(object) = serde_json::from_str(text) {
         return Ok(object);
     }
     let mut stored: Value = match serde_json::from_str(text) {
         Ok(stored) => stored,
-        // The owners of fields are the only part that may be nested deeper than anybody decodes.
+        // Only `managedFields` can be nested deeper than the parser's recursion limit.
         Err(_) => serde_json::from_str(&without_owners(text)?)?,
     };
-    // They come in any number.
+    // There can be any number of `managedFields` timestamps, so remove them all in one pass.
     remove_times(&mut stored);
     loop {
         let error = match serde_path_to_error::deserialize(&stored) {
@@ -71,7 +70,7 @@ fn read<K: DeserializeOwned>(text: &str) -> Result<K, Box<dyn std::error::Error>
     }
 }
 
-/// The object without `metadata.managedFields`, of which nothing is decoded.
+/// Removes `metadata.managedFields` from the JSON text without decoding that field.
 fn without_owners(text: &str) -> serde_json::Result<String> {
     type Fields = BTreeMap<String, Box<RawValue>>;
     let mut parts: Fields = serde_json::from_str(text)?;
@@ -92,8 +91,8 @@ fn remove_times(stored: &mut Value) {
     }
 }
 
-/// Removes the field of a first part that the path leads to, `spec.template` of `spec.template.metadata`: there are few
-/// of those, however much somebody has written into them. False if there is none.
+/// Removes the second-level field that contains `path`, such as `spec.template` for `spec.template.metadata`. An object
+/// has few such fields however large it is, which bounds the retries. Returns false if there is nothing to remove.
 fn remove(stored: &mut Value, path: &Path) -> bool {
     let mut keys = path.iter().map_while(|segment| match segment {
         Segment::Map { key } => Some(key),
@@ -154,7 +153,7 @@ mod tests {
 
     use super::*;
 
-    /// A time that the API server accepts, and that no type here holds.
+    /// A timestamp that the API server accepts but `Timestamp` cannot represent.
     const LAST: &str = "9999-12-31T23:59:59Z";
 
     fn metadata() -> Value {

@@ -1,9 +1,9 @@
-//! The owners of an object's fields, as the API server keeps them in `metadata.managedFields`. No client.
+//! Reads and rewrites field ownership in `metadata.managedFields`.
 //!
-//! Server-side apply removes a field that is no longer wanted only if nobody else owns it, and refuses a value for a
-//! field that somebody else owns. So the operator takes over what others wrote into its StatefulSet before it puts that
-//! back, and gives up the size that it wrote into the user's EtcdCluster. Writing the size through the scale
-//! subresource would not help: that makes an owner, too.
+//! Server-side apply removes an omitted field only if no other manager owns it, and rejects a new value for a field
+//! that another manager owns. So the operator takes ownership of what others wrote into its StatefulSet before it
+//! reverts their changes, and releases ownership of the size that it wrote into the user's EtcdCluster. Writing the
+//! size through the scale subresource would not help, because that records an owner too.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry};
 use muster_api::names::OPERATOR_MANAGER;
@@ -11,7 +11,8 @@ use serde_json::{Map, Value};
 
 const SPEC: &str = "f:spec";
 
-/// The entries with everything in the spec as the operator's, who applied the object; none if it is all its own.
+/// The entries with all spec fields moved to the operator's `Apply` entry. `None` if no other entry owns a spec field,
+/// or if the operator has no `Apply` entry.
 pub(crate) fn taken_over(entries: &[ManagedFieldsEntry]) -> Option<Vec<ManagedFieldsEntry>> {
     let (mut own, others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_applied);
     let (others, taken) = without_spec(others);
@@ -25,14 +26,14 @@ pub(crate) fn taken_over(entries: &[ManagedFieldsEntry]) -> Option<Vec<ManagedFi
     Some(own.into_iter().chain(others).collect())
 }
 
-/// The entries without the operator as an owner of anything in the spec; none if it is none.
+/// The entries with the operator's ownership of spec fields removed. `None` if the operator owns no spec field.
 pub(crate) fn given_up(entries: &[ManagedFieldsEntry]) -> Option<Vec<ManagedFieldsEntry>> {
     let (own, others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_operators);
     let (own, given) = without_spec(own);
     (!given.is_empty()).then(|| others.into_iter().chain(own).collect())
 }
 
-/// The names of those who wrote into the pod template beside the operator.
+/// The names of the other field managers that own part of the pod template.
 pub(crate) fn others_in_template(entries: &[ManagedFieldsEntry]) -> Vec<&str> {
     let in_template = |entry: &&ManagedFieldsEntry| {
         let fields = entry.fields_v1.as_ref();
@@ -50,7 +51,7 @@ fn is_applied(entry: &ManagedFieldsEntry) -> bool {
     is_operators(entry) && entry.operation.as_deref() == Some("Apply") && entry.subresource.is_none()
 }
 
-/// The entries that are left without their fields in the spec, and these fields.
+/// Removes the spec fields from the entries. Returns the entries that are not empty afterwards, and the removed fields.
 fn without_spec(entries: Vec<ManagedFieldsEntry>) -> (Vec<ManagedFieldsEntry>, Vec<Value>) {
     let mut taken = Vec::new();
     let mut left = Vec::new();
@@ -66,7 +67,7 @@ fn without_spec(entries: Vec<ManagedFieldsEntry>) -> (Vec<ManagedFieldsEntry>, V
     (left, taken)
 }
 
-/// Adds a set of fields to another one.
+/// Merges the field set `more` into `into`.
 fn merge(into: &mut Value, more: Value) {
     let (Value::Object(into), Value::Object(more)) = (into, more) else {
         return;

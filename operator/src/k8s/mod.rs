@@ -1,4 +1,9 @@
-//! Kubernetes helpers that both controllers share.
+//! Kubernetes helpers that the cluster and backup controllers share.
+//!
+//! - Reading: `watch`, `watch_health`, `response_limits`, `lenient`, `decode`, `platform`.
+//! - Writing: `patch`, `managed_fields`, `ownership`, `events`.
+//! - Pod templates: `container`, `template`, `template_digest`.
+//! - Reporting: `conditions`, `diagnose`, `error`.
 
 pub(crate) mod conditions;
 pub(crate) mod container;

@@ -1,13 +1,13 @@
-//! Objects that have a name of the cluster: those of somebody else are
-//! reported, and never touched. No client.
+//! Decides whether an object that has one of a cluster's names belongs to that cluster. The operator reports a foreign
+//! object and never modifies it.
 //!
 //! ```text
-//!   controller                             label of the cluster
-//!   this EtcdCluster                       any                    ours
-//!   an earlier EtcdCluster of this name    any                    goes with it: waited for
-//!   anything else                          any                    somebody else's
-//!   none                                   yes                    ours: left behind by an EtcdCluster, or of a manifest
-//!   none                                   no                     somebody else's
+//!   controller reference                   cluster label   result
+//!   this EtcdCluster                       any             ours
+//!   a deleted EtcdCluster of this name     any             wait for garbage collection
+//!   anything else                          any             foreign
+//!   none                                   yes             ours: orphaned, or created from a manifest
+//!   none                                   no              foreign
 //! ```
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
@@ -15,39 +15,38 @@ use muster_api::Reason;
 use muster_api::cluster::is_etcd_cluster;
 use muster_api::names::{CLUSTER_LABEL, Names};
 
-/// The EtcdCluster on whose behalf objects are looked at.
+/// The EtcdCluster against which ownership is checked.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ClusterIdentity<'a> {
     pub(crate) name: &'a str,
     pub(crate) uid: &'a str,
 }
 
-/// An object in the way.
+/// An existing object that blocks the reconciliation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Blocked {
-    /// The object belongs to somebody else, or to nobody.
+    /// The object has another controller, or has neither a controller nor the cluster's label.
     #[error("{kind} {name} exists and does not belong to this EtcdCluster; {advice}")]
     Foreign {
         kind: &'static str,
         name: String,
-        /// The way out, for a person.
+        /// What the user can do about it.
         advice: &'static str,
     },
-    /// The StatefulSet may be the cluster's, and cannot become what the spec asks for.
+    /// The StatefulSet passes the ownership check, but cannot be changed to match the spec.
     #[error("StatefulSet {name} cannot be used: {problem}")]
     Unfit {
         name: String,
-        /// The cause, and the way out for a person.
+        /// The cause, and what the user can do about it.
         problem: String,
     },
-    /// The object is being deleted, or the earlier EtcdCluster of this name
-    /// that it belonged to was deleted.
+    /// The object is being deleted, or belongs to a deleted EtcdCluster of the same name.
     #[error("{kind} {name} is still being deleted; work goes on when it is gone")]
     Predecessor { kind: &'static str, name: String },
 }
 
 impl Blocked {
-    /// The reason in a condition.
+    /// The reason to report in a condition.
     pub(crate) fn reason(&self) -> Reason {
         match self {
             Self::Foreign { .. } | Self::Unfit { .. } => Reason::ForeignObject,
@@ -57,16 +56,16 @@ impl Blocked {
 }
 
 impl ClusterIdentity<'_> {
-    /// True of an owner that was deleted: no two EtcdClusters have one name at a time.
+    /// Whether `owner` is an earlier EtcdCluster of the same name. Names are unique, so that owner has been deleted.
     pub(crate) fn succeeds(self, owner: &OwnerReference) -> bool {
         is_etcd_cluster(owner) && owner.name == self.name && owner.uid != self.uid
     }
 }
 
-/// Refuses an object that is not the cluster's.
+/// Checks that an object belongs to the cluster and can be used.
 ///
 /// # Errors
-/// The object belongs to somebody else, or is being deleted.
+/// The object is foreign, is being deleted, or belongs to a deleted EtcdCluster of the same name.
 pub(crate) fn check(kind: &'static str, metadata: &ObjectMeta, cluster: ClusterIdentity<'_>) -> Result<(), Blocked> {
     let name = metadata.name.clone().unwrap_or_default();
     let advice = match controller(metadata) {
@@ -79,14 +78,14 @@ pub(crate) fn check(kind: &'static str, metadata: &ObjectMeta, cluster: ClusterI
     Err(Blocked::Foreign { kind, name, advice })
 }
 
-/// The owner that manages an object, if one does.
+/// The owner reference with `controller: true`, if there is one.
 pub(crate) fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {
     let mut owners = metadata.owner_references.iter().flatten();
     owners.find(|owner| owner.controller == Some(true))
 }
 
-/// True if `owner` controls the object, or if the object has no controller and `label` names the owner, as after a restore by
-/// Velero.
+/// Whether `owner` controls the object. An object without a controller, as after a Velero restore, belongs to the owner
+/// that its label `label` names.
 pub(crate) fn belongs_to(object: &ObjectMeta, owner: &ObjectMeta, label: &str) -> bool {
     match controller(object) {
         Some(controller) => Some(&controller.uid) == owner.uid.as_ref(),
@@ -94,18 +93,18 @@ pub(crate) fn belongs_to(object: &ObjectMeta, owner: &ObjectMeta, label: &str) -
     }
 }
 
-/// True of a StatefulSet of that name: of Kubernetes' own, as others have a kind of this name, too.
+/// Whether `owner` is the StatefulSet `name` in the API group `apps`. Other groups have a kind `StatefulSet` too.
 pub(crate) fn is_stateful_set(owner: &OwnerReference, name: &str) -> bool {
     owner.kind == "StatefulSet" && owner.api_version.starts_with("apps/") && owner.name == name
 }
 
-/// True if an object has the label of the cluster of that name, or only the labels of format version 1.
+/// Whether an object's cluster label names `cluster`. Without that label, the labels of format version 1 decide.
 pub(crate) fn is_labelled(metadata: &ObjectMeta, cluster: &str) -> bool {
     let label = metadata.labels.as_ref().and_then(|labels| labels.get(CLUSTER_LABEL));
     label.map_or_else(|| has_v1_labels(metadata, &Names::new(cluster)), |name| name == cluster)
 }
 
-/// True if an object has the labels that format version 1 gave to the objects of the cluster.
+/// Whether an object has the labels that format version 1 put on a cluster's objects.
 pub(crate) fn has_v1_labels(metadata: &ObjectMeta, names: &Names) -> bool {
     let has =
         |(key, value): (&String, &String)| metadata.labels.as_ref().and_then(|labels| labels.get(key)) == Some(value);

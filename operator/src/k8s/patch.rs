@@ -1,4 +1,4 @@
-//! Writes and request parameters that carry the operator's field manager.
+//! Write requests and request parameters that both controllers use.
 
 use k8s_openapi::api::batch::v1::Job;
 use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions};
@@ -10,7 +10,7 @@ use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 
-/// Server-side apply of one writer's part of an EtcdCluster's status.
+/// Applies the status fields that the field manager `manager` owns in an EtcdCluster, by a forced server-side apply.
 pub(crate) async fn apply_status(
     client: &Client,
     cluster: &impl ResourceExt,
@@ -25,7 +25,7 @@ pub(crate) async fn apply_status(
     written.map(Lenient::into_inner)
 }
 
-/// The parameters of a merge patch in the operator's name.
+/// Parameters for a merge patch with the operator's field manager.
 pub(crate) fn merging() -> PatchParams {
     PatchParams {
         field_manager: Some(OPERATOR_MANAGER.into()),
@@ -33,7 +33,7 @@ pub(crate) fn merging() -> PatchParams {
     }
 }
 
-/// The condition that only the object of that UID is deleted, and with a resource version only while it has that.
+/// Delete parameters with a UID precondition and, if given, a resource version precondition.
 pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams {
     DeleteParams {
         preconditions: Some(Preconditions {
@@ -44,6 +44,7 @@ pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams
     }
 }
 
+/// Parameters for a create or replace request with the operator's field manager.
 pub(crate) fn as_operator() -> PostParams {
     PostParams {
         field_manager: Some(OPERATOR_MANAGER.into()),
@@ -51,7 +52,7 @@ pub(crate) fn as_operator() -> PostParams {
     }
 }
 
-/// Creates a Job. One that is there already is looked at next.
+/// Creates a Job. Succeeds if a Job of that name already exists.
 pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Result<(), ReconcileError> {
     let jobs: Api<Lenient<Job>> = Api::namespaced(client.clone(), namespace);
     let parameters = PostParams {

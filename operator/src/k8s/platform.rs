@@ -1,8 +1,8 @@
-//! The Kubernetes that the operator runs on, asked once at its start. Client required.
+//! Detects the Kubernetes version and platform, once at startup.
 //!
-//! OpenShift gives each namespace a range of users, assigns one of them to each pod, and refuses a pod that names
-//! another one. Elsewhere nobody assigns a user, and etcd's image would run as root. A pod template fits one of the two,
-//! so the operator looks which one it is: people need not know, and one EtcdCluster works on both.
+//! OpenShift gives each namespace a UID range, assigns each pod a UID from it, and rejects a pod that sets another one.
+//! Other platforms assign no UID, and the etcd image would run as root. No pod template suits both, so the operator
+//! detects the platform: users need not configure it, and the same EtcdCluster works on both.
 
 use std::time::Duration;
 
@@ -13,22 +13,22 @@ use crate::k8s::error::error_message;
 
 /// The API group of OpenShift's security context constraints.
 const CONSTRAINTS: &str = "security.openshift.io";
-/// Timeout of one attempt.
+/// The timeout of one attempt.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause between two attempts.
+/// The delay between attempts.
 const RETRY_PERIOD: Duration = Duration::from_secs(1);
 
-/// The one who chooses the user and the groups of a pod.
+/// Who chooses the UID and GIDs of a pod.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Users {
-    /// The pod names them.
+    /// The pod's security context sets them.
     #[default]
     OfPod,
-    /// The platform assigns them.
+    /// The platform assigns them, as OpenShift does.
     OfPlatform,
 }
 
-/// The facts that the operator needs to know of its Kubernetes.
+/// What the operator needs to know about the Kubernetes cluster that it runs on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Platform {
     pub(crate) version: String,
@@ -36,8 +36,8 @@ pub(crate) struct Platform {
 }
 
 impl Platform {
-    /// Waits until the API server answers: ending instead would make Kubernetes wait longer and longer before it starts
-    /// the operator again.
+    /// Queries the API server, retrying until it responds. Exiting instead would put the operator into
+    /// `CrashLoopBackOff`, with growing restart delays.
     pub(crate) async fn ask(client: &Client) -> Self {
         loop {
             match tokio::time::timeout(TIMEOUT, Self::look(client)).await {
@@ -82,7 +82,7 @@ mod tests {
     #[test]
     fn only_a_platform_with_security_context_constraints_chooses_the_users_of_pods() {
         assert_eq!(users(&serving(&["apps", "etcd.etcd.io"])), Users::OfPod);
-        // An OpenShift group that has nothing to do with pods' users, as others install it, too.
+        // This OpenShift group is unrelated to UIDs, and is installed on other platforms too.
         assert_eq!(users(&serving(&["route.openshift.io"])), Users::OfPod);
         assert_eq!(users(&serving(&["apps", "security.openshift.io"])), Users::OfPlatform);
     }

@@ -1,8 +1,9 @@
-//! The API server's answers: large ones come one at a time, and a list of several large objects is read object by
-//! object.
+//! Bounds the memory that API responses use: large responses are received one at a time, and a list of several large
+//! objects is read one object per page.
 //!
-//! Everybody who may write objects may write large ones. etcd takes 1.5 MiB, an answer with control characters or `<` is
-//! six times as long, it is held twice while it is read, and dozens of answers come at a time.
+//! Anyone who can write objects can write large ones. etcd accepts 1.5 MiB, JSON escapes of control characters or `<`
+//! make that 6 times as long, a response is held twice while it is decoded, and dozens of responses arrive
+//! concurrently.
 
 use std::error::Error;
 use std::iter::successors;
@@ -20,14 +21,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tower::util::MapResponseLayer;
 use tower::{BoxError, Service};
 
-/// Length from which an answer is large.
+/// The size in bytes above which a response needs the permit.
 const LARGE: usize = 512 << 10;
-/// Longest answer. No object takes as much.
+/// The maximum size in bytes of a response or a watch event. No single object is this large.
 const LONGEST: usize = 12 << 20;
-/// Objects in one answer to a list.
+/// The page size of list requests.
 pub(crate) const PAGE: u32 = 25;
 
-/// The turns of large answers.
+/// The single permit to receive a large response, shared by all clients created from it.
 #[derive(Debug, Clone)]
 pub(crate) struct ResponseLimits(Arc<Semaphore>);
 
@@ -38,10 +39,10 @@ impl Default for ResponseLimits {
 }
 
 impl ResponseLimits {
-    /// Makes a client whose large answers take turns.
+    /// Creates a client whose responses are subject to the limits.
     ///
     /// # Errors
-    /// The configuration makes no client.
+    /// No client can be built from the configuration.
     pub(crate) fn client(&self, config: Config) -> kube::Result<Client> {
         Ok(self.wrap(ClientBuilder::try_from(config)?))
     }
@@ -66,12 +67,12 @@ impl ResponseLimits {
     }
 }
 
-/// An answer that comes in.
+/// A response body that is being received.
 struct Receiving<B> {
     body: B,
     turns: Arc<Semaphore>,
     turn: Option<OwnedSemaphorePermit>,
-    /// Bytes of the present line: a list is one line, and a watch has one for each object.
+    /// The bytes received of the current line. A list is one line, and a watch has one line per event.
     length: usize,
 }
 
@@ -83,7 +84,7 @@ impl<B: Body<Data = Bytes, Error: Into<BoxError>> + Unpin> Receiving<B> {
         if self.length <= LARGE {
             self.turn = None;
         } else if self.turn.is_none() {
-            // An error means that the turns are closed, which nobody does.
+            // This fails only if the semaphore is closed, which never happens.
             self.turn = self.turns.clone().acquire_owned().await.ok();
         }
         let Some(frame) = self.body.frame().await.transpose().map_err(Into::into)? else {
@@ -98,18 +99,18 @@ impl<B: Body<Data = Bytes, Error: Into<BoxError>> + Unpin> Receiving<B> {
     }
 }
 
-/// An answer that nobody holds in memory.
+/// A response exceeds [`LONGEST`].
 #[derive(Debug, thiserror::Error)]
 #[error("the answer is longer than {} MiB", LONGEST >> 20)]
 struct TooLong;
 
-/// True if an answer has too many large objects: a list is to be read object by object.
+/// Whether a response exceeded the size limit, so that the list must be read one object per page.
 pub(crate) fn is_too_long(error: &(dyn Error + 'static)) -> bool {
     successors(Some(error), |&error| error.source()).any(|error| error.is::<TooLong>())
 }
 
-/// Lists objects, and keeps what `keep` makes of each. Everybody may give any number of objects the label of a cluster:
-/// what is not the cluster's goes with its page.
+/// Lists objects page by page, and collects the results of `keep`. Anyone can put a cluster's label on any number of
+/// objects, so those that `keep` rejects are freed with their page.
 ///
 /// # Errors
 /// A request failed.
@@ -156,7 +157,7 @@ mod tests {
         (Api::namespaced(client, "ns"), server)
     }
 
-    /// Answers a list with objects of that length; returns the request.
+    /// Responds to a list request with objects of that size. Returns the request's query string.
     async fn answer(server: &mut Server, names: &[&str], length: usize, next: &str) -> String {
         let (request, send) = server.next_request().await.unwrap();
         let item = |name| json!({ "metadata": { "name": name }, "data": { "text": "x".repeat(length) } });

@@ -1,4 +1,4 @@
-//! Reads settings back from the pod template of an etcd cluster, and names the variables that carry them.
+//! Reads settings back from a cluster's pod template, and names the environment variables that carry them.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PodTemplateSpec;
@@ -7,26 +7,27 @@ use muster_api::transport::Transport;
 /// The name of the agent's container.
 pub(crate) const AGENT: &str = "agent";
 
-/// The variable of agents and hooks with the name that the certificate of every server has. Without it there is no TLS.
+/// The variable that gives agents and hooks the DNS name which every server certificate contains. Unset without TLS.
 pub(crate) const SERVER_NAME: &str = "MUSTER_TLS_NAME";
 
-/// The image and the options of etcd as the agent's variables have them.
+/// The agent's variable with the etcd image.
 pub(crate) const ETCD_IMAGE: &str = "MUSTER_ETCD_IMAGE";
 
+/// The agent's variable with etcd's options, as a JSON array.
 pub(crate) const ETCD_OPTIONS: &str = "MUSTER_ETCD_OPTIONS";
 
-/// The agent's variable with the digest of the authorities to trust.
+/// The agent's variable with the digest of the trusted CAs.
 pub(crate) const TRUST: &str = "MUSTER_TLS_TRUST";
 
-/// The variable of agents and hooks that says that plain text is understood besides TLS.
+/// The variable that is set for agents and hooks if plain text is accepted besides TLS.
 pub(crate) const OPTIONAL: &str = "MUSTER_TLS_OPTIONAL";
 
-/// The digest of the authorities that the pods of a template trust.
+/// The digest of the CAs that the template's pods trust.
 pub(crate) fn trust(template: &PodTemplateSpec) -> Option<&str> {
     agent_variable(template, TRUST)
 }
 
-/// The image and the options that the pods of a template have from the spec; none of a manifest of somebody else.
+/// The etcd image and options that the template took from the spec; `None` for a third-party template without them.
 pub(crate) fn etcd_of(template: &PodTemplateSpec) -> Option<(String, Vec<String>)> {
     let options = match agent_variable(template, ETCD_OPTIONS) {
         Some(options) => serde_json::from_str(options).ok()?,
@@ -35,7 +36,7 @@ pub(crate) fn etcd_of(template: &PodTemplateSpec) -> Option<(String, Vec<String>
     Some((agent_variable(template, ETCD_IMAGE)?.to_owned(), options))
 }
 
-/// The ways in which the pods of a template are reached.
+/// Whether the template's pods accept plain text, TLS or both.
 pub(crate) fn transport(template: &PodTemplateSpec) -> Transport {
     match (
         agent_variable(template, SERVER_NAME),
@@ -47,6 +48,7 @@ pub(crate) fn transport(template: &PodTemplateSpec) -> Transport {
     }
 }
 
+/// The literal value of an environment variable in the agent's container.
 pub(crate) fn agent_variable<'a>(template: &'a PodTemplateSpec, name: &str) -> Option<&'a str> {
     let containers = template.spec.as_ref()?;
     let agent = containers
@@ -58,7 +60,7 @@ pub(crate) fn agent_variable<'a>(template: &'a PodTemplateSpec, name: &str) -> O
     variable.value.as_deref()
 }
 
-/// The image of etcd in a StatefulSet's template.
+/// The image of the etcd container in a StatefulSet's pod template.
 pub(crate) fn image(set: &StatefulSet) -> Option<String> {
     let pod = set.spec.as_ref()?.template.spec.as_ref()?;
     let etcd = pod.containers.iter().find(|container| container.name == "etcd")?;

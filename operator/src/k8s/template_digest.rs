@@ -1,9 +1,9 @@
-//! The digest of a pod template, by which the operator knows the one that it wrote. No client.
+//! Detects whether a StatefulSet's pod template is still the one that the operator wrote.
 //!
-//! The API server fills in defaults, and an admission policy may add something. So the operator notes the digest of the
-//! template that its write has led to, on the StatefulSet. A template with another digest was changed by somebody else.
-//! `kubectl rollout restart` leaves a time in the template, which is no part of the digest: that is no change of what
-//! the pods are.
+//! The API server fills in defaults, and admission may mutate the template. So the operator annotates the StatefulSet
+//! with the digest of the template that resulted from its write. A different digest means that another client changed
+//! the template. The digest excludes the timestamp from `kubectl rollout restart`, which does not change the pods'
+//! spec.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
@@ -11,41 +11,41 @@ use kube::ResourceExt;
 use muster_api::workload::{POD_PLAN, POD_TEMPLATE, RESTARTED_AT};
 use serde::Serialize;
 
-/// A short text that is another one for another value.
+/// A short digest of the value's JSON form.
 pub(crate) fn digest(value: &impl Serialize) -> String {
     let text = serde_json::to_string(value).unwrap_or_default();
     muster_api::digest(text.as_bytes())
 }
 
-/// The value of [`POD_TEMPLATE`] for a StatefulSet that the operator has just written; none if it is noted, or if the
-/// StatefulSet is not an operator's.
+/// The [`POD_TEMPLATE`] annotation for a StatefulSet that the operator has just written. `None` if the annotation is up
+/// to date, or if the StatefulSet has no [`POD_PLAN`] annotation and so is not the operator's.
 pub(crate) fn to_record(set: &StatefulSet) -> Option<String> {
     let plan = set.annotations().get(POD_PLAN)?;
     let note = format!("{plan}.{}", of_template(&set.spec.as_ref()?.template));
     (set.annotations().get(POD_TEMPLATE) != Some(&note)).then_some(note)
 }
 
-/// The digest of the template that the operator wrote, if somebody has changed the template since.
+/// The digest of the template that the operator wrote, if another client has changed the template since.
 ///
-/// A note beside another pod plan is of an earlier template: the operator ended before it noted the present one.
+/// A digest recorded for another pod plan is stale and is ignored: the operator exited before it recorded the new one.
 pub(crate) fn changed_from(set: &StatefulSet) -> Option<&str> {
     let (plan, written) = set.annotations().get(POD_TEMPLATE)?.split_once('.')?;
     let present = set.annotations().get(POD_PLAN).is_some_and(|present| present == plan);
     (present && written != of_template(&set.spec.as_ref()?.template)).then_some(written)
 }
 
-/// The pod template that a revision has.
+/// The pod template stored in a ControllerRevision.
 pub(crate) fn template(revision: &ControllerRevision) -> Option<PodTemplateSpec> {
     let template = revision.data.as_ref()?.0.pointer("/spec/template")?;
     serde_json::from_value(template.clone()).ok()
 }
 
-/// True if a revision has the template of that digest.
+/// Whether the revision's pod template has the digest `written`.
 pub(crate) fn is_of(revision: &ControllerRevision, written: &str) -> bool {
     template(revision).is_some_and(|template| of_template(&template) == written)
 }
 
-/// Gives a template the time of the last `kubectl rollout restart` that another one has.
+/// Copies the `kubectl rollout restart` annotation from `live` to `template`.
 pub(crate) fn keep_restart(template: &mut PodTemplateSpec, live: &PodTemplateSpec) {
     let annotations = live
         .metadata
@@ -93,7 +93,7 @@ mod tests {
         json!({ "metadata": { "labels": { "a": "b" } }, "spec": { "containers": [{ "name": "etcd", "image": image }] } })
     }
 
-    /// The StatefulSet after the operator has noted its template, with another template.
+    /// A StatefulSet whose template was changed to `then` after the operator recorded its digest.
     fn noted(then: Value) -> StatefulSet {
         let mut set = set(template("etcd:1"));
         let note = to_record(&set).unwrap();
@@ -122,8 +122,8 @@ mod tests {
         assert!(to_record(&next).is_some());
     }
 
-    /// After an upgrade of the operator, another digest would look like a hand edit of every StatefulSet, and pods might be
-    /// replaced. If it has to change, the annotation needs another name.
+    /// If an operator upgrade changed the digest, every StatefulSet would look edited by hand, and pods might be
+    /// replaced. A new digest algorithm needs a new annotation name.
     #[test]
     fn the_digest_is_the_same_in_every_release() {
         assert_eq!(to_record(&set(template("etcd:1"))).unwrap(), "aa.56c1064964dd67fb");

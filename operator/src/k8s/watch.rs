@@ -12,8 +12,8 @@ use serde::de::DeserializeOwned;
 
 use crate::k8s::response_limits::{PAGE, is_too_long};
 
-/// The pause of a watch that failed so many times in a row. It grows late and little: with the usual pauses, which grow
-/// to half a minute and more, the operator saw nothing for four minutes after ten seconds without API server.
+/// The backoff of a watch, by its number of consecutive failures. It grows late and little: with the default backoff,
+/// which reaches 30 s and more, a 10 s outage of the API server left the operator without updates for 4 min.
 #[derive(Debug, Default)]
 pub(crate) struct WatchBackoff(u32);
 
@@ -22,7 +22,7 @@ impl Iterator for WatchBackoff {
 
     fn next(&mut self) -> Option<Duration> {
         self.0 = self.0.saturating_add(1);
-        // A minute later, the rights or the namespace may be gone for good.
+        // After a minute of failures, the RBAC permissions or the namespace may be gone permanently.
         Some(if self.0 <= 120 { SHORT } else { SHORT * 10 })
     }
 }
@@ -33,7 +33,7 @@ impl Backoff for WatchBackoff {
     }
 }
 
-/// The pause after one of the first failures.
+/// The backoff during the first minute of failures.
 pub(crate) const SHORT: Duration = Duration::from_millis(500);
 
 /// A kind of object that can be watched.
@@ -41,8 +41,8 @@ pub(crate) trait Kind: Clone + Debug + DeserializeOwned + Send + 'static {}
 
 impl<K: Clone + Debug + DeserializeOwned + Send + 'static> Kind for K {}
 
-/// The events of a watch. Its lists come object by object from an API server that can do that, and else in pages; of one
-/// object each, once a page was too long.
+/// Watches objects. Uses streaming lists if the API server supports them, and paginated lists otherwise. Once a page
+/// exceeds the response limit, the page size drops to 1.
 pub(crate) fn events<K>(api: Api<K>, scope: watcher::Config) -> impl Stream<Item = watcher::Result<Event<K>>> + Send
 where
     K: Resource + Kind,
@@ -58,12 +58,13 @@ where
     stream.chain(pages).chain(single).backoff(WatchBackoff::default())
 }
 
-/// True if the API server does not send lists object by object. `streamed` tells if it has done so before.
+/// Whether the error means that the API server does not support streaming lists. `streamed` is whether a streaming list
+/// has already succeeded.
 pub(crate) fn refuses_to_stream(error: &watcher::Error, streamed: bool) -> bool {
     match error {
-        // Kubernetes 1.29 to 1.31 and 1.33, as long as nobody changes their feature gates.
+        // Kubernetes 1.29 to 1.31 and 1.33, with the default feature gates.
         watcher::Error::WatchStartFailed(kube::Error::Api(status)) => status.is_invalid() || status.code == 400,
-        // An etcd that cannot tell how far its watches are. Code 410 asks for another list.
+        // The API server's etcd does not support watch progress requests. Code 410 only asks for a relist.
         watcher::Error::WatchError(status) => !streamed && status.code != 410,
         _ => false,
     }
@@ -80,8 +81,8 @@ mod tests {
     use super::*;
     use crate::k8s::lenient::Lenient;
 
-    /// Watches ConfigMaps of an API server that gives these answers; returns the events of the first list, and the
-    /// requests.
+    /// Watches ConfigMaps on a mock API server that sends these responses. Returns the events of the first list, and
+    /// the request URIs.
     async fn first_list(answers: Vec<Value>) -> (Vec<String>, Vec<String>) {
         let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
         let api: Api<Lenient<ConfigMap>> = Api::all(Client::new(service, "ns"));
@@ -122,7 +123,7 @@ mod tests {
         assert_eq!(events, ["Init", "InitApply(db)", "InitDone"]);
         assert!(requests[0].contains("sendInitialEvents=true"), "{requests:?}");
         assert!(requests[1].contains("limit=25"), "{requests:?}");
-        // An API server whose etcd does not tell how far its watches are says so in the stream.
+        // If its etcd does not support watch progress requests, the API server sends an error in the stream.
         let status = json!({ "kind": "Status", "status": "Failure", "reason": "InternalError", "code": 500 });
         let (events, _) = first_list(vec![json!({ "type": "ERROR", "object": status }), list]).await;
         assert_eq!(events, ["Init", "Init", "InitApply(db)", "InitDone"]);

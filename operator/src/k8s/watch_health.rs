@@ -1,17 +1,18 @@
-//! The state of the watches: an operator whose watches fail sees no change, and must not call itself ready.
+//! Tracks watch failures. An operator whose watches fail sees no changes, and must not report itself as ready.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Time for which watches may fail before that counts: an API server restarts in less.
+/// How long watches may fail before that counts as a problem. An API server restarts in less time.
 const GRACE: Duration = Duration::from_secs(15);
-/// Time after the last failure at which watches count as working again. A watch that fails is begun again within a
-/// second, and its requests end after a few seconds: a failure that lasts is seen more often than this.
+/// The time without a failure after which watches count as healthy again. A failed watch restarts within 5 s and its
+/// requests time out after a few seconds, so a persistent failure recurs more often than this.
 const QUIET: Duration = Duration::from_secs(45);
-/// Time after which a failure that lasts is told again: a namespace may be gone for good.
+/// The interval at which a persistent failure is logged again. It may never stop, for example if a namespace is
+/// deleted.
 const AGAIN: Duration = Duration::from_secs(60);
 
-/// The failures of watches that follow one another.
+/// The current run of consecutive watch failures.
 #[derive(Debug, Default)]
 pub(crate) struct WatchHealth {
     failing: Mutex<Option<Failing>>,
@@ -26,7 +27,7 @@ struct Failing {
 }
 
 impl WatchHealth {
-    /// Notes that a watch has failed, and the words of the failure; returns true if somebody should be told.
+    /// Records a watch failure with its error message. Returns whether the caller should log it.
     pub(crate) fn failed(&self, words: String, now: Instant) -> bool {
         let mut failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
         let before = failing.take().filter(|before| now.duration_since(before.last) < QUIET);
@@ -41,7 +42,7 @@ impl WatchHealth {
         tell
     }
 
-    /// The sentence that says why the watches do not work, if they do not.
+    /// A message that explains why the watches are failing; `None` if they are healthy.
     pub(crate) fn problem(&self, now: Instant) -> Option<String> {
         let failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
         let lasts = failing.last.duration_since(failing.since) >= GRACE;

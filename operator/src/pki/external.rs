@@ -1,12 +1,12 @@
-//! Certificates that somebody else makes: cert-manager, or a person. No client, no clock, no keys.
+//! Decides when to adopt external certificates, which cert-manager or the user provides. Pure, and handles no keys.
 //!
 //! ```text
-//!   their Secrets ─▶ offers ─▶ the cluster's own Secrets, which alone are mounted
+//!   external Secrets ─▶ offers ─▶ the cluster's own Secrets, the only ones that pods mount
 //! ```
 //!
-//! etcd reads the authorities that it trusts once, when it starts. A Secret that changes its certificate and its authority
-//! at the same moment would part the members from each other. So an offer is taken when every pod trusts the one who has
-//! signed it, and an authority goes when nobody can show a certificate of it any more.
+//! etcd loads the trusted CAs only at startup. A mounted Secret that changed its certificate and its CA at once would
+//! partition the members. So the operator adopts an offer only when every pod trusts its CA, and stops trusting a CA
+//! only when no certificate signed by it is in use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,61 +18,61 @@ use muster_api::tls::RotationHold;
 use super::progress::{Rotation, RotationStep};
 use super::rotation::{CaId, Leaf, PAUSE, Pods, grace, is_mounted, later};
 
-/// The longest pause between two looks at what others keep.
+/// The longest interval between two checks of the external Secrets.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
-/// Authorities that are trusted at the same time.
+/// The maximum number of CAs that are trusted at the same time.
 pub(super) const MOST_TRUSTED: usize = 16;
 
-/// A certificate that somebody has made for the cluster, and that can be used.
+/// A verified, unexpired certificate from an external Secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Offer {
     pub(super) leaf: Leaf,
-    /// The authorities that are to be trusted with it.
+    /// The CAs in that Secret's `ca.crt`.
     pub(super) authorities: BTreeSet<CaId>,
-    /// True if it is the one that the cluster has.
+    /// Whether the cluster's own Secret already has this certificate.
     pub(super) taken: bool,
 }
 
-/// The cluster's certificates, and those that others have made.
+/// The input of [`decide`]: the cluster's certificates, the offers and the pods.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ExternalInventory {
-    /// The authorities that the cluster's Secrets name.
+    /// The CAs in the bundle of the cluster's own Secrets.
     pub(super) trusted: BTreeSet<CaId>,
-    /// The certificates in the cluster's Secrets that are of use.
+    /// The certificates in the cluster's own Secrets that passed verification.
     pub(super) present: BTreeMap<Certificate, Leaf>,
     pub(super) offers: BTreeMap<Certificate, Offer>,
-    /// True if there is an offer for each certificate.
+    /// Whether every external Secret has a usable certificate.
     pub(super) complete: bool,
     pub(super) pods: Pods,
-    /// The moment at which the cluster's Secrets changed last.
+    /// When the cluster's own Secrets last changed.
     pub(super) changed: Timestamp,
-    /// The step before which a change of the authority waits.
+    /// The step before which a change of CA is held.
     pub(super) hold: Option<RotationHold>,
 }
 
-/// The change of what is trusted.
+/// A change to the CA bundle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Trust {
     Keep,
-    /// Trust those of the offers, too.
+    /// Add the CAs of the offers.
     Widen,
-    /// Trust those of the offers alone.
+    /// Keep only the CAs of the offers.
     Narrow,
 }
 
-/// The next step.
+/// The result of [`decide`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ExternalStep {
     pub(super) trust: Trust,
-    /// The offers that become the cluster's certificates.
+    /// The offers to copy into the cluster's own Secrets.
     pub(super) take: Vec<Certificate>,
-    /// The moment at which there may be something to do again.
+    /// The time of the next check.
     pub(super) look: Timestamp,
-    /// The certificates that pods need and that are gone or have ended, and whose offers the pods do not trust.
+    /// The certificates that pods need, that are missing or expired, and whose offers the pods do not trust.
     pub(super) stuck: Vec<Certificate>,
 }
 
-/// Decides the next step. `life` is that of new certificates.
+/// Decides the next step. `life` is the validity period of new certificates.
 pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timestamp) -> ExternalStep {
     let offered: BTreeSet<_> = inventory.offers.values().flat_map(|offer| &offer.authorities).collect();
     let only_offered = inventory.trusted.iter().all(|known| offered.contains(known));
@@ -96,7 +96,7 @@ pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timesta
         };
         return step;
     }
-    // Clients get the same time for each change.
+    // Clients get the same grace period for each change.
     let noticed = signing.unwrap_or_else(|| inventory.retiring(life)).due();
     for (certificate, offer) in &open {
         let present = inventory.present.get(certificate).filter(|leaf| now < leaf.life.ends);
@@ -122,7 +122,7 @@ pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timesta
     step
 }
 
-/// The next step that can cut off clients, if the authority is changing.
+/// The next step that can disconnect clients, if the CA is changing.
 pub(super) fn progress(inventory: &ExternalInventory, life: Duration, now: Timestamp) -> Option<Rotation> {
     let is_offered = |id: &CaId| inventory.offers.values().any(|offer| offer.authorities.contains(id));
     let retires = inventory.complete && !inventory.trusted.iter().all(is_offered);
@@ -132,14 +132,15 @@ pub(super) fn progress(inventory: &ExternalInventory, life: Duration, now: Times
 }
 
 impl Offer {
-    /// True if every pod and client that accepts `present` accepts this one, by whichever authority.
+    /// Whether every pod and client that accepts `present` also accepts this offer, whichever CA it trusts.
     fn follows(&self, present: &Leaf) -> bool {
         present.signers.is_subset(&self.leaf.signers)
     }
 }
 
 impl ExternalInventory {
-    /// The step at which offers of another authority replace valid certificates. A hold ends before the first of those expires.
+    /// The step at which offers from another CA replace valid certificates. A hold lasts until the first expiry warning
+    /// of those certificates.
     fn signing(&self, life: Duration, now: Timestamp) -> Option<Rotation> {
         let replaced = self.offers.iter().filter_map(|(certificate, offer)| {
             let present = self.present.get(certificate)?;
@@ -153,7 +154,7 @@ impl ExternalInventory {
         ))
     }
 
-    /// The step at which only the authorities of the offers are trusted.
+    /// The step after which only the CAs of the offers are trusted. A hold lasts indefinitely.
     fn retiring(&self, life: Duration) -> Rotation {
         let limit = self.hold.map(|_| Timestamp::MAX);
         Rotation::new(RotationStep::Retire, later(self.changed, grace(life)), limit)
@@ -167,10 +168,10 @@ mod tests {
     use super::*;
     use crate::pki::rotation::Validity;
 
-    /// Life of a certificate.
+    /// The validity period of a leaf certificate.
     const LEAF: Duration = Duration::from_secs(3600);
 
-    /// A cluster, its pods, and somebody who makes certificates.
+    /// A simulated cluster with its pods and an external issuer.
     #[derive(Debug, Clone)]
     struct World {
         now: Timestamp,
@@ -180,9 +181,9 @@ mod tests {
 
     #[derive(Debug, Clone)]
     struct Pod {
-        /// The authorities that etcd was started with.
+        /// The CAs that etcd was started with.
         trusts: BTreeSet<CaId>,
-        /// The authorities by which the certificate that it shows is accepted.
+        /// The CAs that the pod's certificate chains to.
         shows: BTreeSet<CaId>,
     }
 
@@ -190,24 +191,24 @@ mod tests {
     #[derive(Debug, Clone, Copy)]
     enum Event {
         Minutes(u64),
-        /// A pod is replaced: in the rollout, or by accident.
+        /// A pod is replaced, by the rollout or by accident.
         Replace(usize),
-        /// Another certificate, of this authority, which a root has signed unless it is the first; and the authorities
-        /// that its Secret names.
+        /// A new offer: the certificate's index, its CA, and the CAs in its Secret. A root has signed every CA but
+        /// number 0.
         Offer(usize, u8, Named),
-        /// Somebody deletes a Secret with a certificate.
+        /// An external Secret is deleted.
         Withdraw(usize),
-        /// Somebody deletes one of the cluster's own.
+        /// One of the cluster's own Secrets is deleted.
         Lose(usize),
     }
 
-    /// The authorities in a Secret.
+    /// The CAs in an external Secret's `ca.crt`.
     #[derive(Debug, Clone, Copy)]
     enum Named {
         Signer,
-        /// The one that has signed the signer.
+        /// The root that signed the signer.
         Root,
-        /// The signer, and that of the last certificate.
+        /// The signer and the CAs of the previous offer.
         Both,
     }
 
@@ -244,7 +245,7 @@ mod tests {
             })
         }
 
-        /// Looks, and does what is decided, until there is nothing to do at the moment.
+        /// Applies decisions until nothing more is due.
         fn settle_steps(&mut self) -> ExternalStep {
             loop {
                 let trusts = |pod: &Pod| pod.trusts == self.inventory.trusted;
@@ -286,7 +287,7 @@ mod tests {
             match event {
                 Event::Minutes(minutes) => {
                     self.now = later(self.now, Duration::from_secs(60 * minutes));
-                    // The kubelet brings Secrets within two minutes.
+                    // The kubelet updates mounted Secrets within 2 min.
                     if let Some(fresh) = self.fresh_pod().filter(|_| minutes > 1) {
                         self.pods.iter_mut().for_each(|pod| pod.shows.clone_from(&fresh.shows));
                     }
@@ -390,7 +391,7 @@ mod tests {
             }
         }
 
-        /// Whoever has brought certificates of one authority finds them in use, and no other authority trusted.
+        /// Once all offers come from one CA, they are eventually in use and no other CA is trusted.
         #[test]
         fn what_was_brought_last_is_used_in_the_end(events in prop::collection::vec(event(), 0..30)) {
             let mut world = World::new(3);
@@ -401,7 +402,7 @@ mod tests {
             (0..4).for_each(|which| world.happen(Event::Offer(which, 9, Named::Signer)));
             for _ in 0..20 {
                 if !world.settle_steps().stuck.is_empty() {
-                    // As the condition says: all pods end, and start with what there is then.
+                    // Follow the condition's advice: stop all pods, then start them with the current Secrets.
                     world.pods.clear();
                     prop_assert_eq!(world.settle_steps().stuck, []);
                     world.pods = vec![world.fresh_pod().unwrap(); 3];

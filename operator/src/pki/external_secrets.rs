@@ -1,4 +1,4 @@
-//! The Secrets that others keep with a cluster's certificates, and the cluster's own as they follow from them. No client.
+//! Verifies the Secrets that cert-manager or the user provides, and derives the cluster's own Secrets from them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,36 +14,35 @@ use super::rotation::{PAUSE, Pods};
 use super::verify::{Maker, TrustedCa, VerifyError};
 use super::{CLOCKS, Data, Expiry, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later, verify};
 
-/// The time in which issuers sign, if nothing is wrong.
+/// The time within which a healthy issuer signs a certificate.
 const SOON: Duration = Duration::from_secs(30);
-/// The pause before a certificate that is being made is looked for again.
+/// The poll interval while a certificate is being issued.
 const BRIEF: Duration = Duration::from_secs(3);
-/// The key of a Secret's data with the moment at which the operator changed it last.
+/// The data key that records when the operator last changed a Secret.
 const CHANGED: &str = "changed";
 
-/// A Secret that somebody else keeps.
+/// An external Secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Source {
-    /// The Secret's name.
     pub(crate) name: String,
-    /// Its data; none if there is no such Secret.
+    /// `None` if the Secret does not exist.
     pub(crate) data: Option<Data>,
     pub(crate) issuance: Issuance,
 }
 
-/// The state of a certificate that somebody makes.
+/// The issuance state of an external certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Issuance {
-    /// It is as it will be, for all that is known.
+    /// No issuance is known to be pending.
     Done,
-    /// It will be there in seconds.
+    /// Issuance has just started, and should finish within seconds.
     Begun,
-    /// Its maker says this.
+    /// Issuance is overdue, with cert-manager's message.
     Waits(String),
 }
 
 impl Issuance {
-    /// The progress of a Certificate, by the conditions that cert-manager writes.
+    /// Derives the state from the conditions of a cert-manager Certificate.
     pub(crate) fn of(certificate: &DynamicObject, now: Timestamp) -> Self {
         let conditions = certificate.data.pointer("/status/conditions");
         let conditions = conditions.and_then(Value::as_array).into_iter().flatten();
@@ -59,7 +58,7 @@ impl Issuance {
             }
             None => (asked(metadata), "it has not looked at the Certificate yet"),
         };
-        // A time that lies ahead is of a clock that was wrong.
+        // A time in the future comes from a wrong clock.
         let recent = |since: Timestamp| since <= later(now, CLOCKS) && now < later(since, SOON);
         match since.is_some_and(recent) {
             true => Self::Begun,
@@ -68,14 +67,14 @@ impl Issuance {
     }
 }
 
-/// The moment at which the operator changed what it asks for.
+/// When the operator last changed the Certificate, according to its `managedFields`.
 fn asked(metadata: &ObjectMeta) -> Option<Timestamp> {
     let owners = metadata.managed_fields.iter().flatten();
     let own = owners.filter(|owner| owner.manager.as_deref() == Some(OPERATOR_MANAGER));
     own.filter_map(|owner| Some(owner.time.as_ref()?.0)).max()
 }
 
-/// A certificate of others, and the authorities beside it.
+/// A verified external certificate with its key and the CAs from its Secret.
 struct ExternalCertificate {
     offer: Offer,
     authorities: Vec<TrustedCa>,
@@ -83,7 +82,7 @@ struct ExternalCertificate {
     key: String,
 }
 
-/// Takes over what can be taken over now from the Secrets of others.
+/// Computes the Secrets of a cluster with external certificates, adopting every certificate and CA that is safe now.
 pub(crate) fn take(
     found: &Secrets,
     sources: &BTreeMap<Certificate, Source>,
@@ -110,7 +109,7 @@ pub(crate) fn take(
         inventory = own.beside(&brought, request, running, now);
         step = decide(&inventory, request.life, now);
     }
-    // What is being made is no problem, as long as pods can start.
+    // A pending issuance is not reported as a problem as long as pods can start.
     let startable = Certificate::MOUNTED
         .iter()
         .all(|needed| own.certificates.contains_key(needed));
@@ -134,20 +133,20 @@ pub(crate) fn take(
     }
 }
 
-/// The certificates that others have made.
+/// The result of verifying the external Secrets.
 struct Offers {
     certificates: BTreeMap<Certificate, ExternalCertificate>,
-    /// All authorities beside them.
+    /// The CAs from the Secrets of all usable certificates.
     authorities: Vec<TrustedCa>,
-    /// True if there is one for each certificate that somebody makes.
+    /// Whether every external Secret has a usable certificate.
     complete: bool,
-    /// True if some are being made.
+    /// Whether any certificate is being issued.
     begun: bool,
     problems: Vec<String>,
 }
 
 impl Offers {
-    /// Judges what there is, beside the authorities that are trusted so far.
+    /// Verifies the external Secrets against their own CAs and the CAs that are already trusted.
     fn judge(
         sources: &BTreeMap<Certificate, Source>,
         trusted: &[TrustedCa],
@@ -176,20 +175,20 @@ impl Offers {
     }
 }
 
-/// The cluster's own Secrets while they are worked on.
+/// A working copy of the cluster's own Secrets.
 struct OwnSecrets {
     authority: Option<Data>,
     certificates: BTreeMap<Certificate, Data>,
-    /// The Secret of the users' clients, if nobody makes their certificate any more. It says whom to trust until they have
-    /// others.
+    /// The client Secret, if it has no external source. Its CA bundle is kept up to date for the clients that still use
+    /// it.
     clients: Option<Data>,
     trusted: Vec<TrustedCa>,
-    /// The moment of the last change.
+    /// When the Secrets last changed.
     changed: Timestamp,
 }
 
 impl OwnSecrets {
-    /// Reads those for which somebody makes a certificate: others say nothing any more.
+    /// Reads the cluster's own Secrets. A client Secret without an external source does not affect any decision.
     fn read(found: &Secrets, sources: &BTreeMap<Certificate, Source>, now: Timestamp) -> Self {
         let mut certificates = found.certificates.clone();
         let clients = certificates.remove(&Certificate::Client);
@@ -212,13 +211,13 @@ impl OwnSecrets {
         }
     }
 
-    /// The end of the first of them, also of one that should be another.
+    /// The earliest expiry of the certificates, including those that fail verification.
     fn end(&self, now: Timestamp) -> Expiry {
         let shown = self.certificates.values().map(|data| text(data, key::CERTIFICATE));
         Expiry::first(shown.filter_map(verify::life), now)
     }
 
-    /// They, and what others have made.
+    /// Combines these Secrets and the offers into the input of [`decide`].
     fn beside(&self, brought: &Offers, request: &Request, running: &PodTrust, now: Timestamp) -> ExternalInventory {
         let present = self.certificates.iter().filter_map(|(certificate, data)| {
             let (text, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
@@ -277,12 +276,12 @@ impl OwnSecrets {
     }
 }
 
-/// The text under a key; empty if there is none.
+/// The value of a data key; empty if the key is missing.
 fn text<'a>(data: &'a Data, key: &str) -> &'a str {
     data.get(key).map_or("", String::as_str)
 }
 
-/// A Secret's certificate, if it can be used; else the end of a sentence that says why not.
+/// Verifies an external Secret. The error is a clause that says why its certificate cannot be used.
 fn judged(
     source: &Source,
     certificate: Certificate,
@@ -322,8 +321,9 @@ fn judged(
     })
 }
 
-/// The authority that the operator made before others brought certificates: without its key once nobody trusts it, or
-/// it would sign again if they stopped. Until then it names all that are trusted, in case it is to go on.
+/// Updates the Secret of the CA that the operator used before the switch to external certificates. While that CA is
+/// trusted, its Secret keeps the full bundle in case the user switches back. After that the Secret is emptied, so that
+/// the CA cannot sign again.
 fn retired(data: &Data, trusted: &[TrustedCa], bundle: &str) -> Data {
     let signer = verify::authorities(text(data, key::CERTIFICATE));
     let is_trusted = |signer: &TrustedCa| trusted.iter().any(|trusted| trusted.id == signer.id);
@@ -335,13 +335,13 @@ fn retired(data: &Data, trusted: &[TrustedCa], bundle: &str) -> Data {
     data.keys().map(|key| (key.clone(), String::new())).collect()
 }
 
-/// Each of them once.
+/// Deduplicates CAs.
 fn joined<'a>(authorities: impl IntoIterator<Item = &'a TrustedCa>) -> Vec<TrustedCa> {
     let by_id: BTreeMap<_, _> = authorities.into_iter().map(|trusted| (&trusted.id, trusted)).collect();
     by_id.into_values().cloned().collect()
 }
 
-/// A text that is the same for the same authorities.
+/// Concatenates CAs into a PEM bundle, in a canonical order.
 pub(super) fn bundle(trusted: &[TrustedCa]) -> String {
     let mut trusted: Vec<&TrustedCa> = trusted.iter().collect();
     trusted.sort_by(|a, b| a.id.cmp(&b.id));

@@ -1,4 +1,4 @@
-//! Makes authorities and certificates. No client.
+//! Generates keys, and issues CA and leaf certificates.
 
 use std::time::{Duration, SystemTime};
 
@@ -10,25 +10,25 @@ use rcgen::{
 
 use super::request::Subject;
 
-/// The keys that are made. The other curve that everybody knows, P-384, makes a connection cost ten times as much, in etcd
-/// and in agents.
+/// The key algorithm. P-384, the other widely supported curve, makes a handshake 10 times as expensive in etcd and in
+/// agents.
 const KEYS: &SignatureAlgorithm = &PKCS_ECDSA_P256_SHA256;
-/// The life of an authority.
+/// The validity period of a CA.
 const AUTHORITY_LIFE: Duration = Duration::from_secs(3650 * 24 * 3600);
-/// Time by which a certificate is valid before it is made: clocks differ, by hours where one has another time zone's.
+/// How far `notBefore` is backdated to allow for clock skew, which amounts to hours if a clock has the wrong time zone.
 pub(super) const BACKDATED: Duration = Duration::from_secs(24 * 3600);
 
-/// A certificate and its key, in PEM.
+/// A certificate and its private key, in PEM.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pair {
     pub(super) certificate: String,
     pub(super) key: String,
 }
 
-/// Makes an authority.
+/// Creates a self-signed CA with the common name `name`.
 ///
 /// # Errors
-/// The system has no random numbers.
+/// The system's random number generator failed.
 pub(super) fn authority(name: &str, now: Timestamp) -> Result<Pair, rcgen::Error> {
     let mut params = of_authority(name);
     valid_for(&mut params, now, AUTHORITY_LIFE);
@@ -39,15 +39,15 @@ pub(super) fn authority(name: &str, now: Timestamp) -> Result<Pair, rcgen::Error
     })
 }
 
-/// True of a key that [`certificate`] can use.
+/// Whether [`certificate`] can sign with this PEM key.
 pub(super) fn can_sign(key: &str) -> bool {
     KeyPair::from_pem(key).is_ok()
 }
 
-/// Signs a certificate by the authority of that name and key.
+/// Issues a certificate with a new key, signed by the CA with the name `authority` and the private key `key`.
 ///
 /// # Errors
-/// The key cannot be read, or a host is no DNS name.
+/// The CA's key cannot be parsed, or a host is not a valid DNS name.
 pub(super) fn certificate(
     subject: &Subject,
     life: Duration,
@@ -74,7 +74,7 @@ pub(super) fn certificate(
     })
 }
 
-/// The part of an authority that its certificates refer to. Two of one name differ in their keys' identifiers.
+/// The CA parameters that issued certificates refer to. Two CAs of the same name differ in their key identifiers.
 fn of_authority(name: &str) -> CertificateParams {
     let mut params = CertificateParams::default();
     params.distinguished_name = named(Some(name));

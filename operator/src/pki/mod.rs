@@ -1,14 +1,15 @@
-//! The certificates of a cluster with TLS: the Secrets as they are to be, from those that are there. No client.
+//! A cluster's certificates: computes the desired TLS Secrets from the existing ones. Makes no API requests.
 //!
 //! ```text
-//!   spec.tls ─▶ request   the content that each certificate is to have
-//!   Secrets  ─▶ judge     the content of those that are there
-//!                 └─▶ rotation ─▶ the next step ─▶ issue ─▶ Secrets
+//!   spec.tls ─▶ settings ─▶ request    the required content of each certificate
+//!   Secrets  ─▶ verify                 the actual content
+//!                 ├─▶ rotation ─▶ issue ────────────▶ Secrets    the operator's own CA: `advance`
+//!                 └─▶ external ─▶ external_secrets ─▶ Secrets    cert-manager or the user: `take`
 //! ```
 //!
-//! Each cluster has an authority of its own, or has its certificates from somebody else ([`sources`]). The authority's Secret
-//! is mounted by no pod: the kubelet brings the others, and agents need no right to read any. The StatefulSet notes when the next step may be due ([`CertificateState`]), so that a cluster at rest
-//! costs no request.
+//! Each cluster has its own CA, or uses external certificates. No pod mounts the CA's Secret. The kubelet mounts the
+//! pods' certificates, so agents need no RBAC permission to read Secrets. An annotation on the StatefulSet records when
+//! the next step may be due ([`CertificateState`]), so a cluster in a steady state costs no requests.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -40,73 +41,74 @@ pub(crate) mod settings;
 mod tests;
 mod verify;
 
-/// Steps without a pause in between: none needs more.
+/// The maximum number of steps in one reconciliation. No situation needs more.
 const MOST_STEPS: usize = 8;
-/// The difference of clocks that is none.
+/// The tolerated clock skew.
 pub(crate) const CLOCKS: Duration = Duration::from_secs(60);
-/// The longest pause between two looks at a cluster's Secrets.
+/// The longest interval between two checks of a cluster's Secrets.
 const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 
-/// The text before the sentence in a note.
+/// The separator before the problem message in the annotation.
 const PROBLEM: &str = " | ";
 
-/// Keys of a Secret's data. The first two are those of the type `kubernetes.io/tls`.
+/// The data keys of the Secrets. The type `kubernetes.io/tls` requires the first two.
 pub(crate) mod key {
     pub(crate) const CERTIFICATE: &str = "tls.crt";
     pub(crate) const KEY: &str = "tls.key";
-    /// The authorities that are trusted.
+    /// The bundle of trusted CAs.
     pub(crate) const TRUSTED: &str = "ca.crt";
-    /// The authority that is to sign next.
+    /// The certificate of the CA that will sign next.
     pub(super) const NEXT_CERTIFICATE: &str = "next.crt";
     pub(super) const NEXT_KEY: &str = "next.key";
-    /// The last wish for another authority that was granted.
+    /// The last value of the annotation `etcd.etcd.io/renew-ca` that the operator acted on.
     pub(super) const RENEWAL: &str = "renewal";
 }
 
 /// The data of a Secret.
 pub(crate) type Data = BTreeMap<String, String>;
 
-/// The data of a cluster's Secrets.
+/// The data of a cluster's CA Secret and certificate Secrets.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Secrets {
     pub(crate) authority: Option<Data>,
     pub(crate) certificates: BTreeMap<Certificate, Data>,
 }
 
-/// The state of a cluster's certificates, as its StatefulSet notes it.
+/// The state of a cluster's certificates, stored in the StatefulSet's annotation [`CERTIFICATES`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CertificateState {
-    /// The digest of the request that they were made for.
+    /// The digest of the settings that the certificates were checked against.
     pub(crate) request: String,
-    /// The digest of the authorities that pods are to trust.
+    /// The digest of the CAs that pods must trust.
     pub(crate) trust: String,
-    /// The moment at which the Secrets are looked at again.
+    /// The time of the next check of the Secrets.
     pub(crate) look: Timestamp,
     pub(crate) end: Expiry,
-    /// The certificates that pods need, and that nobody can sign whom the pods trust.
+    /// The certificates that pods need, but that no CA which the pods trust can sign.
     pub(crate) stuck: Vec<Certificate>,
-    /// The sentence about certificates that somebody else keeps, and that cannot be used.
+    /// A message that explains why external certificates cannot be used.
     pub(crate) problem: Option<String>,
-    /// The next step of a CA rotation that is under way.
+    /// The next step of a CA rotation, if one is in progress.
     pub(crate) rotation: Option<Rotation>,
 }
 
-/// The end of the certificate that ends first.
+/// The expiry of the certificate that expires first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Expiry {
     pub(crate) at: Timestamp,
-    /// The moment from which a person should know.
+    /// The time from which the status warns of the expiry.
     pub(crate) warning: Timestamp,
 }
 
 impl Expiry {
-    /// The end where there is no certificate yet: the same at each look.
+    /// The placeholder while there are no certificates. It is constant, so the annotation does not change at each
+    /// check.
     pub(crate) const NONE: Self = Self {
         at: Timestamp::UNIX_EPOCH,
         warning: Timestamp::UNIX_EPOCH,
     };
 
-    /// The end of the one that ends first; `now` if there is none.
+    /// The earliest expiry; `now` if there are no certificates.
     fn first(lives: impl Iterator<Item = Validity>, now: Timestamp) -> Self {
         let ends = lives.map(|life| Self {
             at: life.ends,
@@ -162,16 +164,16 @@ impl FromStr for CertificateState {
 }
 
 impl CertificateState {
-    /// The digest in a note of pods that run without TLS, and whose certificates are not all there yet.
+    /// The value of `trust` while the pods run without TLS and some of their certificates are still missing.
     pub(crate) const AWAITED: &str = "awaited";
 
-    /// True if pods cannot have TLS yet.
+    /// Whether the pods cannot switch to TLS yet because certificates are missing.
     pub(crate) fn awaits_certificates(&self) -> bool {
         self.trust == Self::AWAITED
     }
 
-    /// The same state, with the next look of an earlier note if that lies ahead and comes first: a note that says nothing
-    /// new is not written.
+    /// Returns `earlier` if it differs only in its next check, and that check is still ahead and due no later. This
+    /// avoids rewriting the annotation when nothing has changed.
     pub(crate) fn after(self, earlier: Option<Self>, now: Timestamp) -> Self {
         let same = |earlier: &Self| {
             let look = self.look;
@@ -185,41 +187,41 @@ impl CertificateState {
         earlier.filter(same).unwrap_or(self)
     }
 
-    /// The next moment at which there is something to do or to say; none if both lie behind, as with a cluster that is
-    /// paused.
+    /// The time of the next check or of the expiry warning, whichever is next. `None` if both are in the past, as can
+    /// happen for a paused cluster.
     pub(crate) fn next(&self, now: Timestamp) -> Option<Timestamp> {
         let moments = [self.look, self.end.warning];
         moments.into_iter().filter(|moment| now < *moment).min()
     }
 
-    /// The note on a StatefulSet, if there is one.
+    /// Parses the StatefulSet's annotation; `None` if it is missing or malformed.
     pub(crate) fn on(set: &StatefulSet) -> Option<Self> {
         set.annotations().get(CERTIFICATES)?.parse().ok()
     }
 }
 
-/// The longest pause between two looks at a cluster's Secrets, with certificates of this life. Its members read them again
-/// and again, and whoever changes one is not seen by any watch. A look that is noted for a later time was noted by a clock
-/// that was ahead.
+/// The longest interval between two checks of a cluster's Secrets, for certificates with this validity period. Members
+/// keep reloading the Secrets, and no watch reports changes to them. A check that is recorded for a later time was
+/// scheduled by a clock that was ahead.
 pub(crate) fn longest_pause(life: Duration) -> Duration {
     LONGEST_PAUSE.min(life)
 }
 
-/// The authorities that the pods were started with.
+/// The CAs that the running pods were started with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PodTrust {
-    /// There are no pods, but for some that end.
+    /// There are no pods, except terminating ones.
     Nothing,
-    /// There are members, and none has ever used TLS.
+    /// There are members, but none has ever used TLS.
     WithoutTls,
-    /// All were started with those of this digest.
+    /// All pods were started with the CA bundle that has this digest.
     With(String),
-    /// They differ, or nobody knows.
+    /// The pods have different CA bundles, or their bundles are unknown.
     Unknown,
 }
 
 impl Pods {
-    /// The pods, if those of this digest are the authorities to trust.
+    /// Compares the running pods with `trust`, the digest of the desired CA bundle.
     fn of(running: &PodTrust, trust: &str) -> Self {
         match running {
             PodTrust::Nothing | PodTrust::WithoutTls => Self::None,
@@ -229,24 +231,24 @@ impl Pods {
     }
 }
 
-/// Secrets, and what follows from them.
+/// The desired Secrets, with the values for [`CertificateState`] that follow from them.
 #[derive(Debug)]
 pub(crate) struct SecretsPlan {
-    /// The Secrets as they are to be.
     pub(crate) secrets: Secrets,
     pub(crate) trust: String,
     pub(crate) look: Timestamp,
     pub(crate) end: Expiry,
     pub(crate) stuck: Vec<Certificate>,
-    /// The problem of certificates that others keep, as a part of a sentence.
+    /// Why external certificates cannot be used, as a clause for a message.
     pub(crate) problem: Option<String>,
     pub(crate) rotation: Option<Rotation>,
 }
 
-/// Makes every step that can be made now. `wish` is the user's last wish for another authority.
+/// Computes the Secrets of a cluster whose CA the operator manages, taking every step that is due. `wish` is the value
+/// of the annotation `etcd.etcd.io/renew-ca`, which requests a CA rotation.
 ///
 /// # Errors
-/// A name in the request cannot be in a certificate.
+/// A name in the request is not valid in a certificate, or key generation failed.
 pub(crate) fn advance(
     found: &Secrets,
     request: &Request,
@@ -287,7 +289,7 @@ pub(crate) fn advance(
     })
 }
 
-/// The Secrets' data while it is worked on.
+/// A working copy of the Secrets' data.
 struct Store {
     authority: Data,
     certificates: BTreeMap<Certificate, Data>,
@@ -305,7 +307,7 @@ impl Store {
             .collect();
         let told = verify::authorities(&told);
         let signer = verify::authorities(&text(&authority, key::CERTIFICATE));
-        // Nobody was ever told to trust it: somebody has put it in the place of the cluster's own.
+        // A CA that is in no certificate Secret's bundle was put in place of the cluster's own CA: discard it.
         let is_strange = |signer: &TrustedCa| !told.iter().any(|told| told.id == signer.id);
         if !told.is_empty() && signer.iter().any(is_strange) {
             authority.clear();
@@ -407,14 +409,15 @@ impl Store {
         }
     }
 
-    /// The authorities that are trusted, as a text that is the same for the same ones.
+    /// The PEM bundle of the trusted CAs, in a canonical order.
     fn bundle(&self) -> String {
         external_secrets::bundle(&self.trusted)
     }
 
     fn write(mut self, bundle: &str) -> Secrets {
-        // A Secret of the type needs its keys also while nobody has the authority's. And a key that was there when the
-        // Secret was created is taken away by no later write, but for an empty text.
+        // A `kubernetes.io/tls` Secret requires `tls.crt` and `tls.key` even while the CA's key is lost. Also,
+        // server-side apply does not remove a key that was set when the Secret was created, so an unused key is set to
+        // "".
         for key in [key::CERTIFICATE, key::KEY, key::NEXT_CERTIFICATE, key::NEXT_KEY] {
             self.authority.entry(key.to_owned()).or_default();
         }

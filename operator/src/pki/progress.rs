@@ -1,31 +1,31 @@
-//! The progress of a CA rotation, as the StatefulSet notes it for the status and the metrics. No client.
+//! The progress of a CA rotation, which the StatefulSet's annotation records for the status and the metrics.
 
 use std::fmt;
 use std::str::FromStr;
 
 use k8s_openapi::jiff::Timestamp;
 
-/// A step of a CA rotation that cuts off clients which have not reloaded their files.
+/// A step of a CA rotation that disconnects clients which have not reloaded their certificate files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RotationStep {
-    /// etcd gets certificates of the new CA.
+    /// etcd gets certificates signed by the new CA.
     Sign,
     /// The old CA is no longer trusted.
     Retire,
 }
 
-/// The next such step.
+/// The next step of a CA rotation, and when it is due.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rotation {
     pub(crate) next: RotationStep,
-    /// The time from which it is taken; none if it is held without a limit.
+    /// The earliest time of the step; `None` if it is held indefinitely.
     pub(crate) at: Option<Timestamp>,
-    /// True if `spec.tls.holdRotation` has postponed it.
+    /// Whether `spec.tls.holdRotation` has postponed the step.
     pub(crate) held: bool,
 }
 
 impl Rotation {
-    /// A step that is due at `due`, or at `limit` if it is held until then.
+    /// A step that is due at `due`, or at `limit` if a hold postpones it until then.
     pub(super) fn new(next: RotationStep, due: Timestamp, limit: Option<Timestamp>) -> Self {
         let limit = limit.filter(|limit| *limit > due);
         Self {
@@ -35,13 +35,13 @@ impl Rotation {
         }
     }
 
-    /// The time from which the step is taken.
+    /// The earliest time of the step; `Timestamp::MAX` if it is held indefinitely.
     pub(super) fn due(self) -> Timestamp {
         self.at.unwrap_or(Timestamp::MAX)
     }
 }
 
-/// One word, such as `sign@2027-01-01T00:00:00Z` or `held-retire@`.
+/// Formats as one word, such as `sign@2027-01-01T00:00:00Z` or `held-retire@`.
 impl fmt::Display for Rotation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let held = if self.held { "held-" } else { "" };

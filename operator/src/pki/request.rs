@@ -1,4 +1,4 @@
-//! The content that a cluster's certificates are to have. No client.
+//! The subjects and subject alternative names (SANs) that a cluster's certificates must have.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -11,53 +11,53 @@ use muster_api::tls::RotationHold;
 
 use crate::pki::settings::TlsPlan;
 
-/// The common name of the users' certificate. etcd takes it for a user's name once authentication is on, and this one may
-/// do everything: clients go on as before.
+/// The common name of the client certificate. With authentication enabled, etcd uses it as the user name. `root` has
+/// all permissions, so existing clients keep working.
 const CLIENT: &str = "root";
-/// The host by which a pod's own tools reach its etcd.
+/// The host name by which tools in a pod reach the local etcd.
 const LOCAL: &str = "localhost";
 
-/// The names in a cluster's certificates, and their life.
+/// The names and the validity period of a cluster's certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Request {
-    /// The name of the authority.
+    /// The common name of the CA.
     pub(crate) authority: String,
-    /// The step before which a rotation of the authority waits.
+    /// The step before which a CA rotation is held.
     pub(crate) hold: Option<RotationHold>,
-    /// The common name of members and agents.
+    /// The common name of the peer and agent certificates.
     member: String,
-    /// Names under which members reach each other, and under which clients reach etcd.
+    /// The DNS names by which members reach each other and clients reach etcd.
     hosts: Vec<String>,
-    /// The same, of clients alone.
+    /// Additional DNS names from the spec, for the server certificate only.
     client_hosts: Vec<String>,
     client_addresses: Vec<IpAddr>,
-    /// The name by which agents check a server's certificate.
+    /// The DNS name against which agents verify a server's certificate.
     server: String,
-    /// The hosts in the members' URLs, of every seat that there may ever be.
+    /// The hosts in the members' URLs, for every seat up to the maximum cluster size.
     seats: Vec<String>,
     pub(crate) life: Duration,
 }
 
-/// One certificate's part of it.
+/// The subject and SANs of one certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub(crate) common_name: Option<String>,
-    /// True if members know each other by the common name.
+    /// Whether members authenticate each other by the common name, which must then match.
     pub(crate) member: bool,
     pub(crate) hosts: Vec<String>,
     pub(crate) addresses: Vec<IpAddr>,
-    /// The names without which somebody would not accept it. The others are for convenience.
+    /// The SANs without which a peer or client would reject the certificate. The others are for convenience.
     pub(crate) needed: Vec<String>,
 }
 
 impl Subject {
-    /// All hosts and addresses.
+    /// All DNS names and IP addresses.
     pub(crate) fn names(&self) -> BTreeSet<String> {
         let addresses = self.addresses.iter().map(ToString::to_string);
         self.hosts.iter().cloned().chain(addresses).collect()
     }
 
-    /// The subject of a certificate for clients alone.
+    /// The subject of a client-only certificate, which has no SANs.
     fn nameless(common_name: &str, member: bool) -> Self {
         Self {
             common_name: Some(common_name.to_owned()),
@@ -68,14 +68,14 @@ impl Subject {
         }
     }
 
-    /// True of a certificate that a server shows. Each is good for clients, too.
+    /// Whether a server presents this certificate. Every certificate is also valid for client authentication.
     pub(crate) fn is_server(&self) -> bool {
         !self.hosts.is_empty()
     }
 }
 
 impl Request {
-    /// The request for a cluster in a namespace of a Kubernetes with this DNS domain.
+    /// The request for a cluster in `namespace`. `domain` is the Kubernetes cluster domain.
     pub(crate) fn new(names: &Names, namespace: &str, domain: &str, plan: &TlsPlan) -> Self {
         let services = [names.client_service().to_owned(), names.peer_service()];
         let mut hosts: Vec<String> = services
@@ -90,7 +90,7 @@ impl Request {
                 ]
             })
             .collect();
-        // Each by its name: etcd compares a wildcard with reverse lookups.
+        // List every seat by name: etcd checks a wildcard SAN with reverse DNS lookups.
         let seats = (0..MAX_SIZE.unsigned_abs()).map(|seat| names.peer_host(seat, namespace, domain));
         let seats: Vec<String> = seats.collect();
         hosts.extend_from_slice(&seats);
@@ -111,8 +111,8 @@ impl Request {
     pub(crate) fn subject(&self, certificate: Certificate) -> Subject {
         let local = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
         match certificate {
-            // etcd's JSON gateway shows it to etcd as a client, and is refused if it has a common name while
-            // authentication is on.
+            // etcd's gRPC gateway presents this certificate to etcd as a client. With authentication enabled, etcd
+            // rejects the gateway's requests if the certificate has a common name.
             Certificate::Server => {
                 let addresses = self.client_addresses.iter().map(ToString::to_string);
                 let own = [self.server.clone(), LOCAL.into()];
@@ -121,7 +121,7 @@ impl Request {
                     member: false,
                     hosts: [&self.hosts[..], &self.client_hosts].concat(),
                     addresses: [&local[..], &self.client_addresses].concat(),
-                    // etcd tells its clients the members' own names.
+                    // etcd advertises the members' own host names to clients.
                     needed: own
                         .into_iter()
                         .chain(self.seats.iter().cloned())
@@ -143,7 +143,7 @@ impl Request {
     }
 }
 
-/// The DNS domain in the members' URLs, which their certificates have to name.
+/// The cluster domain in the members' peer URLs, which their certificates must cover.
 pub(crate) fn domain_of_members<'a>(names: &Names, namespace: &str, members: &'a [MemberStatus]) -> Option<&'a str> {
     let server = format!(".{}.{namespace}.svc.", names.peer_service());
     let domain = |member: &'a MemberStatus| {

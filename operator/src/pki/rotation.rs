@@ -1,15 +1,16 @@
-//! The rotation of a cluster's certificate authority, step by step. No client, no clock, no keys.
+//! Decides the next step of certificate renewal and CA rotation for the operator's own CA. Pure, and handles no keys.
 //!
 //! ```text
-//!            another is made             it signs                   it alone is trusted
-//!   steady ──────────────────▶ trusting ──────────▶ issuing ────────────────────────────▶ steady
-//!            both are trusted   when every pod was    when clients have had time
-//!                               started with both     for their new certificates
+//!             Prepare                 Promote                          Retire
+//!   steady ─────────────▶ trusting ───────────────────────▶ issuing ───────────────────────────▶ steady
+//!           create a CA,            the new CA signs, once           trust only the new CA, once
+//!           trust both              all pods trust both and          clients have had time to load
+//!                                   the grace period has passed      their new certificates
 //! ```
 //!
-//! etcd reads its own certificate at each handshake, and the authorities that it trusts once, when it starts. So both
-//! are trusted for as long as some pod or client may know only one of them, and every two members can always talk.
-//! Each step follows from what is there, not from a counter: one that was interrupted is made again.
+//! etcd reloads its own certificate at each handshake, but loads the trusted CAs only at startup. So both CAs stay
+//! trusted while any pod or client may know only one of them, and any two members can always connect. Each step is
+//! derived from the Secrets and the pods, not from a counter, so an interrupted step is repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,15 +25,15 @@ use super::progress::{Rotation, RotationStep};
 #[cfg(test)]
 mod tests;
 
-/// The longest time that clients get for another certificate, or another authority to trust.
+/// The longest grace period that clients get to load a new certificate or CA bundle.
 const LONGEST_GRACE: Duration = Duration::from_secs(24 * 3600);
-/// The pause before pods that are being replaced are looked at again, if no watch tells of them.
+/// The interval at which pods that are being replaced are checked, unless a watch triggers a check earlier.
 pub(super) const PAUSE: Duration = Duration::from_secs(30);
 
-/// An authority's certificate, by its digest.
+/// The digest of a CA certificate.
 pub(crate) type CaId = String;
 
-/// The time in which a certificate is valid.
+/// A certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Validity {
     pub(crate) begins: Timestamp,
@@ -40,18 +41,18 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// True if it was made by a clock that was ahead, or if this one is behind: nobody can tell, so it is no reason to take
-    /// an authority for lost.
+    /// Whether the period starts in the future. Either the issuing clock was ahead or this clock is behind. The two
+    /// cases look the same, so this is no reason to treat a CA as lost.
     fn is_early(self, now: Timestamp) -> bool {
         later(now, CLOCKS) < self.begins
     }
 
-    /// The moment from which it is renewed: a third of its life is left for whatever may be in the way.
+    /// The renewal time, after two thirds of the period. The last third is a reserve for failures.
     pub(crate) fn renewal(self) -> Timestamp {
         self.after_sixths(4)
     }
 
-    /// The moment from which a person should know that it was not renewed.
+    /// The time from which the status warns that the certificate was not renewed: after five sixths of the period.
     pub(crate) fn warning(self) -> Timestamp {
         self.after_sixths(5)
     }
@@ -63,84 +64,84 @@ impl Validity {
     }
 }
 
-/// An authority whose key is at hand.
+/// A CA whose private key is available.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Authority {
     pub(crate) id: CaId,
     pub(crate) life: Validity,
 }
 
-/// A certificate that says what it has to.
+/// A leaf certificate that matches its key, has the required names and chains to a trusted CA. It may have expired.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Leaf {
-    /// The authorities by which it is accepted. There are several if one of them has signed another.
+    /// The CAs that the certificate chains to. There are several if one of them has signed another.
     pub(crate) signers: BTreeSet<CaId>,
     pub(crate) life: Validity,
-    /// True if it says all that the operator would write, and nothing else.
+    /// Whether it has exactly the names that the operator would issue, and no intermediate certificates.
     pub(crate) exact: bool,
 }
 
-/// The pods, and the authorities that they trust.
+/// How the CAs that the running pods trust compare with the desired CA bundle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pods {
-    /// There are none.
+    /// There are no pods, or none that use TLS.
     None,
-    /// Each was started with all authorities that are to be trusted.
+    /// Every pod was started with the desired bundle.
     Trust,
-    /// Some were started before the last of them was there.
+    /// Some pods were started with another bundle, or with an unknown one.
     Behind,
 }
 
-/// The authorities and certificates that there are.
+/// The input of [`decide`]: the existing CAs, certificates and pods.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Inventory {
-    /// The authority that signs, and that members trust.
+    /// The CA that signs certificates, and that members trust.
     pub(crate) signer: Option<Authority>,
-    /// The authority that is to sign next.
+    /// The CA that will sign next.
     pub(crate) next: Option<Authority>,
-    /// All that are to be trusted.
+    /// All CAs in the desired bundle.
     pub(crate) trusted: BTreeSet<CaId>,
-    /// The certificates that are of use.
+    /// The certificates that passed verification.
     pub(crate) leaves: BTreeMap<Certificate, Leaf>,
     pub(crate) pods: Pods,
-    /// True if a person asks for another authority.
+    /// Whether the user has requested a CA rotation that has not started yet.
     pub(crate) asked: bool,
-    /// The step before which a rotation waits.
+    /// The step before which `spec.tls.holdRotation` holds a rotation.
     pub(crate) hold: Option<RotationHold>,
 }
 
-/// The change of the authorities.
+/// A change to the CAs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Change {
     Keep,
-    /// Make the first one: it signs at once, and nothing else is trusted.
+    /// Create a CA that signs at once, and trust no other.
     Found,
-    /// Make another one, which is to be trusted and does not sign yet.
+    /// Create the next CA, which is trusted but does not sign yet.
     Prepare,
-    /// The next one signs from now on.
+    /// Make the next CA the signer.
     Promote,
-    /// Trust only the one that signs.
+    /// Trust only the signer.
     Retire,
 }
 
-/// The next step.
+/// The result of [`decide`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Step {
     pub(crate) change: Change,
-    /// The certificates to sign after the change.
+    /// The certificates to issue after the change.
     pub(crate) issue: Vec<Certificate>,
-    /// The moment at which there may be something to do again.
+    /// The time of the next check.
     pub(crate) look: Timestamp,
-    /// The certificates that pods need, and that nobody can sign whom the pods trust.
+    /// The certificates that pods need, but that no CA which the pods trust can sign.
     pub(crate) stuck: Vec<Certificate>,
 }
 
-/// The time that clients get for a change, with certificates of this life.
+/// The grace period that clients get for each change, for certificates with this validity period.
 pub(crate) fn grace(life: Duration) -> Duration {
     (life / 3).min(LONGEST_GRACE)
 }
 
-/// Decides the next step. `life` is that of new certificates.
+/// Decides the next step. `life` is the validity period of new certificates.
 pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     let grace = grace(life);
     let step = |change, issue: Vec<Certificate>| Step {
@@ -158,21 +159,22 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     if let Some(next) = &seen.next {
         let signing = seen.signing(next, grace, now);
         let known = signing.due();
-        // Without a certificate that works, and anybody else to sign one, there is nothing that clients could go on with.
+        // If a certificate is missing or expired and the old CA cannot reissue it, waiting does not help clients.
         let helpless = signer.is_none() && !seen.useless(now).is_empty();
         let ended = next.life.ends <= now;
         let is_time = now >= known || helpless || seen.pods == Pods::None && !signing.held;
         if !ended && seen.pods != Pods::Behind && is_time {
             return step(Change::Promote, all);
         }
-        // Nobody can tell since when it has been trusted. Pods can be replaced once more as long as they have certificates.
+        // If the next CA is dated in the future, it is unknown how long it has been trusted, so start over. The pods
+        // can be replaced again as long as their certificates are valid.
         if ended || (next.life.is_early(now) && !helpless) {
             return step(Change::Prepare, Vec::new());
         }
         let due = seen.due(signer, now);
         let look = match seen.pods {
             Pods::Behind => later(now, PAUSE),
-            // A hold may last longer than the certificates.
+            // A hold may outlast the certificates, so they still have to be renewed.
             _ if signing.held && signer.is_some() => seen.renewals().fold(known, Timestamp::min),
             _ => known,
         };
@@ -192,7 +194,8 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     let alone = seen.trusted.iter().all(|id| *id == signer.id);
     let due = seen.due(Some(signer), now);
     if !due.is_empty() {
-        // Renewed one by one, some certificate might always be too new for the earlier authority to go.
+        // Reissue all during a rotation. With staggered renewals, one certificate might always be too new for the old
+        // CA to be retired.
         return step(Change::Keep, if alone { due } else { all });
     }
     if alone && (seen.asked || now >= signer.life.renewal()) {
@@ -212,7 +215,7 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     }
 }
 
-/// The next step that can cut off clients, if a rotation is under way.
+/// The next step that can disconnect clients, if a rotation is in progress.
 pub(super) fn progress(seen: &Inventory, life: Duration, now: Timestamp) -> Option<Rotation> {
     if let Some(next) = &seen.next {
         return Some(seen.signing(next, grace(life), now));
@@ -223,7 +226,8 @@ pub(super) fn progress(seen: &Inventory, life: Duration, now: Timestamp) -> Opti
 }
 
 impl Inventory {
-    /// The step at which `next` signs. A hold ends before the old CA expires, or the first certificate that it cannot renew.
+    /// The step at which `next` starts to sign. A hold lasts until the expiry warning of the old CA or, if that CA can
+    /// no longer sign, until the first expiry warning of a certificate.
     fn signing(&self, next: &Authority, grace: Duration, now: Timestamp) -> Rotation {
         let limit = match self.signer.as_ref().filter(|signer| now < signer.life.ends) {
             Some(signer) => Some(signer.life.warning()),
@@ -233,19 +237,19 @@ impl Inventory {
         Rotation::new(RotationStep::Sign, later(next.life.begins, grace), limit)
     }
 
-    /// The step at which only `signer` is trusted. A hold ends when that is due for rotation itself.
+    /// The step after which only `signer` is trusted. A hold lasts until `signer` itself is due for rotation.
     fn retiring(&self, signer: &Authority, grace: Duration, now: Timestamp) -> Rotation {
         let newest = self.leaves.values().map(|leaf| leaf.life.begins).max();
         let limit = self.hold.map(|_| signer.life.renewal());
         Rotation::new(RotationStep::Retire, later(newest.unwrap_or(now), grace), limit)
     }
 
-    /// The times at which certificates are renewed.
+    /// The renewal times of the certificates.
     fn renewals(&self) -> impl Iterator<Item = Timestamp> {
         self.leaves.values().map(|leaf| leaf.life.renewal())
     }
-    /// The certificates that are to be signed: missing, in the last third of their life, with other names, or of an earlier
-    /// authority.
+    /// The certificates to issue: those that are missing, not valid yet, in the last third of their validity period,
+    /// have other names, or were signed by an earlier CA.
     fn due(&self, signer: Option<&Authority>, now: Timestamp) -> Vec<Certificate> {
         let current = |life: Validity| !life.is_early(now) && now < life.renewal();
         let good = |leaf: &Leaf| {
@@ -255,7 +259,7 @@ impl Inventory {
         Certificate::ALL.into_iter().filter(due).collect()
     }
 
-    /// The certificates that are missing or have ended.
+    /// The certificates that are missing or expired.
     fn useless(&self, now: Timestamp) -> Vec<Certificate> {
         let good = |leaf: &Leaf| now < leaf.life.ends;
         let useless = |certificate: &Certificate| !self.leaves.get(certificate).is_some_and(good);
@@ -263,12 +267,12 @@ impl Inventory {
     }
 }
 
-/// True of a certificate without which no pod starts.
+/// Whether pods mount this certificate, and so cannot start without it.
 pub(super) fn is_mounted(certificate: &Certificate) -> bool {
     Certificate::MOUNTED.contains(certificate)
 }
 
-/// The moment that is `duration` later.
+/// Adds `duration` to `time`, saturating.
 pub(crate) fn later(time: Timestamp, duration: Duration) -> Timestamp {
     time.checked_add(duration).unwrap_or(Timestamp::MAX)
 }

@@ -1,4 +1,5 @@
-//! The certificate settings of a cluster. Their digest is stored on the StatefulSet, so serialized names and order must not change.
+//! A cluster's certificate settings. The StatefulSet stores their digest, so the serialized field names and their order
+//! must not change.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -6,28 +7,28 @@ use std::time::Duration;
 use muster_api::tls::{IssuerRef, RotationHold, SecretNames};
 use serde::Serialize;
 
-/// The part of a cluster's certificates that its spec decides.
+/// The certificate settings that the EtcdCluster specifies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct TlsPlan {
-    /// Further DNS names of the server.
+    /// Additional DNS names for the server certificate.
     pub(crate) hosts: Vec<String>,
-    /// Further addresses of the server.
+    /// Additional IP addresses for the server certificate.
     pub(crate) addresses: Vec<IpAddr>,
-    /// The life of a certificate.
+    /// The validity period of a leaf certificate.
     pub(crate) life: Duration,
-    /// The last wish for another authority.
+    /// The value of the annotation `etcd.etcd.io/renew-ca`. Each new value requests one CA rotation.
     pub(crate) renewal: Option<String>,
     pub(crate) maker: CertificateMaker,
-    /// The step before which a CA rotation waits.
+    /// The step before which a CA rotation is held.
     pub(crate) hold: Option<RotationHold>,
 }
 
-/// The one who makes a cluster's certificates.
+/// Who issues a cluster's certificates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) enum CertificateMaker {
     Operator,
     /// cert-manager, with this issuer.
     CertManager(IssuerRef),
-    /// Somebody who keeps them in these Secrets.
+    /// The user, who provides them in these Secrets.
     Person(SecretNames),
 }

@@ -1,4 +1,4 @@
-//! The Secrets of a cluster through its life, with real keys.
+//! Tests of a cluster's TLS Secrets over its lifetime, with real keys.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ fn made() -> SecretsPlan {
     advance(&Secrets::default(), &request(&[]), &PodTrust::Nothing, None, now()).unwrap()
 }
 
-/// The Secrets whose data differs.
+/// The certificates that differ between the two sets of Secrets.
 fn changed(before: &Secrets, after: &Secrets) -> Vec<Certificate> {
     let differs = |certificate: &Certificate| {
         let of = |secrets: &Secrets| secrets.certificates.get(certificate)?.get(key::CERTIFICATE).cloned();
@@ -51,7 +51,7 @@ fn a_new_cluster_has_an_authority_and_four_certificates_and_then_nothing_changes
     assert_eq!((second.secrets, second.trust), (first.secrets, first.trust));
 }
 
-/// They decide what a connection costs: signatures of P-384 take ten times as long.
+/// The keys determine the cost of a handshake: P-384 signatures take 10 times as long.
 #[test]
 fn every_key_is_of_the_curve_that_is_cheap_everywhere() {
     let Secrets {
@@ -90,7 +90,7 @@ fn what_somebody_deletes_or_swaps_is_made_again() {
         secrets.certificates.remove(&Certificate::Peer);
     };
     assert_eq!(again(&peer), [Certificate::Peer]);
-    // The users' certificate in the place of the agents'.
+    // The client certificate in the agent's Secret.
     let swapped = |secrets: &mut Secrets| {
         let client = secrets.certificates[&Certificate::Client].clone();
         secrets.certificates.insert(Certificate::Agent, client);
@@ -105,8 +105,8 @@ fn what_somebody_deletes_or_swaps_is_made_again() {
     assert_eq!(again(&everything), Certificate::ALL);
 }
 
-/// Lets the pods be replaced, and time pass, until the authorities are steady; returns the digests of those that were
-/// trusted on the way.
+/// Replaces pods and advances time until the CAs are stable. Returns the Secrets, and the digest of each CA bundle that
+/// was trusted along the way.
 fn settle(mut found: Secrets, wish: Option<&str>) -> (Secrets, Vec<String>) {
     let (mut trusts, mut time) = (Vec::<String>::new(), now());
     loop {
@@ -116,7 +116,7 @@ fn settle(mut found: Secrets, wish: Option<&str>) -> (Secrets, Vec<String>) {
         let next = advance(&found, &request(&[]), &running, wish, time).unwrap();
         assert_eq!(next.stuck, []);
         found = next.secrets;
-        // Kubernetes refuses a Secret of the type without them.
+        // Kubernetes rejects a `kubernetes.io/tls` Secret without these keys.
         for data in found.certificates.values().chain(&found.authority) {
             assert!(data.contains_key(key::CERTIFICATE) && data.contains_key(key::KEY));
         }
@@ -140,7 +140,7 @@ fn another_authority_comes_by_wish_or_when_somebody_deletes_or_replaces_the_pres
     let other = made().secrets.authority.unwrap();
     replaced.authority = Some(other.clone());
     for (secrets, trusts) in [wished, settle(lost, None), settle(replaced, None)] {
-        // Both of them, and then the new one alone.
+        // First both CAs, then only the new one.
         assert_eq!(
             trusts.iter().filter(|trust| **trust != first.trust).count(),
             2,
@@ -225,7 +225,7 @@ fn a_note_is_read_as_it_was_written() {
         problem: Some("Secret a is not there; Secret b | c".into()),
         rotation: Some("held-sign@2027-01-16T08:00:00Z".parse().unwrap()),
     };
-    // People are shown the end.
+    // `certificates_end` reads the expiry from the same annotation.
     let mut set = StatefulSet::default();
     set.annotations_mut().insert(CERTIFICATES.into(), noted.to_string());
     assert_eq!(certificates_end(&set), Some(noted.end.at));
@@ -241,7 +241,7 @@ fn a_note_is_read_as_it_was_written() {
     }
 }
 
-/// The Secrets that somebody keeps, signed by an authority of this name.
+/// External Secrets, signed by a new CA of this name.
 fn brought(authority: &str) -> BTreeMap<Certificate, Source> {
     let signer = issue::authority(authority, now()).unwrap();
     let sources = Certificate::MOUNTED.map(|certificate| {
@@ -262,8 +262,8 @@ fn brought(authority: &str) -> BTreeMap<Certificate, Source> {
     sources.into()
 }
 
-/// Takes what others bring, with pods that are replaced whenever they should be, until nothing changes for a week; returns
-/// the digests of what was trusted on the way.
+/// Adopts external certificates for a simulated week, replacing pods whenever needed. Returns the Secrets, and the
+/// digest of each CA bundle that was trusted along the way.
 fn taken(mut found: Secrets, sources: &BTreeMap<Certificate, Source>, trust: &str) -> (Secrets, Vec<String>) {
     let (mut trusts, mut time) = (vec![trust.to_owned()], now());
     while time < later(now(), 7 * DAY) {
@@ -289,7 +289,7 @@ fn certificates_of_others_take_the_place_of_the_operators_and_make_room_for_them
         3,
         "both authorities, and then the new one alone: {trusts:?}"
     );
-    // Nobody makes one for clients any more; theirs tells them whom to trust.
+    // The client certificate has no external source, but its Secret still gets the current CA bundle.
     let clients = &found.certificates[&Certificate::Client];
     assert_eq!(
         clients[key::TRUSTED],
@@ -304,7 +304,7 @@ fn certificates_of_others_take_the_place_of_the_operators_and_make_room_for_them
         );
         assert_eq!(verify::authorities(&data[key::TRUSTED]).len(), 1);
     }
-    // Nobody trusts it any more, and it would sign as soon as nobody brought certificates.
+    // The old CA is no longer trusted. With its key, it would sign again after a switch back.
     assert_eq!(found.authority.as_ref().unwrap()[key::KEY], "");
     let (again, _) = settle(found, None);
     assert_eq!(again.certificates.len(), 4);
@@ -441,7 +441,7 @@ fn what_cert_manager_has_begun_is_waited_for_and_what_it_says_later_is_told() {
     assert_eq!(Issuance::of(&certificate(ready("False", 2)), now()), Issuance::Begun);
     let said = Issuance::Waits("Issuer ca not found".into());
     assert_eq!(Issuance::of(&certificate(ready("False", 2)), minute), said);
-    // Nobody is there who would look at it.
+    // cert-manager is not running.
     let silence = Issuance::Waits("it has not looked at the Certificate yet".into());
     for conditions in [serde_json::json!([]), ready("True", 1)] {
         assert_eq!(Issuance::of(&certificate(conditions), minute), silence);

@@ -1,4 +1,4 @@
-//! Reads certificates, and judges whether they are what they should be. No client.
+//! Parses certificates, and verifies their keys, names and chains.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -24,34 +24,32 @@ use super::issue::{self, BACKDATED};
 use super::request::Subject;
 use super::rotation::{Authority, CaId, Leaf, Validity, later};
 
-/// Certificates in a text that are looked at: those of all Secrets of a cluster.
+/// The maximum number of PEM blocks parsed from one text: enough for the CA bundles of all of a cluster's Secrets.
 const MOST_PARTS: usize = Certificate::ALL.len() * MOST_TRUSTED + 1;
-/// Certificates of a chain: the one that is shown, and those between it and an authority.
+/// The maximum length of a chain: the leaf and its intermediates.
 const LONGEST_CHAIN: usize = 4;
-/// Names that a sentence lists.
+/// The maximum number of missing names that a message lists.
 const LISTED: usize = 3;
-/// The use as a server, among those that a certificate is limited to.
+/// The extended key usage `serverAuth`.
 const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
-/// The first line of a certificate in PEM.
 const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
-/// The last line of a certificate in PEM.
 const PEM_END: &str = "-----END CERTIFICATE-----";
 
-/// An authority's certificate.
+/// A CA certificate.
 #[derive(Debug, Clone)]
 pub(super) struct TrustedCa {
     pub(super) id: CaId,
-    /// The certificate in PEM, with a line's end.
+    /// The certificate in PEM, with a trailing newline.
     pub(super) text: String,
     certificate: CertificateDer<'static>,
 }
 
-/// The authorities in a text, each once; what cannot be read is none. There are two while one is replaced: a text of many
-/// is somebody's who wants to keep the operator busy. One more than can be trusted is read, so that somebody is told.
+/// Parses the distinct CAs in a PEM bundle, skipping invalid entries. A rotation needs only 2, and a huge bundle could
+/// keep the operator busy. So parsing stops at one more than [`MOST_TRUSTED`], which lets the caller report the excess.
 pub(super) fn authorities(text: &str) -> Vec<TrustedCa> {
     let mut found: Vec<TrustedCa> = Vec::new();
     for part in text.split_inclusive(PEM_END).take(MOST_PARTS) {
-        // What stands before a certificate may be its key, which is nobody else's business.
+        // Drop any text before the certificate: it may be a private key, which must not be copied into a bundle.
         let part = part.rfind(PEM_BEGIN).map_or("", |begin| &part[begin..]);
         let Ok(certificate) = CertificateDer::from_pem_slice(part.as_bytes()) else {
             continue;
@@ -71,7 +69,7 @@ pub(super) fn authorities(text: &str) -> Vec<TrustedCa> {
     found
 }
 
-/// The authority of that name whose certificate and key these are; none if they do not belong together, or cannot sign.
+/// Parses the operator's CA. `None` if the key does not match or cannot sign, or if the common name is not `name`.
 pub(super) fn authority(certificate: &str, key: &str, name: &str) -> Option<Authority> {
     let (chain, _) = pair(certificate, key)?;
     let [certificate] = &chain[..] else { return None };
@@ -88,16 +86,16 @@ pub(super) fn authority(certificate: &str, key: &str, name: &str) -> Option<Auth
     })
 }
 
-/// The maker of a certificate, by which its times are read.
+/// Who issued a certificate, which determines how its validity period is interpreted.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Maker {
-    /// The operator, which dates its certificates back.
+    /// The operator, which backdates its certificates.
     Operator,
-    /// Somebody else; and the present time.
+    /// An external issuer. The value is the current time.
     Other(Timestamp),
 }
 
-/// The flaw of a Secret with a certificate, as the end of a sentence about it.
+/// Why a Secret's certificate cannot be used. The message completes "Secret NAME …".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum VerifyError {
     #[error("has no certificate in tls.crt with its key in tls.key")]
@@ -116,10 +114,10 @@ pub(crate) enum VerifyError {
     Signer,
 }
 
-/// The certificate in a Secret, with its key.
+/// Verifies a leaf certificate and its key. An expired certificate passes.
 ///
 /// # Errors
-/// It is not for `subject`, or none of `trusted` has signed it.
+/// The key does not match, the certificate does not fit `subject`, or it chains to no CA in `trusted`.
 pub(super) fn leaf(
     certificate: &str,
     key: &str,
@@ -137,7 +135,7 @@ pub(super) fn leaf(
         },
         Maker::Other(_) => content.life,
     };
-    // Whether it has ended is another question.
+    // Verify the chain at a time within the validity period. Callers check expiry separately.
     let then = match maker {
         Maker::Operator => life.begins,
         Maker::Other(now) => now.max(life.begins),
@@ -159,14 +157,14 @@ pub(super) fn leaf(
     Ok(Leaf { signers, life, exact })
 }
 
-/// The life of the certificate in a text, whatever it says.
+/// The validity period of the first certificate in a PEM text, without any verification.
 pub(super) fn life(certificate: &str) -> Option<Validity> {
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
     Some(Content::read(&certificate)?.life)
 }
 
-/// The certificate and those behind it, if the key is its own. A chain of thousands would keep the operator busy for
-/// minutes: whoever checks a signature tries them all.
+/// Parses a certificate chain, if the key matches its leaf. The length is limited because path building tries every
+/// intermediate, so a chain of thousands would keep the operator busy for minutes.
 fn pair(certificate: &str, key: &str) -> Option<(Vec<CertificateDer<'static>>, Arc<CryptoProvider>)> {
     let provider = Arc::new(ring::default_provider());
     let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).take(LONGEST_CHAIN + 1);
@@ -189,25 +187,24 @@ fn id(certificate: &CertificateDer<'_>) -> CaId {
     digest(certificate)
 }
 
-/// The part of a certificate that it is judged by.
+/// The fields of a certificate that are verified.
 struct Content {
     life: Validity,
     common_name: Option<String>,
-    /// Its hosts and addresses.
+    /// The DNS and IP address SANs.
     names: BTreeSet<String>,
-    /// True if it has no name of another kind.
+    /// Whether there are no SANs of other types.
     only_hosts: bool,
-    /// True if servers may use it.
+    /// Whether the extended key usage is absent or includes `serverAuth`.
     for_servers: bool,
 }
 
 impl Content {
-    /// Reads a certificate; nothing if it cannot be read.
     fn read(certificate: &CertificateDer<'_>) -> Option<Self> {
         let parsed = x509_cert::Certificate::from_der(certificate).ok()?;
         let parsed = parsed.tbs_certificate();
         let time = |time: x509_cert::time::Time| {
-            // The last second of the year 9999 stands for no end at all.
+            // The last second of the year 9999 means "no expiry", and is beyond the range of `Timestamp`.
             let seconds = i64::try_from(time.to_unix_duration().as_secs()).unwrap_or(i64::MAX);
             Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
         };
@@ -227,7 +224,7 @@ impl Content {
         })
     }
 
-    /// Checks that it says what `subject` needs. Returns true if it says nothing else.
+    /// Checks that the certificate has what `subject` requires. Returns whether its names match exactly.
     fn is_for(&self, subject: &Subject) -> Result<bool, VerifyError> {
         if let Some(wanted) = subject.common_name.as_ref().filter(|_| subject.member) {
             let found = self.common_name.clone().unwrap_or_default();

@@ -1,23 +1,23 @@
-//! Turns of reconciliations: a bounded number looks at what the watches have brought or asks the API server for anything,
-//! and a cluster that somebody has just changed does not wait behind thousands that are only looked after.
+//! Limits how many reconciliations check the cache or call the API server at once. A cluster whose spec has just
+//! changed uses separate permits, so it does not wait behind thousands of routine reconciliations.
 
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// Reconciliations at a time of clusters whose spec has changed, and of others.
+/// The maximum number of concurrent reconciliations of clusters whose spec has changed, and of all others.
 const CHANGED: usize = 8;
 const OTHERS: usize = 12;
-/// Looks at a time at clusters that nobody has changed. Each keeps a processor busy for a moment, and when the operator
-/// starts there are thousands.
+/// The maximum number of concurrent cache checks of unchanged clusters. Each is CPU-bound, and there are thousands at
+/// startup.
 const CACHE_CHECKS: usize = 2;
-/// The interval at which a waiting reconciliation looks whether its cluster's spec has changed meanwhile.
+/// The interval at which a waiting reconciliation checks whether its cluster's spec has changed.
 const POLL: Duration = Duration::from_millis(500);
-/// Pause after a reconciliation, and the interval at which it looks whether the spec has changed.
+/// The delay after a reconciliation, and the interval at which a spec change is checked for during that delay.
 const DEBOUNCE: Duration = Duration::from_millis(250);
 const DEBOUNCE_POLL: Duration = Duration::from_millis(50);
 
-/// The turns.
+/// The permits for cache checks and reconciliations.
 #[derive(Debug)]
 pub(crate) struct ConcurrencyLimits {
     changed: Semaphore,
@@ -36,23 +36,24 @@ impl Default for ConcurrencyLimits {
 }
 
 impl ConcurrencyLimits {
-    /// Waits until a cluster may be looked at, if nobody has changed it. The look ends when the result is dropped.
+    /// Waits for a permit to check a cluster against the cache. Returns `None` as soon as the cluster's spec has
+    /// changed.
     pub(crate) async fn cache_check(&self, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
         unless_changed(&self.cache_checks, has_changed).await
     }
 
-    /// Waits for a turn, which ends when the result is dropped. `has_changed` tells if the cluster's spec has changed.
+    /// Waits for a permit to reconcile a cluster. `has_changed` returns whether the cluster's spec has changed.
     pub(crate) async fn turn(&self, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
         match unless_changed(&self.others, has_changed).await {
             Some(turn) => Some(turn),
-            // An error means that the turns are closed, which nobody does.
+            // This fails only if the semaphore is closed, which never happens.
             None => self.changed.acquire().await.ok(),
         }
     }
 }
 
-/// Lets a cluster's news gather before its next reconciliation, unless its spec changes. While seats join there are twenty a second,
-/// and each reconciliation reads all of the cluster.
+/// Delays a cluster's next reconciliation to batch status updates, unless its spec changes. While members join there
+/// are 20 updates per second, and each reconciliation reads all of the cluster's objects.
 pub(crate) async fn debounce(has_changed: impl Fn() -> bool) {
     let changed = async {
         while !has_changed() {
@@ -62,7 +63,7 @@ pub(crate) async fn debounce(has_changed: impl Fn() -> bool) {
     _ = tokio::time::timeout(DEBOUNCE, changed).await;
 }
 
-/// Waits for one of these turns until the cluster's spec has changed.
+/// Waits for a permit, but returns `None` as soon as the cluster's spec has changed.
 async fn unless_changed(turns: &Semaphore, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
     let turn = turns.acquire();
     tokio::pin!(turn);

@@ -1,4 +1,4 @@
-//! Health and metrics over HTTP.
+//! The operator's HTTP endpoints: `/livez`, `/readyz` and `/metrics`.
 
 use std::convert::Infallible;
 use std::fmt::Debug;
@@ -12,28 +12,28 @@ use tokio::net::TcpListener;
 
 use crate::runtime::metrics::{ClusterNumbers, Metrics};
 
-/// A controller's cache, as the endpoints see it.
+/// What the endpoints read from a controller's cache.
 pub(crate) trait ClusterSource: Debug + Send + Sync {
-    /// Adds the figures of the cached clusters.
+    /// Adds the metric values of the cached clusters.
     fn add_numbers(&self, numbers: &mut ClusterNumbers);
 
-    /// Why the watches that fill the cache do not work, if they do not.
+    /// Why the watches that fill the cache are failing; `None` if they are healthy.
     fn watch_problem(&self, now: Instant) -> Option<String>;
 }
 
-/// The state that the endpoints show.
+/// The state that the endpoints report.
 #[derive(Debug, Default)]
 pub(crate) struct Vitals {
     pub(crate) metrics: Metrics,
-    /// True once the API server has answered.
+    /// Whether the API server has responded since startup.
     pub(crate) ready: AtomicBool,
-    /// The clusters of the present term and the state of their watches, by namespaces that are watched apart; of an
-    /// earlier term nothing is left.
+    /// The caches of the current leadership term, one for each separately watched namespace. The references are weak,
+    /// so nothing remains of an earlier term.
     clusters: Mutex<Vec<Weak<dyn ClusterSource>>>,
 }
 
 impl Vitals {
-    /// Notes that the operator leads, and where it has the clusters from now on.
+    /// Registers the caches of a new leadership term.
     pub(crate) fn begin_term<'a, S: ClusterSource + 'static>(&self, caches: impl Iterator<Item = &'a Arc<S>>) {
         let caches = caches.map(|cache| Arc::downgrade(cache) as Weak<dyn ClusterSource>);
         *self.clusters.lock().unwrap_or_else(PoisonError::into_inner) = caches.collect();
@@ -54,10 +54,10 @@ impl Vitals {
     }
 }
 
-/// Serves for as long as it is polled.
+/// Serves the endpoints until the future is dropped.
 ///
 /// # Errors
-/// The address is taken.
+/// The address cannot be bound.
 pub(crate) async fn serve(address: SocketAddr, vitals: Arc<Vitals>) -> std::io::Result<Infallible> {
     let listener = TcpListener::bind(address).await?;
     Ok(muster_http::serve(listener, move |path| answer(path, &vitals)).await)
@@ -79,12 +79,12 @@ fn answer(path: &str, vitals: &Vitals) -> Answer {
     }
 }
 
-/// The sentence that says why the operator is not ready, if it is not.
+/// Why the operator is not ready; `None` if it is.
 fn not_ready(vitals: &Vitals) -> Option<String> {
     if !vitals.ready.load(Ordering::Relaxed) {
         return Some("the API server has not answered yet".into());
     }
-    // One namespace that is gone, or that the operator has lost its rights in, does not keep it from the others.
+    // Stay ready while any namespace is watched: one that is deleted or forbidden does not affect the others.
     let (now, clusters) = (Instant::now(), vitals.clusters());
     let problems: Option<Vec<String>> = clusters.iter().map(|one| one.watch_problem(now)).collect();
     problems?.into_iter().next()

@@ -1,9 +1,8 @@
-//! One operator at a time, by a Lease.
+//! Leader election with a Lease, so that one operator is active at a time.
 //!
-//! A holder counts as alive as long as its Lease changes, measured
-//! with this process's own clock: clocks of different machines are never
-//! compared. Should two operators act for a moment all the same, nothing
-//! breaks, since each write that matters carries the version that it read.
+//! A holder counts as alive while its Lease keeps changing, as measured by this process's clock. Clocks of different
+//! machines are never compared. A brief overlap of two leaders is harmless, because every write that matters carries
+//! the resource version that was read.
 
 use std::time::Duration;
 
@@ -21,20 +20,20 @@ mod tests;
 
 pub(crate) const NAME: &str = "muster-operator";
 
-// Kubernetes' own leader election gives the first three these names (client-go, `leaderelection`).
+// `LEASE_DURATION`, `RENEW_DEADLINE` and `RETRY_PERIOD` are named after the settings of client-go's `leaderelection`.
 
-/// A Lease that does not change for this long is free.
+/// A Lease that has not changed for this long has expired.
 const LEASE_DURATION: Duration = Duration::from_secs(15);
-/// A holder that could not renew for this long stops: before anybody else may begin.
+/// A holder that cannot renew for this long stops leading, before another candidate can take over.
 const RENEW_DEADLINE: Duration = Duration::from_secs(12);
-/// Interval of the holder's renewals.
+/// The interval between renewals.
 const RENEW_PERIOD: Duration = Duration::from_secs(3);
-/// Interval at which the others look, and pause before a failed request is repeated.
+/// The interval at which other candidates poll the Lease, and the delay before a failed request is retried.
 const RETRY_PERIOD: Duration = Duration::from_secs(1);
-/// Timeout of one attempt, which is two requests: a connection that hangs is given up.
+/// The timeout of one attempt, which is 2 requests, so that a hanging connection is abandoned.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Takes part in the election.
+/// A participant in the leader election.
 #[derive(Clone)]
 pub(crate) struct Candidate {
     leases: Api<Lease>,
@@ -42,16 +41,16 @@ pub(crate) struct Candidate {
     seen: Option<Seen>,
 }
 
-/// The result of an attempt to take or renew the Lease.
+/// The result of an attempt to acquire or renew the Lease.
 #[derive(Debug)]
 enum Attempt {
     Ours,
     Theirs,
-    /// The Lease changed meanwhile, perhaps by an attempt of ours that was given up: look again.
+    /// The write conflicted, perhaps with an earlier attempt of ours that timed out. Retry.
     Changed,
 }
 
-/// A state of the Lease, and the moment at which it was first seen.
+/// A state of the Lease, and when it was first observed.
 #[derive(Debug, Clone)]
 struct Seen {
     holder: String,
@@ -68,7 +67,7 @@ impl Candidate {
         }
     }
 
-    /// Waits until the Lease is ours; returns the moment since when.
+    /// Waits until the Lease is acquired. Returns the start time of the successful attempt.
     pub(crate) async fn acquire(&mut self) -> Instant {
         loop {
             let began = Instant::now();
@@ -82,10 +81,10 @@ impl Candidate {
         }
     }
 
-    /// Renews the Lease, which is ours since `renewed`; returns when it is lost.
+    /// Keeps renewing the Lease, which was last acquired or renewed at `renewed`. Returns when the Lease is lost.
     ///
-    /// Time is counted from when a renewal was asked for, not from its answer, and an attempt ends with the deadline:
-    /// whoever waits for the Lease saw it change later than that.
+    /// The deadline counts from the start of a renewal, not from its response, and cancels a running attempt. Other
+    /// candidates saw the Lease change later than that start, so they cannot take over before this returns.
     pub(crate) async fn hold(&mut self, mut renewed: Instant) {
         let mut next = renewed + RENEW_PERIOD;
         loop {
@@ -110,7 +109,7 @@ impl Candidate {
         }
     }
 
-    /// Gives the Lease back, so that the next operator need not wait.
+    /// Releases the Lease, so that the next operator need not wait for it to expire.
     ///
     /// # Errors
     /// A request failed.
@@ -126,7 +125,7 @@ impl Candidate {
         Ok(())
     }
 
-    /// Takes or renews the Lease if that is possible now.
+    /// Acquires or renews the Lease, if that is possible now.
     async fn attempt(&mut self) -> kube::Result<Attempt> {
         let Some(mut lease) = self.leases.get_opt(NAME).await? else {
             let metadata = ObjectMeta {
@@ -147,7 +146,7 @@ impl Candidate {
         settled(self.leases.replace(NAME, &PostParams::default(), &lease).await)
     }
 
-    /// True if the Lease is ours, free, or has not changed for too long.
+    /// Whether the Lease is ours, has no holder, or has expired.
     fn may_take(&mut self, spec: &LeaseSpec, now: Instant) -> bool {
         let holder = spec.holder_identity.clone().unwrap_or_default();
         if holder.is_empty() || holder == self.identity {
@@ -182,7 +181,7 @@ impl Candidate {
     }
 }
 
-/// A conflict is an answer, not a failure.
+/// Maps a write's result to an [`Attempt`]. A conflict is a normal outcome, not an error.
 fn settled(result: kube::Result<Lease>) -> kube::Result<Attempt> {
     match result {
         Ok(_) => Ok(Attempt::Ours),

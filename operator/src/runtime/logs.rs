@@ -1,9 +1,10 @@
-//! Log lines on standard error.
+//! Logging to standard error.
 
 use clap::ValueEnum;
 use tracing_subscriber::EnvFilter;
 
-/// Sends log lines to standard error.
+/// Installs the global log subscriber. `directives` has the syntax of [`EnvFilter`], and falls back to `info` if
+/// invalid.
 pub fn install(format: LogStyle, directives: &str) {
     let filter = EnvFilter::try_new(directives).unwrap_or_else(|_| EnvFilter::new("info"));
     let builder = tracing_subscriber::fmt()

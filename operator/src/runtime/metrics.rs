@@ -1,4 +1,4 @@
-//! The operator's metrics.
+//! The operator's Prometheus metrics.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -32,18 +32,18 @@ pub(crate) struct Metrics {
     ca_rotations: Family<ClusterLabels, Gauge>,
 }
 
-/// The numbers that are looked up when somebody asks for the metrics.
+/// The per-cluster values that are collected from the caches at each scrape. Clusters are named `namespace/name`.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterNumbers {
-    /// The conditions, and the number of clusters that have each.
+    /// The number of clusters with each condition.
     pub(crate) conditions: BTreeMap<ConditionKey, i64>,
-    /// The end of each cluster's first certificate, in seconds since 1970.
+    /// The earliest certificate expiry of each cluster, in Unix seconds.
     pub(crate) certificates: Vec<(String, i64)>,
-    /// The time of the next step of each CA rotation, in seconds since 1970.
+    /// The time of the next step of each CA rotation, in Unix seconds.
     pub(crate) ca_rotations: Vec<(String, i64)>,
-    /// The time of each cluster's last good backup, in seconds since 1970.
+    /// The time of each cluster's last good backup, in Unix seconds.
     pub(crate) backups: Vec<(String, i64)>,
-    /// Number of watched namespaces in which no change is seen.
+    /// The number of watched namespaces whose watches are failing.
     pub(crate) unwatched: i64,
 }
 
@@ -149,7 +149,7 @@ impl Default for Metrics {
     }
 }
 
-/// Registers the metrics of certificates.
+/// Registers the certificate expiry and CA rotation gauges.
 fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Family<ClusterLabels, Gauge>) {
     let (ends, rotations) = (Family::default(), Family::default());
     registry.register(
@@ -165,7 +165,7 @@ fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Famil
     (ends, rotations)
 }
 
-/// Registers the metrics of backups.
+/// Registers the backup counter and the gauge of the last backup's time.
 fn backups(registry: &mut Registry) -> (Family<ResultLabel, Counter>, Family<ClusterLabels, Gauge>) {
     let (ended, last) = (Family::default(), Family::default());
     registry.register(
@@ -181,7 +181,7 @@ fn backups(registry: &mut Registry) -> (Family<ResultLabel, Counter>, Family<Clu
     (ended, last)
 }
 
-/// The place of a reconciliation in the queue, until it is dropped.
+/// Counts a reconciliation in `queued_reconciliations` until it is dropped.
 #[derive(Debug)]
 pub(crate) struct QueuePlace(Gauge);
 
@@ -192,13 +192,13 @@ impl Drop for QueuePlace {
 }
 
 impl Metrics {
-    /// Counts a reconciliation as one that waits or runs.
+    /// Counts a reconciliation as waiting or running, until the result is dropped.
     pub(crate) fn queued(&self) -> QueuePlace {
         self.queue.inc();
         QueuePlace(self.queue.clone())
     }
 
-    /// Counts a reconciliation that has ended. `result` is `ok` or a category of errors.
+    /// Records a finished reconciliation. `result` is `ok` or the error's category.
     pub(crate) fn reconciled(&self, result: &'static str, took: Duration) {
         if result == "ok" {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -220,17 +220,17 @@ impl Metrics {
         self.evictions.inc();
     }
 
-    /// Counts a backup that has ended: `ok` or `failed`.
+    /// Counts a finished backup. `result` is `ok` or `failed`.
     pub(crate) fn backed_up(&self, result: &'static str) {
         self.backups.get_or_create(&ResultLabel { result: Label(result) }).inc();
     }
 
-    /// Notes that the Lease was taken or lost.
+    /// Records whether this operator holds the Lease.
     pub(crate) fn lead(&self, leading: bool) {
         self.leading.set(leading.into());
     }
 
-    /// The metrics in the text format of Prometheus.
+    /// Encodes the metrics in the OpenMetrics text format.
     pub(crate) fn text(&self, numbers: ClusterNumbers) -> String {
         fill(&self.certificates, numbers.certificates);
         fill(&self.ca_rotations, numbers.ca_rotations);
@@ -252,7 +252,7 @@ impl Metrics {
     }
 }
 
-/// Shows these clusters' times, and no others.
+/// Replaces all series of the gauge with these clusters' timestamps.
 fn fill(times: &Family<ClusterLabels, Gauge>, found: Vec<(String, i64)>) {
     times.clear();
     for (name, time) in found {
@@ -271,7 +271,7 @@ mod tests {
 
     use super::*;
 
-    /// Alerts, dashboards and other people's rules rely on the names.
+    /// Alerts, dashboards and users' own rules rely on the names.
     #[test]
     fn the_exported_names_are_those_that_the_alerts_are_checked_against() {
         let metrics = Metrics::default();

@@ -1,4 +1,5 @@
-//! The operator as a program: its Lease, retries, HTTP endpoints, metrics and logs.
+//! The process-level services that the controllers run on: leader election, concurrency limits, backoff, shared state,
+//! HTTP endpoints, metrics and logging.
 
 pub(crate) mod concurrency;
 pub(crate) mod context;

@@ -1,4 +1,5 @@
-//! The delay before a reconciliation is repeated: almost none after a conflict, otherwise an exponential backoff with jitter.
+//! The delay before a reconciliation is retried: minimal after a conflict, otherwise an exponential backoff with
+//! jitter.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ const LONGEST: Duration = Duration::from_secs(30);
 /// The delay after a conflict.
 const CONFLICT: Duration = Duration::from_millis(10);
 
-/// The number of consecutive attempts. Each `jitter` is between 0 and 1.
+/// An exponential backoff, stored as the number of consecutive attempts. Each `jitter` argument is between 0 and 1.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Backoff(u8);
 
@@ -32,7 +33,7 @@ impl Backoff {
         self.next(FIRST_WAIT, jitter)
     }
 
-    /// Starts again with the shortest delay.
+    /// Restarts at the shortest delay.
     pub(crate) fn reset(&mut self) {
         self.0 = 0;
     }

@@ -1,4 +1,4 @@
-//! Objects that the API server accepts and this release cannot read, chosen by hand and by chance.
+//! Example and property tests of objects that the API server accepts but this release may be unable to decode.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
 use proptest::prelude::*;
@@ -79,14 +79,14 @@ fn schema() -> JSONSchemaProps {
     versions.remove(0).schema.unwrap().open_api_v3_schema.unwrap()
 }
 
-/// An object of the definition, as the API server stores it.
+/// An object that is valid under the CRD, as the API server stores it.
 fn accepted() -> impl Strategy<Value = DynamicObject> {
     let schema = schema();
     let part = |name: &str| arbitrary::of(&schema.properties.as_ref().unwrap()[name]);
     (part("spec"), part("status")).prop_map(|(spec, status)| stored(spec, status))
 }
 
-/// Any value, with the names that the definition knows among its keys.
+/// Arbitrary JSON whose keys include field names of the CRD.
 fn anything() -> impl Strategy<Value = Value> {
     const KEYS: &[&str] = &[
         "size",
@@ -103,8 +103,8 @@ fn anything() -> impl Strategy<Value = Value> {
     arbitrary::json(prop_oneof![proptest::sample::select(KEYS).prop_map(str::to_owned), ".{0,3}"].boxed())
 }
 
-/// Everything between the reads and the writes of a reconciliation: it ends in a verdict, and never in a panic, which would
-/// end the operator for all clusters.
+/// Runs the pure stages of a reconciliation. They may fail but must not panic, which would stop the operator for all
+/// clusters.
 fn act_on(cluster: EtcdCluster) {
     let Ok(valid) = crate::cluster::desired::tests::of_new(&cluster) else {
         return;
@@ -131,7 +131,7 @@ proptest! {
     fn what_the_definition_allows_can_be_read(object in accepted()) {
         let text = serde_json::to_string(&object).unwrap();
         match read(object) {
-            // A verdict on the spec, and no panic.
+            // The spec may be invalid, but must not cause a panic.
             Ok(cluster) => act_on(cluster),
             Err(unreadable) => return Err(TestCaseError::fail(format!("{unreadable}: {text}"))),
         }

@@ -1,8 +1,8 @@
-//! The obstacles that only Events tell. No client.
+//! Diagnoses the obstacles that appear only in Events.
 //!
-//! An Event is of the past: it counts only as long as what it tells of persists, and unless a later one tells of
-//! progress. Kubernetes tries again at longer and longer intervals, and drops Events of an object that has many. So an
-//! old Event may be the only one, and its age alone says nothing.
+//! An Event describes the past, so it counts only while the symptom persists and no later Event reports progress.
+//! Kubernetes retries with a growing backoff, and drops Events of an object that has many. An old Event may therefore
+//! be the only one, and its age alone means nothing.
 
 use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -10,28 +10,29 @@ use muster_api::Reason;
 
 use super::{Obstacle, introduced, pod};
 
-/// Time after which an Event tells of more than a first try that was too early: just after an object was made, caches
-/// of Kubernetes may not have it yet.
+/// The age from which a failure Event counts. A first attempt may fail only because the caches of Kubernetes do not
+/// have a new object yet.
 const LASTING: SignedDuration = SignedDuration::from_secs(3);
-/// Difference of two clocks, and of the second in which a condition's time ends.
+/// The tolerance for clock skew, and for the 1 s resolution of a condition's timestamp.
 const SLACK: SignedDuration = SignedDuration::from_secs(5);
-/// The end of the introduction of a StatefulSet's Events.
+/// The text before the cause in a StatefulSet's `FailedCreate` Event.
 const FAILED: &str = " failed error: ";
-/// The mark of Events that stand for several with different words.
+/// The prefix of an Event that aggregates several with different messages.
 const COMBINED: &str = "(combined from similar events): ";
-/// Failures on the way to a pod's first container.
+/// Reasons of failures before a pod's first container starts, each with its introduction.
 const SETTING_UP: &[(Reason, &str)] = &[
     (Reason::FailedMount, "a volume cannot be mounted"),
     (Reason::FailedAttachVolume, "a volume cannot be attached to the node"),
     (Reason::FailedCreatePodSandBox, "the pod's sandbox cannot be created"),
 ];
-/// Steps after which earlier failures are of the past.
+/// Reasons that supersede earlier setup failures.
 const PROGRESS: &[&str] = &["SuccessfulAttachVolume", "Pulling", "Pulled", "Created", "Started"];
-/// Steps after which a container's image was there.
+/// Reasons that prove that a container's image was pulled.
 const BEGUN: &[&str] = &["Pulled", "Created", "Started"];
-/// Failures of a volume claim. The second is no warning: the claim asks for no class, and there is no default.
+/// Reasons why a PVC is unbound. `FailedBinding` is a Normal Event: the PVC has no storage class, and there is no
+/// default.
 const NO_VOLUME: &[&str] = &[Reason::ProvisioningFailed.name(), "FailedBinding"];
-/// Steps on the way to a larger volume, by the controller, the driver's resizer and the kubelet.
+/// Reasons of volume expansion Events from the controller, the CSI resizer and the kubelet.
 const GROWING: &[&str] = &[
     "Resizing",
     "VolumeResizeFailed",
@@ -40,11 +41,11 @@ const GROWING: &[&str] = &[
     "FileSystemResizeFailed",
     "FileSystemResizeSuccessful",
 ];
-/// The introduction of the Event that says of a volume only that it is waited for. Others have the cause.
+/// The prefix of the Event that reports only a wait for volumes. Other Events have the cause.
 const AWAITED: &str = "Unable to attach or mount volumes";
 
-/// Returns the obstacle that keeps the StatefulSet from creating a pod, from the Events of the StatefulSet. `since` is
-/// the time at which the cluster was whole last.
+/// Finds in a StatefulSet's Events why it cannot create `pod`. `since` is the last time that the cluster was ready, and
+/// earlier failures are ignored.
 pub(crate) fn not_created(events: &[Event], pod: &str, since: Option<Timestamp>, now: Timestamp) -> Option<Obstacle> {
     let about = format!("Pod {pod} in StatefulSet ");
     let about = |event: &&Event| event.message.as_ref().is_some_and(|words| words.contains(&about));
@@ -66,7 +67,7 @@ pub(crate) fn not_created(events: &[Event], pod: &str, since: Option<Timestamp>,
     })
 }
 
-/// Returns the obstacle that keeps a Job without pod, from the Job's Events.
+/// Finds in a Job's Events why it cannot create a pod.
 pub(crate) fn no_pod_of_job(events: &[Event]) -> Option<Obstacle> {
     let of = |event: &&Event| event.reason.as_deref() == Some(Reason::FailedCreate.name());
     let failed = newest_first(events).into_iter().find(of)?;
@@ -76,7 +77,7 @@ pub(crate) fn no_pod_of_job(events: &[Event]) -> Option<Obstacle> {
     Some(Obstacle::new(Reason::FailedCreate, clause))
 }
 
-/// Returns the obstacle that keeps a pod from being set up on its node, from the pod's Events.
+/// Finds in a pod's Events why its volumes or its sandbox cannot be set up.
 pub(crate) fn not_set_up(events: &[Event], now: Timestamp) -> Option<Obstacle> {
     let mut vague = None;
     for event in newest_first(events) {
@@ -97,7 +98,7 @@ pub(crate) fn not_set_up(events: &[Event], now: Timestamp) -> Option<Obstacle> {
     vague
 }
 
-/// Returns the obstacle that keeps a volume claim without volume, from the claim's Events.
+/// Finds in a PVC's Events why it is not bound to a volume.
 pub(crate) fn not_provisioned(events: &[Event], pvc: &str, now: Timestamp) -> Option<Obstacle> {
     let of = |event: &&Event| event.reason.as_deref().is_some_and(|word| NO_VOLUME.contains(&word));
     let failed = newest_first(events)
@@ -111,7 +112,7 @@ pub(crate) fn not_provisioned(events: &[Event], pvc: &str, now: Timestamp) -> Op
     ))
 }
 
-/// Returns the cause why a volume does not grow, from its claim's Events.
+/// Finds in a PVC's Events why its volume expansion failed.
 pub(crate) fn not_grown(events: &[Event]) -> Option<String> {
     let word = |event: &&Event| event.reason.as_deref().is_some_and(|word| GROWING.contains(&word));
     let newest = newest_first(events).into_iter().find(word)?;
@@ -119,8 +120,8 @@ pub(crate) fn not_grown(events: &[Event]) -> Option<String> {
     failed.then(|| words(newest).to_owned())
 }
 
-/// Returns the obstacle of an image that could not be pulled, from the pod's Events, in the words that the pod's status
-/// has a little later. A container's own progress ends it, and no other's.
+/// Finds a failed image pull in a pod's Events, with the message that the pod's status yields a little later. Only
+/// progress of the same container supersedes the failure.
 pub(crate) fn not_pulled(events: &[Event]) -> Option<Obstacle> {
     newest_first(events).into_iter().find_map(|event| {
         let rest = words(event).strip_prefix("Failed to pull image ")?;
@@ -151,13 +152,13 @@ fn lasts(event: &Event, now: Timestamp) -> bool {
     first(event).is_none_or(|first| now.duration_since(first) >= LASTING)
 }
 
-/// The time at which what the Event tells happened first. Older and newer writers fill different fields.
+/// The time of the Event's first occurrence. The old and the new Events API use different fields.
 fn first(event: &Event) -> Option<Timestamp> {
     let micro = event.event_time.as_ref().map(|time| time.0);
     micro.or(event.first_timestamp.as_ref().map(|time| time.0))
 }
 
-/// The time at which what the Event tells happened last.
+/// The time of the Event's last occurrence.
 fn last(event: &Event) -> Option<Timestamp> {
     let observed = event
         .series

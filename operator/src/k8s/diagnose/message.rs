@@ -1,12 +1,12 @@
-//! Words of others, made fit for a sentence that is written once. No client.
+//! Normalizes messages from Kubernetes components, so that a condition's message stays the same across retries.
 
-/// Longest clause, in characters: some messages hold whole logs.
+/// The maximum length of a clause, in characters. Some messages contain whole logs.
 const LONGEST: usize = 600;
-/// Shortest run of hexadecimal digits that is a container's or a sandbox's ID, and no number.
+/// The minimum number of hexadecimal digits that counts as a container or sandbox ID rather than a number.
 const ID: usize = 24;
 
-/// Words of others as a clause: one line, without a full stop, and without what is another at each try. Container IDs
-/// and times become an ellipsis, and the port of a connection's own end goes.
+/// Turns a message into a one-line clause with no final period and nothing that varies between retries. Container IDs
+/// and timestamps become an ellipsis, and a connection's source port is removed.
 pub(super) fn clause(words: &str) -> String {
     let line: Vec<String> = words.split_whitespace().map(steady).collect();
     let line = line.join(" ");
@@ -27,7 +27,7 @@ fn steady(word: &str) -> String {
         None => word.to_owned(),
     };
     let mut steady = String::new();
-    // A piece ends with the character that separates it from the next.
+    // Each piece includes its trailing separator.
     for piece in word.split_inclusive(|letter: char| !(letter.is_ascii_alphanumeric() || "-:.+".contains(letter))) {
         let core = piece.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
         if is_id(core) || is_time(core) {
@@ -43,12 +43,12 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// True for the ID of a container. A digest stays the same, and has its algorithm in front: `sha256:…`.
+/// Whether `text` is a container ID. An image digest is stable, and does not match because of its `sha256:` prefix.
 fn is_id(text: &str) -> bool {
     text.len() >= ID && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// True for a time as RFC 3339 writes it: `2026-11-27T15:50:40Z`.
+/// Whether `text` is an RFC 3339 timestamp, such as `2026-11-27T15:50:40Z`.
 fn is_time(text: &str) -> bool {
     let Some((date, time)) = text.split_once('T') else {
         return false;

@@ -1,14 +1,15 @@
-//! The obstacle that keeps a pod from running, in Kubernetes' own words. No client.
+//! Explains why a pod is not running, with the reasons and messages that Kubernetes gives.
 //!
-//! The agent in the pod cannot tell: it does not run yet, or it sees only that etcd's container does not.
+//! The pod's agent cannot report this: it is not running yet, or it sees only that the etcd container is not running.
 //!
 //! ```text
-//!   the pod's own status ─▶ pod      no node, no image, a container that cannot start or ends
-//!   Events               ─▶ event    what the status does not have: a pod that is not created, a volume that is not
-//!                                    there or not mounted
+//!   pod status ─▶ pod       unschedulable, image not pulled, a container that cannot start or crashes
+//!              ─▶ silence   the agent is not running, or its node is unreachable
+//!   Events     ─▶ event     what the status lacks: pod not created, volume not provisioned or not mounted
 //! ```
 //!
-//! Both give words that stay the same from try to try ([`words`]): each change of a condition is a write.
+//! `read` fetches the Events and combines `pod` and `event`. `message` keeps their messages stable across retries,
+//! because each change of a condition costs a status write.
 
 use muster_api::Reason;
 
@@ -18,12 +19,12 @@ pub(crate) mod pod;
 pub(crate) mod read;
 pub(crate) mod silence;
 
-/// An obstacle that keeps a pod from running.
+/// The cause that keeps a pod from running.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Obstacle {
-    /// The cause, in the word that Kubernetes has for it.
+    /// The reason, under the name that Kubernetes uses for it.
     pub(crate) reason: Reason,
-    /// The clause that completes "db-0: …".
+    /// The message, as a clause that completes "db-0: …".
     pub(crate) clause: String,
 }
 
@@ -36,7 +37,7 @@ impl Obstacle {
     }
 }
 
-/// An introduction, and the words that follow it if there are any.
+/// Joins an introduction and the normalized message `said`, unless that is empty.
 fn introduced(introduction: &str, said: &str) -> String {
     match message::clause(said) {
         said if said.is_empty() => introduction.to_owned(),

@@ -1,4 +1,4 @@
-//! The obstacles that a pod's own status tells. No client.
+//! Diagnoses a pod from its status.
 
 use k8s_openapi::api::core::v1::{
     ContainerState, ContainerStateTerminated, ContainerStateWaiting, ContainerStatus, Pod, PodCondition,
@@ -9,7 +9,8 @@ use muster_api::Reason;
 
 use super::{Obstacle, introduced};
 
-/// States of a container whose image is not there. `ContainerCreating`, for one, passes by itself.
+/// Waiting reasons of a container whose image cannot be pulled. Transient ones such as `ContainerCreating` do not
+/// count.
 const NO_IMAGE: &[&str] = &[
     "ErrImageNeverPull",
     "ErrImagePull",
@@ -19,28 +20,28 @@ const NO_IMAGE: &[&str] = &[
     "RegistryUnavailable",
     "SignatureValidationFailed",
 ];
-/// States of a container that is not made or not started.
+/// Waiting reasons of a container that cannot be created or started.
 const NOT_CREATED: &[&str] = &[
     "CreateContainerConfigError",
     Reason::CreateContainerError.name(),
     "RunContainerError",
 ];
-/// Ends of a container that never was started.
+/// Termination reasons of a container that never started.
 const NOT_STARTED: &[&str] = &["ContainerCannotRun", "StartError"];
-/// States that take turns with others for one and the same cause: they are not named.
+/// Waiting reasons that alternate with others for the same cause. Messages omit them in order to stay stable.
 const TURNS: &[&str] = &["ErrImagePull", Reason::ImagePullBackOff.name(), "RunContainerError"];
-/// The words before the cause while the kubelet waits to pull an image again.
+/// The prefix of the kubelet's message during an image pull backoff.
 const BACK_OFF: &str = "Back-off pulling image ";
 
-/// Time for which a pod may be without a node: the scheduler waits for volumes that are being made.
+/// How long a pod may be unscheduled before that is reported. The scheduler waits while volumes are provisioned.
 const SCHEDULING: SignedDuration = SignedDuration::from_secs(4);
-/// Time that a node has beyond a pod's own to say that it has ended.
+/// How long after a pod's grace period its node may take to confirm the termination.
 const ENDING: SignedDuration = SignedDuration::from_secs(60);
-/// Time for which a container has to run before its last end is of the past. It is the time after which the kubelet
-/// forgets, too.
+/// How long a container must run before its last termination is ignored. The kubelet resets its backoff after the same
+/// time.
 const RELAPSE: SignedDuration = SignedDuration::from_mins(10);
 
-/// Returns the obstacle that the status of a pod tells; none of a pod that is ready.
+/// The obstacle that a pod's status shows; `None` if the pod is ready.
 pub(crate) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     if is_ready(pod) {
         return None;
@@ -48,19 +49,19 @@ pub(crate) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     unscheduled(pod, now).or_else(|| containers(pod).find_map(|container| held_up(container, now)))
 }
 
-/// True if Kubernetes counts the pod as ready.
+/// Whether the pod's `Ready` condition is true.
 pub(crate) fn is_ready(pod: &Pod) -> bool {
     condition_is(pod, "Ready", "True")
 }
 
-/// The time since which the pod is not ready, if it is not.
+/// When the pod became unready; `None` if it is ready.
 pub(crate) fn unready_since(pod: &Pod) -> Option<Timestamp> {
     let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     let ready = conditions.find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
     ready.last_transition_time.as_ref().map(|time| time.0)
 }
 
-/// Returns the obstacle of a pod that is being deleted and does not end. Kubernetes writes down by when it should have.
+/// The obstacle of a pod that is stuck terminating. Its `deletionTimestamp` is the end of its grace period.
 pub(crate) fn stuck(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     let end = pod.metadata.deletion_timestamp.as_ref()?.0;
     (now.duration_since(end) >= ENDING).then(|| {
@@ -71,7 +72,7 @@ pub(crate) fn stuck(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     })
 }
 
-/// True as long as no container has begun and none tells why: the volumes, or the sandbox, are not there yet.
+/// Whether the pod is still waiting for its volumes or its sandbox, with no container started yet.
 pub(crate) fn is_being_set_up(pod: &Pod) -> bool {
     let begun = |container: &ContainerStatus| {
         let begun = |state: &ContainerState| state.running.is_some() || state.terminated.is_some();
@@ -80,8 +81,8 @@ pub(crate) fn is_being_set_up(pod: &Pod) -> bool {
     !condition_is(pod, "PodReadyToStartContainers", "True") && !containers(pod).any(begun)
 }
 
-/// True as long as a container has not begun: the kubelet writes why only when it tries again, up to a quarter of a
-/// minute later.
+/// Whether the pod is being set up or has a waiting container. The kubelet writes the cause to the status only when it
+/// retries, up to 15 s later.
 pub(crate) fn waits(pod: &Pod) -> bool {
     let waiting = |container: &ContainerStatus| container.state.as_ref().is_some_and(|state| state.waiting.is_some());
     is_being_set_up(pod) || containers(pod).any(waiting)
@@ -93,7 +94,7 @@ pub(super) fn condition_is(pod: &Pod, kind: &str, status: &str) -> bool {
     conditions.into_iter().flatten().any(is)
 }
 
-/// The pod's containers, those first that the others wait for.
+/// The pod's container statuses, init containers first.
 pub(super) fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     let status = pod.status.as_ref();
     let first = status.and_then(|status| status.init_container_statuses.as_ref());
@@ -148,12 +149,12 @@ fn held_up(container: &ContainerStatus, now: Timestamp) -> Option<Obstacle> {
     })
 }
 
-/// The introduction of the cause for which the image of a container is not there.
+/// The introduction of the message about a failed image pull.
 pub(super) fn not_pulled(container: &str) -> String {
     format!("the image of container {container} cannot be pulled")
 }
 
-/// A state in which a container waits, with the cause that it gives.
+/// The obstacle of a waiting container, with the cause from its message.
 fn told(reason: Reason, what: &str, waiting: &ContainerStateWaiting) -> Obstacle {
     let state = waiting.reason.as_deref().filter(|state| !TURNS.contains(state));
     let what = state.map_or_else(|| what.to_owned(), |state| format!("{what}: {state}"));
@@ -163,8 +164,8 @@ fn told(reason: Reason, what: &str, waiting: &ContainerStateWaiting) -> Obstacle
     )
 }
 
-/// The cause in the message of an image that cannot be pulled: while the kubelet waits, the failure of the last try
-/// follows the words of the wait. Before Kubernetes 1.32 it does not: then those words are returned.
+/// Extracts the cause from an image pull message. During a backoff, the kubelet appends the last error to its backoff
+/// message. Before Kubernetes 1.32 it does not, and the message is returned unchanged.
 fn cause(message: &str) -> &str {
     let rest = message.strip_prefix(BACK_OFF).and_then(|rest| rest.split_once("\": "));
     let Some((_, rest)) = rest else { return message };
@@ -174,12 +175,12 @@ fn cause(message: &str) -> &str {
     }
 }
 
-/// True if the pod tells only that the kubelet waits until it pulls an image again.
+/// Whether the obstacle reports an image pull backoff without the error that caused it.
 pub(crate) fn lacks_cause(obstacle: &Obstacle) -> bool {
     obstacle.reason == Reason::ImagePullBackOff && obstacle.clause.contains(BACK_OFF)
 }
 
-/// The last time that the container ended.
+/// The container's most recent termination.
 pub(super) fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTerminated> {
     let end = |state: &Option<ContainerState>| state.as_ref().is_some_and(|state| state.terminated.is_some());
     let state = [&container.state, &container.last_state]
@@ -188,14 +189,14 @@ pub(super) fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTer
     state.as_ref()?.terminated.as_ref()
 }
 
-/// True if the container has been running for so long that its last end is of the past.
+/// Whether the container has been running long enough for its last termination to be ignored.
 fn recovered(container: &ContainerStatus, now: Timestamp) -> bool {
     let running = container.state.as_ref().and_then(|state| state.running.as_ref());
     running.is_some_and(|running| since(running.started_at.as_ref(), now).is_some_and(|time| time >= RELAPSE))
 }
 
-/// True if the container ends again and again. The kubelet says so only while it waits before the next start; a
-/// container that ended soon, more than once, is no different while it runs.
+/// Whether the container is in a crash loop. The kubelet reports `CrashLoopBackOff` only between restarts, so a
+/// container that has restarted at least twice and last ran only briefly counts too.
 fn loops(container: &ContainerStatus, ended: &ContainerStateTerminated) -> bool {
     let waiting = container.state.as_ref().and_then(|state| state.waiting.as_ref());
     let backs_off = waiting.is_some_and(|waiting| waiting.reason.as_deref() == Some(Reason::CrashLoopBackOff.name()));
@@ -207,7 +208,7 @@ fn loops(container: &ContainerStatus, ended: &ContainerStateTerminated) -> bool 
     backs_off || (container.restart_count >= 2 && soon)
 }
 
-/// Time from a moment until now.
+/// The time elapsed between `moment` and `now`.
 fn since(moment: Option<&Time>, now: Timestamp) -> Option<SignedDuration> {
     moment.map(|moment| now.duration_since(moment.0))
 }
@@ -230,7 +231,7 @@ mod tests {
         (obstacle.reason.name().to_owned(), obstacle.clause)
     }
 
-    /// The status of a pod whose container etcd is in a state, after some restarts.
+    /// The status of a pod whose etcd container has this state, restart count and last state.
     fn etcd(state: Value, restarts: i32, last: Value) -> Value {
         json!({
             "phase": "Running",

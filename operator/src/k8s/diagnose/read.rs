@@ -12,16 +12,16 @@ use muster_api::Reason;
 use crate::k8s::diagnose::{Obstacle, event, pod};
 use crate::k8s::error::{error_message, named};
 
-/// Age at which a pod should have a volume and a sandbox.
+/// The age by which a pod should have its volume and its sandbox.
 pub(crate) const SET_UP: SignedDuration = SignedDuration::from_secs(4);
 
-/// Longest wait for Events: without them a sentence is poorer, and nothing else.
+/// The timeout for listing Events. Without them, a message only has less detail.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(3);
 
-/// The number of Events that are read of an object. Everybody may write more.
+/// The maximum number of Events read per object. Anyone who can create Events can add any number.
 pub(crate) const MOST: u32 = 100;
 
-/// Reads the obstacle that keeps a Job from having a pod, or its newest pod from running.
+/// Finds the obstacle that keeps a Job from creating a pod, or its newest pod from running.
 pub(crate) async fn of_job(
     client: &Client,
     namespace: &str,
@@ -37,7 +37,7 @@ pub(crate) async fn of_job(
     }
 }
 
-/// Reads the obstacle of a pod that is not ready. `pvc` is the name and UID of its PVC, if that is unbound.
+/// Finds the obstacle of a pod that is not ready. `pvc` is the name and UID of its PVC, if that is unbound.
 pub(crate) async fn of_pod(events: &Events, pod: &Pod, pvc: Option<(&str, &str)>, now: Timestamp) -> Option<Obstacle> {
     let told = pod::obstacle(pod, now);
     match &told {
@@ -50,7 +50,7 @@ pub(crate) async fn of_pod(events: &Events, pod: &Pod, pvc: Option<(&str, &str)>
     }
     let being_set_up = pod::is_being_set_up(pod);
     if being_set_up {
-        // Without its volume a pod gets no node, and the scheduler does not know why it has none.
+        // A pod with an unbound PVC is unschedulable, but only the PVC's Events say why it is unbound.
         let unprovisioned = match pvc {
             Some((name, uid)) => {
                 let events = events.of(Some(uid.to_owned())).await;
@@ -67,15 +67,16 @@ pub(crate) async fn of_pod(events: &Events, pod: &Pod, pvc: Option<(&str, &str)>
     event::not_pulled(&events).or_else(not_set_up)
 }
 
+/// Whether the object is younger than [`SET_UP`].
 pub(crate) fn is_new(object: &impl ResourceExt, now: Timestamp) -> bool {
     let created = object.creation_timestamp();
     created.is_some_and(|created| now.duration_since(created.0) < SET_UP)
 }
 
-/// The Events of the cluster's namespace.
+/// Reads the Events of one namespace.
 pub(crate) struct Events {
     api: Api<Event>,
-    /// The cluster's name, for logs.
+    /// The name of the cluster or Job, for logs.
     cluster: String,
 }
 
@@ -87,7 +88,8 @@ impl Events {
         }
     }
 
-    /// Reads the Events of an object. One of progress ends what an earlier one tells of, so all types are read.
+    /// Lists the Events of the object with this UID; returns none if the request fails. Normal Events are included,
+    /// because later progress supersedes an earlier failure.
     pub(crate) async fn of(&self, uid: Option<String>) -> Vec<Event> {
         let Some(uid) = uid else { return Vec::new() };
         let of_object = ListParams::default()

@@ -1,6 +1,7 @@
-//! Pods whose agent cannot report, by the pod's own status. No client.
+//! Detects from a pod's status that its agent cannot report.
 //!
-//! Agents write only what changes, so the age of an entry says nothing. Kubernetes knows when the writer has gone.
+//! Agents write their status only when it changes, so the age of an entry means nothing. Kubernetes, however, knows
+//! when an agent has stopped or its node is unreachable.
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
@@ -8,21 +9,21 @@ use k8s_openapi::jiff::Timestamp;
 use super::pod::{condition_is, containers, is_ready, last_end, unready_since};
 use crate::k8s::template::AGENT;
 
-/// A time in which nobody reports on a seat.
+/// A period in which a seat's agent cannot report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Silence {
-    /// The time at which Kubernetes noticed.
+    /// When Kubernetes noticed.
     pub(crate) since: Timestamp,
-    /// The cause, as a clause.
+    /// The cause, as a clause for a message.
     pub(crate) cause: &'static str,
 }
 
-/// Returns the silence of a pod's agent; none while that runs, for all that Kubernetes knows.
+/// Why and since when the pod's agent cannot report; `None` if it is running, as far as Kubernetes knows.
 pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
     let agent = containers(pod).find(|container| container.name == AGENT);
     let state = agent.and_then(|agent| agent.state.as_ref());
     if state.is_some_and(|state| state.running.is_some()) {
-        // The kubelet changes both conditions. The controller that has lost a node changes only Ready.
+        // The kubelet updates both conditions. For an unreachable node, the node controller updates only `Ready`.
         let gated = pod.spec.as_ref().is_some_and(|spec| spec.readiness_gates.is_some());
         let since = unready_since(pod).filter(|_| condition_is(pod, "ContainersReady", "True") && !gated)?;
         let cause = "its node does not answer";

@@ -1,4 +1,4 @@
-//! The rotation of an authority in a simulated cluster: stories as text, properties, and single situations.
+//! Tests of CA rotation in a simulated cluster: golden scenarios, property tests and single cases.
 
 use proptest::prelude::*;
 
@@ -8,8 +8,8 @@ use world::{AUTHORITY, Event, LEAF, World};
 mod stories;
 mod world;
 
-/// Minutes by which the operator's clock may be ahead. If it leaps by the 20 that clients get, just when the next authority
-/// has taken over, they get none, and neither does the kubelet. After a longer leap all certificates are renewed first.
+/// How many minutes the operator's clock may be ahead. A jump by the 20 min grace period just after the next CA starts
+/// to sign would leave clients and the kubelet no time. After a longer jump, all certificates are renewed first.
 const CLOCKS_AHEAD: &[u64] = &[0, 10, 60, 3000];
 
 fn event() -> impl Strategy<Value = Event> {
@@ -52,8 +52,8 @@ proptest! {
     }
 }
 
-/// Replaces pods as the operator does, and lets time pass, until nothing is left to do. All pods end and start again if that
-/// is what a person is asked for.
+/// Replaces pods as the operator does, and advances time until nothing is left to do. Stops and restarts all pods where
+/// the status would ask the user to.
 fn settle(world: &mut World) -> Vec<Change> {
     let mut changes = Vec::new();
     for _ in 0..100 {
@@ -141,7 +141,7 @@ fn a_certificate_that_the_present_authority_can_sign_does_not_take_the_clients_t
     world.happen(Event::Ask);
     assert_eq!(world.step().change, Change::Prepare);
     (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
-    // Somebody asks for another name in it, or deletes it.
+    // The certificate is deleted, or the spec asks for another name in it.
     world.happen(Event::LoseLeaf(0));
     let step = world.step();
     assert_eq!((step.change, step.issue), (Change::Keep, vec![Certificate::ALL[0]]));
@@ -161,7 +161,7 @@ fn with_the_authority_and_a_certificate_gone_a_person_is_told_and_a_restart_of_a
     assert_eq!((step.change, step.issue.len()), (Change::Found, 4));
 }
 
-/// To take its authority for lost would be to cut everybody off.
+/// Treating the CA as lost would disconnect every member and client.
 #[test]
 fn a_clock_that_is_days_behind_changes_no_authority() {
     for pods in [0, 3] {

@@ -1,4 +1,4 @@
-//! The election, with the clock and against an API server that answers from a script.
+//! Tests of leader election, with a paused clock and a scripted API server.
 
 use hyper::{Method, Request, Response};
 use kube::client::Body;
@@ -58,11 +58,11 @@ async fn a_renewal_keeps_the_time_of_acquisition() {
     assert_eq!(from_other.lease_transitions, Some(1));
 }
 
-/// An API server's answer to a request: a code, and the Lease's holder.
+/// A scripted response: the expected method, the status code and the Lease's holder.
 type Answer = (Method, u16, &'static str);
 
-/// Holds the Lease of an API server that gives these answers, and none after them; returns for how long, and how
-/// many answers were asked for.
+/// Holds the Lease against an API server that sends these responses and then hangs. Returns how long the Lease was
+/// held, and how many responses were used.
 async fn held_with(answers: &[Answer]) -> (Duration, usize) {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let mut candidate = Candidate::new(Client::new(service, "default"), "default", "me".into());

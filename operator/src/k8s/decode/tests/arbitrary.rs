@@ -1,4 +1,4 @@
-//! Values by chance: those that a schema allows, and any at all.
+//! Proptest strategies for JSON values: those that a schema allows, and arbitrary ones.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
@@ -6,8 +6,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use proptest::prelude::*;
 use serde_json::{Map, Number, Value, json};
 
-/// Values that the API server accepts where it has `schema`. Rules in CEL are not looked at, so that some values are
-/// among them that the API server refuses.
+/// Values that match `schema`. CEL rules are ignored, so the API server would reject some of the values.
 pub(super) fn of(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
     let value = match schema.type_.as_deref() {
         _ if schema.enum_.is_some() => {
@@ -49,7 +48,7 @@ fn object(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
     let start = Just(Map::new()).boxed();
     let properties = schema.properties.iter().flatten();
     let object = properties.fold(start, |object, (name, property)| {
-        // The API server fills in defaults; an explicit null gives way to one, or stands for nothing.
+        // The API server fills in defaults. An explicit null gets the default, or else means unset.
         let needed = required.contains(name) || property.default.is_some();
         let value = of(property);
         let value = match needed {
@@ -88,7 +87,7 @@ fn text(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
     text.prop_map(Value::String).boxed()
 }
 
-/// The bounds themselves and what lies between them.
+/// The minimum, the maximum, or a value between them.
 fn integer(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
     let bound = |bound: Option<f64>, other| bound.map_or(other, |bound| bound as i128);
     let (least, most) = (
@@ -101,7 +100,7 @@ fn integer(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
         .boxed()
 }
 
-/// Any value whose objects have such keys.
+/// Arbitrary JSON whose object keys come from `key`.
 pub(super) fn json(key: BoxedStrategy<String>) -> BoxedStrategy<Value> {
     let leaf = prop_oneof![
         Just(Value::Null),

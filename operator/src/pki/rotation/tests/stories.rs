@@ -1,4 +1,5 @@
-//! Runs the stories in `../golden/*.txt`: an event, and below it what the operator does until it has to wait.
+//! Runs the scenarios in `../golden/*.txt`. Each has events, and below each event what the operator does until it
+//! waits.
 //!
 //! ```text
 //! # A sentence for the reader.
@@ -8,10 +9,10 @@
 //!   waits for the pods, until 0:00:30
 //! ```
 //!
-//! `events` has the words. Authorities are numbers, and times are those of the operator's clock since the cluster began.
-//! Certificates live for an hour, so that clients get 20 minutes, and authorities live for ten. The kubelet brings Secrets
-//! as time passes. `UPDATE_GOLDEN=1 cargo test -p muster-operator --lib stories` writes what follows now into the files,
-//! for review as a diff.
+//! `events` defines the event syntax. CAs are numbered, and times are on the operator's clock since the cluster was
+//! created. Certificates are valid for 1 h, so the grace period is 20 min, and CAs are valid for 10 h. The kubelet
+//! updates mounted Secrets as time passes. `UPDATE_GOLDEN=1 cargo test -p muster-operator --lib stories` rewrites the
+//! files with the current behavior, for review as a diff.
 
 use std::fmt::Write;
 use std::fs;
@@ -22,7 +23,7 @@ use crate::pki::rotation::*;
 
 const PODS: usize = 3;
 
-/// The events that a line tells.
+/// Parses a scenario line into events.
 fn events(line: &str) -> Option<Vec<Event>> {
     let certificate = |name: &str| Certificate::ALL.iter().position(|it| it.folder() == name);
     let words: Vec<&str> = line.split(' ').collect();
@@ -41,14 +42,14 @@ fn events(line: &str) -> Option<Vec<Event>> {
     })
 }
 
-/// A story as far as it was told.
+/// A running scenario and its output so far.
 struct Telling {
     world: World,
-    /// The moment at which the operator looks again.
+    /// The time of the operator's next check.
     look: Timestamp,
     /// The certificates that are stuck.
     stuck: Vec<Certificate>,
-    /// The pods as they were told last.
+    /// The pods' state as it was last printed.
     pods: String,
     text: String,
 }
@@ -68,7 +69,7 @@ impl Telling {
         telling
     }
 
-    /// Tells what follows from a line.
+    /// Runs one scenario line and prints the result.
     fn tell(&mut self, line: &str) -> Option<()> {
         let minutes = line.strip_prefix("after ").and_then(|line| line.strip_suffix(" min"));
         if let Some(minutes) = minutes {
@@ -94,7 +95,7 @@ impl Telling {
         Some(())
     }
 
-    /// The reason for which there is nothing to do at the moment.
+    /// What the operator is waiting for.
     fn pause(&self) -> String {
         let seen = &self.world.seen;
         match &seen.next {
@@ -113,7 +114,7 @@ impl Telling {
         writeln!(self.text, "  {line}").expect("a text takes lines");
     }
 
-    /// Makes steps until there is nothing to do at the moment.
+    /// Applies and prints steps until nothing more is due.
     fn look(&mut self) {
         loop {
             let step = self.world.step();
@@ -141,7 +142,7 @@ impl Telling {
         }
     }
 
-    /// The pods, one line for those that are alike.
+    /// Describes the pods, with one line for each distinct state.
     fn pods(&self) -> String {
         let mut alike: Vec<(String, Vec<String>)> = Vec::new();
         for (at, pod) in self.world.pods.iter().enumerate() {
@@ -179,7 +180,7 @@ fn clock(time: Timestamp) -> String {
     }
 }
 
-/// Tells a story again, as it goes now.
+/// Reruns a scenario and returns its text with the current output.
 fn retell(text: &str) -> Result<String, String> {
     let mut telling = Telling::new();
     for line in text.lines().filter(|line| !line.starts_with("  ")) {

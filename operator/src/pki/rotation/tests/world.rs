@@ -1,10 +1,10 @@
-//! A simulated cluster for tests: its Secrets, and pods that know the Secrets of some time ago.
+//! A simulated cluster for tests: its Secrets, and pods that may have stale copies of them.
 
 use crate::pki::rotation::*;
 
-/// Life of a certificate.
+/// The validity period of a leaf certificate.
 pub(super) const LEAF: Duration = Duration::from_secs(3600);
-/// Life of an authority.
+/// The validity period of a CA.
 pub(super) const AUTHORITY: Duration = Duration::from_secs(36_000);
 
 /// The Secrets, the pods, and the operator's clock.
@@ -14,41 +14,41 @@ pub(super) struct World {
     /// The time by which the operator's clock is ahead of the pods'.
     ahead: Duration,
     pub(super) seen: Inventory,
-    /// All authorities that there ever were.
+    /// Every CA created so far.
     made: BTreeMap<CaId, Validity>,
     pub(super) pods: Vec<Pod>,
 }
 
-/// A pod that runs.
+/// A running pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pod {
-    /// The authorities that etcd was started with.
+    /// The CAs that etcd was started with.
     pub(super) trusts: BTreeSet<CaId>,
-    /// The authority that signed the certificate which it shows.
+    /// The CA that signed the pod's certificate.
     pub(super) shows: CaId,
-    /// The moment at which that certificate ends, or its authority.
+    /// When that certificate or its CA expires.
     pub(super) until: Timestamp,
 }
 
 /// An event between two steps.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Event {
-    /// Time passes, and the kubelet brings the Secrets to all pods.
+    /// Time passes, and the kubelet updates the mounted Secrets of all pods.
     Minutes(u64),
-    /// The kubelet brings the Secrets to a pod.
+    /// The kubelet updates the mounted Secrets of one pod.
     Refresh(usize),
-    /// A pod is replaced: in the rollout, or by accident.
+    /// A pod is replaced, by the rollout or by accident.
     Replace(usize),
-    /// All pods end.
+    /// All pods terminate.
     Stop,
-    /// So many pods start.
+    /// This many pods start.
     Start(usize),
     Ask,
-    /// Somebody deletes the Secret of the authority.
+    /// The CA's Secret is deleted.
     LoseAuthority,
-    /// Somebody deletes the Secret of a certificate.
+    /// A certificate's Secret is deleted.
     LoseLeaf(usize),
-    /// The operator's clock is ahead from now on, by so many minutes.
+    /// From now on, the operator's clock is ahead by this many minutes.
     Ahead(u64),
 }
 
@@ -100,7 +100,7 @@ impl World {
         Authority { id, life }
     }
 
-    /// Looks, and does what is decided; returns the step.
+    /// Decides one step, applies it and returns it.
     pub(super) fn step(&mut self) -> Step {
         self.seen.pods = match self.pods.is_empty() {
             true => Pods::None,
@@ -136,8 +136,8 @@ impl World {
         step
     }
 
-    /// Lets time pass until the operator's clock says so. The kubelet brings Secrets within two minutes, which is less than
-    /// the time that clients get.
+    /// Advances the operator's clock to `until` and updates all mounted Secrets. The kubelet does that within 2 min,
+    /// which is less than the grace period.
     pub(super) fn pass(&mut self, until: Timestamp) {
         self.now = until;
         (0..self.pods.len()).for_each(|pod| self.happen(Event::Refresh(pod)));
@@ -162,7 +162,7 @@ impl World {
             Event::Stop => self.pods.clear(),
             Event::Start(pods) => self.pods = self.fresh_pod().map_or_else(Vec::new, |pod| vec![pod; pods]),
             Event::Ask => self.seen.asked = true,
-            // The certificates say which authorities are trusted.
+            // The certificates' Secrets still hold the CA bundle.
             Event::LoseAuthority => (self.seen.signer, self.seen.next) = (None, None),
             Event::LoseLeaf(which) => {
                 let certificate = Certificate::ALL[which % Certificate::ALL.len()];
@@ -181,12 +181,12 @@ impl World {
         self.now.checked_sub(self.ahead).expect("a time after the start")
     }
 
-    /// True of a pod that the rollout replaces: it was started with other authorities than those to trust.
+    /// Whether the rollout replaces this pod because it was started with another CA bundle.
     pub(super) fn is_outdated(&self, pod: &Pod) -> bool {
         pod.trusts != self.seen.trusted
     }
 
-    /// Every two members trust the authority of each other's certificate.
+    /// Whether every member trusts the CA of every other member's certificate.
     pub(super) fn members_trust_each_other(&self) -> bool {
         let accepted = |pod: &Pod| self.pods.iter().all(|other| other.trusts.contains(&pod.shows));
         self.pods.iter().all(accepted)
