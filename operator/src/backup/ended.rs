@@ -17,7 +17,7 @@ use super::revive;
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::{exactly, merging};
+use crate::k8s::patch::{delete_preconditions, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -60,7 +60,7 @@ pub(super) async fn follow_up(
     let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED}"));
     let past = response_limits::list(&backups, &of, |backup| Some(PastBackup::new(&backup.into_inner()))).await;
     for past in outdated(past.map_err(ReconcileError::reading("EtcdBackups"))?, pruned) {
-        match backups.delete(&past.name, &exactly(&past.uid, None)).await {
+        match backups.delete(&past.name, &delete_preconditions(&past.uid, None)).await {
             Err(kube::Error::Api(status)) if status.is_not_found() || status.is_conflict() => {}
             deleted => drop(deleted.map_err(ReconcileError::writing(format!("delete EtcdBackup {}", past.name)))?),
         }

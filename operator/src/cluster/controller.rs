@@ -18,7 +18,7 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::runtime::concurrency::debounce;
 
 /// The longest wait for the initial lists, which are slow if a namespace is full of large objects.
-const PATIENCE: Duration = Duration::from_secs(120);
+const INITIAL_LIST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Reconciles until `stop` completes, then finishes the running reconciliations. `watching` is the client for the
 /// long-running watch requests.
@@ -36,7 +36,7 @@ pub(crate) async fn run(
     // The kinds are listed one after another. Reconcile each cluster once, when all its objects are cached.
     let known = state.cache.clone();
     let known = stream::once(async move {
-        if timeout(PATIENCE, known.beginning()).await.is_err() {
+        if timeout(INITIAL_LIST_TIMEOUT, known.beginning()).await.is_err() {
             known.begin();
         }
     });

@@ -117,8 +117,8 @@ mod tests {
     use muster_api::cluster::EtcdClusterSpec;
 
     use super::*;
+    use crate::cluster::build;
     use crate::cluster::desired::tests::desired;
-    use crate::cluster::{build, };
 
     /// Each group, resource and verb of a rule.
     fn single(rules: &[PolicyRule]) -> Vec<(String, String, String)> {

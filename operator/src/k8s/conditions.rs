@@ -88,7 +88,7 @@ pub(crate) struct ConditionKey {
 
 /// The conditions of a stored status. Skips those of an unknown type or status, and maps an unknown reason to
 /// `Unknown`.
-pub(crate) fn told(status: &Value) -> Vec<ConditionKey> {
+pub(crate) fn condition_keys(status: &Value) -> Vec<ConditionKey> {
     let known = |words: &[&'static str], word: &Value| words.iter().copied().find(|known| word == known);
     let conditions = status["conditions"].as_array();
     let told = conditions.into_iter().flatten().filter_map(|condition| {
@@ -197,12 +197,12 @@ mod tests {
             condition("Paid", "True", "MembersReady"),
             condition("Degraded", "False", "TheMoon"),
         ] });
-        let words = told(&status)
+        let words = condition_keys(&status)
             .into_iter()
             .map(|told| [told.condition, told.status, told.reason]);
         let expected = [["Ready", "True", "MembersReady"], ["Degraded", "False", "Unknown"]];
         assert_eq!(words.collect::<Vec<_>>(), expected);
-        assert!(told(&Value::Null).is_empty());
+        assert!(condition_keys(&Value::Null).is_empty());
     }
 
     #[test]

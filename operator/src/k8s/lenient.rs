@@ -55,7 +55,7 @@ fn read<K: DeserializeOwned>(text: &str) -> Result<K, Box<dyn std::error::Error>
     let mut stored: Value = match serde_json::from_str(text) {
         Ok(stored) => stored,
         // Only `managedFields` can be nested deeper than the parser's recursion limit.
-        Err(_) => serde_json::from_str(&without_owners(text)?)?,
+        Err(_) => serde_json::from_str(&without_managed_fields(text)?)?,
     };
     // There can be any number of `managedFields` timestamps, so remove them all in one pass.
     remove_times(&mut stored);
@@ -71,7 +71,7 @@ fn read<K: DeserializeOwned>(text: &str) -> Result<K, Box<dyn std::error::Error>
 }
 
 /// Removes `metadata.managedFields` from the JSON text without decoding that field.
-fn without_owners(text: &str) -> serde_json::Result<String> {
+fn without_managed_fields(text: &str) -> serde_json::Result<String> {
     type Fields = BTreeMap<String, Box<RawValue>>;
     let mut parts: Fields = serde_json::from_str(text)?;
     if let Some(metadata) = parts.get_mut("metadata") {

@@ -34,7 +34,7 @@ pub(crate) fn merging() -> PatchParams {
 }
 
 /// Delete parameters with a UID precondition and, if given, a resource version precondition.
-pub(crate) fn exactly(uid: &str, resource_version: Option<&str>) -> DeleteParams {
+pub(crate) fn delete_preconditions(uid: &str, resource_version: Option<&str>) -> DeleteParams {
     DeleteParams {
         preconditions: Some(Preconditions {
             uid: Some(uid.to_owned()),

@@ -67,7 +67,7 @@ pub(super) struct ExternalStep {
     /// The offers to copy into the cluster's own Secrets.
     pub(super) take: Vec<Certificate>,
     /// The time of the next check.
-    pub(super) look: Timestamp,
+    pub(super) next_check: Timestamp,
     /// The certificates that pods need, that are missing or expired, and whose offers the pods do not trust.
     pub(super) stuck: Vec<Certificate>,
 }
@@ -82,7 +82,7 @@ pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timesta
     let mut step = ExternalStep {
         trust: Trust::Keep,
         take: Vec::new(),
-        look: later(now, pause),
+        next_check: later(now, pause),
         stuck: Vec::new(),
     };
     let signing = inventory.signing(life, now);
@@ -114,9 +114,9 @@ pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timesta
         if open.is_empty() && inventory.complete && inventory.pods == Pods::Trust && now >= noticed {
             step.trust = Trust::Narrow;
         } else if inventory.pods == Pods::Trust && now < noticed {
-            step.look = step.look.min(noticed);
+            step.next_check = step.next_check.min(noticed);
         } else {
-            step.look = later(now, PAUSE);
+            step.next_check = later(now, PAUSE);
         }
     }
     step

@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use super::external::{ExternalInventory, ExternalStep, MOST_TRUSTED, Offer, Trust, decide};
 use super::rotation::{PAUSE, Pods};
-use super::verify::{Maker, TrustedCa, VerifyError};
-use super::{CLOCKS, Data, Expiry, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later, verify};
+use super::verify::{self, Maker, TrustedCa, VerifyError};
+use super::{Data, Expiry, MAX_CLOCK_SKEW, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later};
 
 /// The time within which a healthy issuer signs a certificate.
 const SOON: Duration = Duration::from_secs(30);
@@ -59,7 +59,7 @@ impl Issuance {
             None => (asked(metadata), "it has not looked at the Certificate yet"),
         };
         // A time in the future comes from a wrong clock.
-        let recent = |since: Timestamp| since <= later(now, CLOCKS) && now < later(since, SOON);
+        let recent = |since: Timestamp| since <= later(now, MAX_CLOCK_SKEW) && now < later(since, SOON);
         match since.is_some_and(recent) {
             true => Self::Begun,
             false => Self::Waits(said.to_owned()),
@@ -126,7 +126,7 @@ pub(crate) fn take(
         trust: trust_digest(bundle.as_bytes()),
         end: own.end(now),
         secrets: own.write(found, &bundle, now),
-        look: step.look.min(later(now, pause)),
+        next_check: step.next_check.min(later(now, pause)),
         stuck: step.stuck,
         rotation: super::external::progress(&inventory, request.life, now),
         problem: (!brought.problems.is_empty()).then(|| brought.problems.join("; ")),
@@ -160,7 +160,7 @@ impl Offers {
         let known = joined(trusted.iter().chain(&named));
         let (mut certificates, mut problems) = (BTreeMap::new(), Vec::new());
         for (certificate, source) in sources {
-            match judged(source, *certificate, &known, request, now) {
+            match verify_source(source, *certificate, &known, request, now) {
                 Ok(brought) => drop(certificates.insert(*certificate, brought)),
                 Err(problem) => problems.push(problem),
             }
@@ -201,7 +201,7 @@ impl OwnSecrets {
         let changed = certificates
             .values()
             .filter_map(|data| text(data, CHANGED).parse().ok())
-            .filter(|changed| *changed <= later(now, CLOCKS));
+            .filter(|changed| *changed <= later(now, MAX_CLOCK_SKEW));
         Self {
             authority: found.authority.clone(),
             trusted: verify::authorities(&told),
@@ -282,7 +282,7 @@ fn text<'a>(data: &'a Data, key: &str) -> &'a str {
 }
 
 /// Verifies an external Secret. The error is a clause that says why its certificate cannot be used.
-fn judged(
+fn verify_source(
     source: &Source,
     certificate: Certificate,
     known: &[TrustedCa],

@@ -44,7 +44,7 @@ mod verify;
 /// The maximum number of steps in one reconciliation. No situation needs more.
 const MOST_STEPS: usize = 8;
 /// The tolerated clock skew.
-pub(crate) const CLOCKS: Duration = Duration::from_secs(60);
+pub(crate) const MAX_CLOCK_SKEW: Duration = Duration::from_secs(60);
 /// The longest interval between two checks of a cluster's Secrets.
 const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 
@@ -82,7 +82,7 @@ pub(crate) struct CertificateState {
     /// The digest of the CAs that pods must trust.
     pub(crate) trust: String,
     /// The time of the next check of the Secrets.
-    pub(crate) look: Timestamp,
+    pub(crate) next_check: Timestamp,
     pub(crate) end: Expiry,
     /// The certificates that pods need, but that no CA which the pods trust can sign.
     pub(crate) stuck: Vec<Certificate>,
@@ -121,10 +121,13 @@ impl Expiry {
 impl fmt::Display for CertificateState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
-            request, trust, look, ..
+            request,
+            trust,
+            next_check,
+            ..
         } = self;
         let Expiry { at, warning } = self.end;
-        write!(f, "{request} {trust} {look} {warning} {at}")?;
+        write!(f, "{request} {trust} {next_check} {warning} {at}")?;
         self.rotation.iter().try_for_each(|rotation| write!(f, " {rotation}"))?;
         self.stuck
             .iter()
@@ -146,7 +149,7 @@ impl FromStr for CertificateState {
         let mut next = || words.next().ok_or(());
         let (request, trust) = (next()?.to_owned(), next()?.to_owned());
         let mut time = || next()?.parse::<Timestamp>().map_err(|_| ());
-        let (look, warning, at) = (time()?, time()?, time()?);
+        let (next_check, warning, at) = (time()?, time()?, time()?);
         let named = |word: &str| Certificate::ALL.into_iter().find(|known| known.folder() == word);
         let mut words = words.peekable();
         let rotation = words.next_if(|word| word.contains('@')).map(str::parse).transpose()?;
@@ -154,7 +157,7 @@ impl FromStr for CertificateState {
         Ok(Self {
             request,
             trust,
-            look,
+            next_check,
             end: Expiry { at, warning },
             stuck,
             problem,
@@ -176,11 +179,11 @@ impl CertificateState {
     /// avoids rewriting the annotation when nothing has changed.
     pub(crate) fn after(self, earlier: Option<Self>, now: Timestamp) -> Self {
         let same = |earlier: &Self| {
-            let look = self.look;
-            now < earlier.look
-                && earlier.look <= self.look
+            let next_check = self.next_check;
+            now < earlier.next_check
+                && earlier.next_check <= self.next_check
                 && Self {
-                    look,
+                    next_check,
                     ..earlier.clone()
                 } == self
         };
@@ -190,7 +193,7 @@ impl CertificateState {
     /// The time of the next check or of the expiry warning, whichever is next. `None` if both are in the past, as can
     /// happen for a paused cluster.
     pub(crate) fn next(&self, now: Timestamp) -> Option<Timestamp> {
-        let moments = [self.look, self.end.warning];
+        let moments = [self.next_check, self.end.warning];
         moments.into_iter().filter(|moment| now < *moment).min()
     }
 
@@ -203,7 +206,7 @@ impl CertificateState {
 /// The longest interval between two checks of a cluster's Secrets, for certificates with this validity period. Members
 /// keep reloading the Secrets, and no watch reports changes to them. A check that is recorded for a later time was
 /// scheduled by a clock that was ahead.
-pub(crate) fn longest_pause(life: Duration) -> Duration {
+pub(crate) fn max_check_interval(life: Duration) -> Duration {
     LONGEST_PAUSE.min(life)
 }
 
@@ -236,7 +239,7 @@ impl Pods {
 pub(crate) struct SecretsPlan {
     pub(crate) secrets: Secrets,
     pub(crate) trust: String,
-    pub(crate) look: Timestamp,
+    pub(crate) next_check: Timestamp,
     pub(crate) end: Expiry,
     pub(crate) stuck: Vec<Certificate>,
     /// Why external certificates cannot be used, as a clause for a message.
@@ -260,11 +263,11 @@ pub(crate) fn advance(
     let mut last = Step {
         change: Change::Keep,
         issue: Vec::new(),
-        look: rotation::later(now, rotation::PAUSE),
+        next_check: rotation::later(now, rotation::PAUSE),
         stuck: Vec::new(),
     };
     for _ in 0..MOST_STEPS {
-        let seen = store.look(request, running, wish);
+        let seen = store.inventory(request, running, wish);
         let next = rotation::decide(&seen, request.life, now);
         let rests = next.change == Change::Keep && next.issue.is_empty();
         store.take(&next, request, wish, now)?;
@@ -273,7 +276,7 @@ pub(crate) fn advance(
             break;
         }
     }
-    let seen = store.look(request, running, wish);
+    let seen = store.inventory(request, running, wish);
     let rotation = rotation::progress(&seen, request.life, now);
     let leaves = seen.leaves.values().map(|leaf| leaf.life);
     let end = Expiry::first(leaves.chain(seen.signer.map(|signer| signer.life)), now);
@@ -282,7 +285,7 @@ pub(crate) fn advance(
         end,
         trust: trust_digest(bundle.as_bytes()),
         secrets: store.write(&bundle),
-        look: last.look,
+        next_check: last.next_check,
         stuck: last.stuck,
         rotation,
         problem: None,
@@ -336,7 +339,7 @@ impl Store {
         self.authority.get(key).map_or("", String::as_str)
     }
 
-    fn look(&self, request: &Request, running: &PodTrust, wish: Option<&str>) -> Inventory {
+    fn inventory(&self, request: &Request, running: &PodTrust, wish: Option<&str>) -> Inventory {
         let own = |certificate, key| verify::authority(self.text(certificate), self.text(key), &request.authority);
         let signer = own(key::CERTIFICATE, key::KEY);
         let next = own(key::NEXT_CERTIFICATE, key::NEXT_KEY);

@@ -19,7 +19,7 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::names::Certificate;
 use muster_api::tls::RotationHold;
 
-use super::CLOCKS;
+use super::MAX_CLOCK_SKEW;
 use super::progress::{Rotation, RotationStep};
 
 #[cfg(test)]
@@ -44,7 +44,7 @@ impl Validity {
     /// Whether the period starts in the future. Either the issuing clock was ahead or this clock is behind. The two
     /// cases look the same, so this is no reason to treat a CA as lost.
     fn is_early(self, now: Timestamp) -> bool {
-        later(now, CLOCKS) < self.begins
+        later(now, MAX_CLOCK_SKEW) < self.begins
     }
 
     /// The renewal time, after two thirds of the period. The last third is a reserve for failures.
@@ -131,7 +131,7 @@ pub(crate) struct Step {
     /// The certificates to issue after the change.
     pub(crate) issue: Vec<Certificate>,
     /// The time of the next check.
-    pub(crate) look: Timestamp,
+    pub(crate) next_check: Timestamp,
     /// The certificates that pods need, but that no CA which the pods trust can sign.
     pub(crate) stuck: Vec<Certificate>,
 }
@@ -147,7 +147,7 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     let step = |change, issue: Vec<Certificate>| Step {
         change,
         issue,
-        look: now,
+        next_check: now,
         stuck: Vec::new(),
     };
     let all = Certificate::ALL.to_vec();
@@ -172,7 +172,7 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
             return step(Change::Prepare, Vec::new());
         }
         let due = seen.due(signer, now);
-        let look = match seen.pods {
+        let next_check = match seen.pods {
             Pods::Behind => later(now, PAUSE),
             // A hold may outlast the certificates, so they still have to be renewed.
             _ if signing.held && signer.is_some() => seen.renewals().fold(known, Timestamp::min),
@@ -183,7 +183,7 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
             None => (Vec::new(), seen.useless(now).into_iter().filter(is_mounted).collect()),
         };
         return Step {
-            look,
+            next_check,
             stuck,
             ..step(Change::Keep, issue)
         };
@@ -201,16 +201,16 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     if alone && (seen.asked || now >= signer.life.renewal()) {
         return step(Change::Prepare, Vec::new());
     }
-    let mut look = seen.renewals().fold(signer.life.renewal(), Timestamp::min);
+    let mut next_check = seen.renewals().fold(signer.life.renewal(), Timestamp::min);
     if !alone {
         let replaced = seen.retiring(signer, grace, now).due();
         if now >= replaced {
             return step(Change::Retire, Vec::new());
         }
-        look = look.min(replaced);
+        next_check = next_check.min(replaced);
     }
     Step {
-        look,
+        next_check,
         ..step(Change::Keep, Vec::new())
     }
 }

@@ -43,7 +43,7 @@ fn changed(before: &Secrets, after: &Secrets) -> Vec<Certificate> {
 fn a_new_cluster_has_an_authority_and_four_certificates_and_then_nothing_changes() {
     let first = made();
     assert_eq!(first.secrets.certificates.len(), 4);
-    assert_eq!(first.look, later(now(), 60 * DAY));
+    assert_eq!(first.next_check, later(now(), 60 * DAY));
     let (at, warning) = (later(now(), 90 * DAY), later(now(), 75 * DAY));
     assert_eq!(first.end, Expiry { at, warning });
     let running = PodTrust::With(first.trust.clone());
@@ -122,10 +122,10 @@ fn settle(mut found: Secrets, wish: Option<&str>) -> (Secrets, Vec<String>) {
         }
         if trusts.last() != Some(&next.trust) {
             trusts.push(next.trust);
-        } else if next.look > later(time, 2 * DAY) {
+        } else if next.next_check > later(time, 2 * DAY) {
             return (found, trusts);
         } else {
-            time = next.look;
+            time = next.next_check;
         }
     }
 }
@@ -182,7 +182,7 @@ fn names_that_few_clients_accept_are_signed_once() {
     let request = Request::new(&Names::new("db"), "2024", "cluster.local", &plan);
     let first = advance(&Secrets::default(), &request, &PodTrust::Nothing, None, now()).unwrap();
     let second = advance(&first.secrets, &request, &PodTrust::With(first.trust), None, now()).unwrap();
-    assert_eq!((second.look, second.secrets), (first.look, first.secrets));
+    assert_eq!((second.next_check, second.secrets), (first.next_check, first.secrets));
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn a_note_that_says_nothing_new_keeps_its_next_look() {
     let noted = |trust: &str, minutes: u64| CertificateState {
         request: "a".into(),
         trust: trust.into(),
-        look: later(now(), Duration::from_secs(60 * minutes)),
+        next_check: later(now(), Duration::from_secs(60 * minutes)),
         end: Expiry::first([].into_iter(), now()),
         stuck: vec![],
         problem: None,
@@ -216,7 +216,7 @@ fn a_note_is_read_as_it_was_written() {
     let noted = CertificateState {
         request: "a".into(),
         trust: "b".into(),
-        look: now(),
+        next_check: now(),
         end: Expiry {
             at: later(now(), 2 * DAY),
             warning: later(now(), DAY),
@@ -274,7 +274,7 @@ fn taken(mut found: Secrets, sources: &BTreeMap<Certificate, Source>, trust: &st
         if trusts.last() != Some(&next.trust) {
             trusts.push(next.trust);
         }
-        time = next.look;
+        time = next.next_check;
     }
     (found, trusts)
 }

@@ -126,7 +126,7 @@ impl Default for Metrics {
         let (certificates, ca_rotations) = certificates(&mut registry);
         registry.register(
             "unwatched_namespaces",
-            "Cache namespaces in which a watch keeps failing, so that changes are not seen; 1 for all namespaces together",
+            "Watched namespaces in which a watch keeps failing, so that changes are not seen; 1 for all namespaces together",
             unwatched.clone(),
         );
         let (backups, last_backups) = backups(&mut registry);

@@ -19,7 +19,9 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::as_operator;
 use crate::pki::settings::TlsPlan;
-use crate::pki::{CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, longest_pause, take};
+use crate::pki::{
+    CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, max_check_interval, take,
+};
 
 impl Target<'_> {
     /// Reads the TLS Secrets, issues or renews what is due, and returns the state to record on the StatefulSet.
@@ -78,7 +80,7 @@ impl Target<'_> {
             } else {
                 next.trust
             },
-            look: next.look.min(later(now, longest_pause(plan.life))),
+            next_check: next.next_check.min(later(now, max_check_interval(plan.life))),
             end: if awaited { Expiry::NONE } else { next.end },
             stuck: next.stuck,
             problem: next.problem,

@@ -12,7 +12,7 @@ use super::Target;
 use crate::cluster::plan::cleanup::CleanupPlan;
 use crate::k8s::decode;
 use crate::k8s::error::{ReconcileError, named};
-use crate::k8s::patch::{apply_status, exactly};
+use crate::k8s::patch::{apply_status, delete_preconditions};
 
 impl Target<'_> {
     /// Deletes the planned PVCs, unless they have changed since they were read, and removes the planned status entries.
@@ -23,9 +23,12 @@ impl Target<'_> {
         let pvcs = self.pvcs();
         for pvc in &plan.pvcs {
             let what = format!("delete volume claim {}", pvc.name);
-            pvcs.delete(&pvc.name, &exactly(&pvc.uid, pvc.resource_version.as_deref()))
-                .await
-                .map_err(ReconcileError::writing(what))?;
+            pvcs.delete(
+                &pvc.name,
+                &delete_preconditions(&pvc.uid, pvc.resource_version.as_deref()),
+            )
+            .await
+            .map_err(ReconcileError::writing(what))?;
             tracing::info!(
                 cluster = named(observed),
                 pvc = pvc.name,

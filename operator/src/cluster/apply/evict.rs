@@ -8,7 +8,7 @@ use kube::core::Status;
 use super::Target;
 use crate::cluster::observe::PodView;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::patch::exactly;
+use crate::k8s::patch::delete_preconditions;
 
 #[cfg(test)]
 mod tests;
@@ -35,7 +35,7 @@ impl Target<'_> {
     pub(crate) async fn evict(&self, pod: &PodView) -> Result<Eviction, ReconcileError> {
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), self.namespace);
         let parameters = EvictParams {
-            delete_options: Some(exactly(&pod.uid, None)),
+            delete_options: Some(delete_preconditions(&pod.uid, None)),
             ..EvictParams::default()
         };
         let error = match pods.evict(&pod.name, &parameters).await {

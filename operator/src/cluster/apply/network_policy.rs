@@ -9,7 +9,7 @@ use super::Target;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
-use crate::k8s::patch::exactly;
+use crate::k8s::patch::delete_preconditions;
 
 impl Target<'_> {
     /// Fails if a NetworkPolicy is wanted and the one with its name belongs to something else.
@@ -44,7 +44,7 @@ impl Target<'_> {
         }
         let uid = metadata.uid.as_deref().unwrap_or_default();
         let deleted = policies
-            .delete(&name, &exactly(uid, metadata.resource_version.as_deref()))
+            .delete(&name, &delete_preconditions(uid, metadata.resource_version.as_deref()))
             .await;
         deleted.map_err(ReconcileError::writing(format!("delete NetworkPolicy {name}")))?;
         Ok(None)

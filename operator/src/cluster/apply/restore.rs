@@ -34,14 +34,14 @@ use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
-use crate::k8s::patch::{create_job, exactly, merging};
+use crate::k8s::patch::{create_job, delete_preconditions, merging};
 use crate::runtime::context::Context;
 
 /// The time for a cluster to form once its snapshot is delivered. A very large snapshot takes longer, and the next Job
 /// then waits needlessly.
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
 /// The Job's annotation with a digest of its spec and of the pod plan. A change to either restarts the Job at once.
-const ORDER: &str = "etcd.etcd.io/order";
+const SPEC_DIGEST: &str = "etcd.etcd.io/order";
 
 /// Creates or replaces the restore Job of a cluster that awaits a snapshot, and deletes it once the cluster is formed.
 /// `version` is the cluster's initial etcd version. Returns a message if something blocks the restore.
@@ -111,7 +111,7 @@ async fn follow(
     wanted: &Job,
 ) -> Result<Option<String>, ReconcileError> {
     let namespace = observed.cluster.namespace().unwrap_or_default();
-    let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(ORDER).cloned();
+    let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(SPEC_DIGEST).cloned();
     let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
     if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.words, &observed.record) {
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
@@ -169,7 +169,7 @@ impl Stage {
 async fn delete(context: &Context, namespace: &str, job: &JobView) -> Result<(), ReconcileError> {
     let name = job.metadata.name.as_deref().unwrap_or_default();
     let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
-    let mut parameters = exactly(job.metadata.uid.as_deref().unwrap_or_default(), None);
+    let mut parameters = delete_preconditions(job.metadata.uid.as_deref().unwrap_or_default(), None);
     parameters.propagation_policy = Some(PropagationPolicy::Background);
     match jobs.delete(name, &parameters).await {
         Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
@@ -225,7 +225,7 @@ async fn wanted(
     let owner = cluster.controller_owner_ref(&()).unwrap_or_default();
     let mut job = setting.restore(owner, restore, &store, &step);
     let order = digest(&serde_json::to_vec(&(&job.spec, set.annotations().get(POD_PLAN))).unwrap_or_default());
-    job.metadata.annotations = Some([(ORDER.to_owned(), order)].into());
+    job.metadata.annotations = Some([(SPEC_DIGEST.to_owned(), order)].into());
     Ok(Ok(job))
 }
 

@@ -25,7 +25,7 @@ use crate::backup::access::Reachability;
 use crate::backup::job::JobSettings;
 use crate::backup::report::is_doubtful;
 use crate::backup::{active, cron_job, revive};
-use crate::cluster::desired::{ ExistingData, ResolvedSpec, UpgradeBackup};
+use crate::cluster::desired::{ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
@@ -62,7 +62,7 @@ pub(super) async fn ensure(
     let asked = asked_at(set).filter(|asked| is_recent(*asked, now));
     let state = match asked {
         Some(asked) if is_saved_since(published, asked) => BackupProgress::Complete,
-        Some(asked) => look(context, cluster, set, &schedule, asked).await?,
+        Some(asked) => check_or_start(context, cluster, set, &schedule, asked).await?,
         None => BackupProgress::Awaited("It is about to begin.".to_owned()),
     };
     let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(seconds(at.unwrap_or(now)));
@@ -120,7 +120,7 @@ impl BackupProgress {
 }
 
 /// Checks the backup that was requested at `asked`, and creates its Job if there is none.
-async fn look(
+async fn check_or_start(
     context: &Context,
     cluster: &EtcdCluster,
     set: &StatefulSet,

@@ -63,10 +63,10 @@ mod tests {
     use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
+    use crate::cluster::build;
     use crate::cluster::desired::tests::desired;
     use crate::cluster::observe::PvcView;
     use crate::cluster::plan::size::SizeStep;
-    use crate::cluster::{build, };
 
     fn cluster(size: &str) -> DesiredCluster {
         let mut spec = EtcdClusterSpec::of_size(3);

@@ -8,7 +8,7 @@
 //! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
 //! apply of the dependents, prioritize changed specs, and export metrics.
 
-use std::collections::{ HashMap};
+use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -59,7 +59,7 @@ pub(crate) struct ClusterEntry {
     /// The Unix time of the last successful backup.
     backed_up: Option<i64>,
     /// The Unix time at which the first certificate expires.
-    certificates_end: Option<i64>,
+    certificate_expiry: Option<i64>,
     /// The Unix time of the next step of a CA rotation.
     ca_rotation: Option<i64>,
     record: Option<Packed<ConfigMap>>,
@@ -191,7 +191,7 @@ impl ClusterSource for Cache {
                 *numbers.conditions.entry(*condition).or_default() += 1;
             }
             let named = |time: Option<i64>| time.map(|time| (name.clone(), time));
-            numbers.certificates.extend(named(entry.certificates_end));
+            numbers.certificates.extend(named(entry.certificate_expiry));
             numbers.ca_rotations.extend(named(entry.ca_rotation));
             numbers.backups.extend(named(entry.backed_up));
         }

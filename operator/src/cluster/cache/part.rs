@@ -16,7 +16,7 @@ use super::ClusterEntry;
 use super::packed::{Packed, trim};
 use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::observe::{PodView, PvcView};
-use crate::k8s::conditions::told;
+use crate::k8s::conditions::condition_keys;
 use crate::k8s::managed_fields;
 use crate::pki::CertificateState;
 
@@ -75,7 +75,7 @@ impl CachedKind for DynamicObject {
         });
         let status = object.as_ref().map(|object| &object.data["status"]);
         entry.changed = object.as_ref().is_some_and(has_new_spec);
-        entry.conditions = status.map(told).unwrap_or_default();
+        entry.conditions = status.map(condition_keys).unwrap_or_default();
         let taken = status.and_then(|status| status["lastBackup"]["takenAt"].as_str());
         let taken = taken.and_then(|time| time.parse::<Timestamp>().ok());
         entry.backed_up = taken.map(Timestamp::as_second);
@@ -99,7 +99,7 @@ impl CachedKind for StatefulSet {
         let noted = object.as_ref().and_then(CertificateState::on);
         let noted = noted.filter(|noted| !noted.awaits_certificates());
         entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
-        entry.certificates_end = noted.map(|noted| noted.end.at.as_second());
+        entry.certificate_expiry = noted.map(|noted| noted.end.at.as_second());
         replace(&mut entry.set, object.and_then(pack))
     }
 

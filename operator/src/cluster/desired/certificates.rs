@@ -9,7 +9,7 @@ use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::ownership::controller;
 use crate::k8s::template;
-use crate::pki::{CLOCKS, CertificateState, PodTrust, later, longest_pause};
+use crate::pki::{CertificateState, MAX_CLOCK_SKEW, PodTrust, later, max_check_interval};
 
 /// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
 ///
@@ -22,7 +22,8 @@ pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Tim
     // If the StatefulSet was restored or orphaned, the Secrets have lost their owner too.
     let owned = set.filter(|set| controller(&set.metadata).is_some());
     !owned.and_then(CertificateState::on).is_some_and(|state| {
-        let ahead = now < state.look && state.look <= later(now, longest_pause(tls.life) + CLOCKS);
+        let ahead =
+            now < state.next_check && state.next_check <= later(now, max_check_interval(tls.life) + MAX_CLOCK_SKEW);
         let complete = state.stuck.is_empty() && !state.awaits_certificates();
         ahead && complete && state.request == spec.certificate_request(tls)
     })
@@ -30,7 +31,7 @@ pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Tim
 
 /// The CAs that the running pods were started with.
 pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: MemberTransport) -> PodTrust {
-    if reached.knows_no_tls() {
+    if reached.is_plaintext() {
         return PodTrust::WithoutTls;
     }
     if observed.pods.iter().all(|pod| pod.terminating) {

@@ -78,11 +78,11 @@ impl ExistingData {
         }
         let mut wanted = cluster.spec.clone();
         if wanted.version.is_none() {
-            wanted.version = self.version.unnamed().map(|version| version.to_string());
+            wanted.version = self.version.default_version().map(|version| version.to_string());
         }
         let transport = wanted.tls.as_ref().map(Tls::transport);
         if transport.is_none_or(|transport| self.reached.comes_before(transport)) {
-            wanted.tls = self.reached.unnamed().map_err(Invalid::UnknownTransport)?;
+            wanted.tls = self.reached.default_tls().map_err(Invalid::UnknownTransport)?;
         }
         let mut spec = validate(cluster, &wanted)?;
         self.version.check_readable()?;
@@ -129,7 +129,7 @@ fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<He
 /// count.
 fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: ClusterIdentity<'_>) -> bool {
     let keeps = observed.cluster.spec.storage.ephemeral.is_none();
-    let used = |pvc: &PvcView| (pvc.used_by.is_some() || pvc.labelled && pvc.bound) && !pvc.is_going(cluster);
+    let used = |pvc: &PvcView| (pvc.used_by.is_some() || pvc.labelled && pvc.bound) && !pvc.will_be_deleted(cluster);
     let orphaned = |pod: &PodView| pod.orphaned && !pod.terminating;
     published.cluster_id.is_some() || keeps && observed.pvcs.iter().any(used) || observed.pods.iter().any(orphaned)
 }

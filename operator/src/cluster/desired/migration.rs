@@ -97,10 +97,10 @@ fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invali
         ),
     };
     if let Some(url) = unlike {
-        return Err(Invalid::Elsewhere(url.clone(), advice));
+        return Err(Invalid::MigrationTransport(url.clone(), advice));
     }
     match size {
-        0 => Err(Invalid::Counted),
+        0 => Err(Invalid::HibernationDuringMigration),
         _ => Ok(()),
     }
 }
@@ -119,6 +119,9 @@ mod tests {
         assert!(check(&plain, Transport::Plain, 3).is_ok() && check(&secure, Transport::Tls, 3).is_ok());
         assert!(check(&plain, Transport::Both, 3).is_err() && check(&secure, Transport::Both, 3).is_err());
         assert!(check(&plain, Transport::Tls, 3).is_err() && check(&secure, Transport::Plain, 3).is_err());
-        assert!(matches!(check(&plain, Transport::Plain, 0), Err(Invalid::Counted)));
+        assert!(matches!(
+            check(&plain, Transport::Plain, 0),
+            Err(Invalid::HibernationDuringMigration)
+        ));
     }
 }

@@ -76,7 +76,7 @@ impl MemberTransport {
     ///
     /// # Errors
     /// The transport is unknown.
-    pub(crate) fn unnamed(self) -> Result<Option<Tls>, UnknownTransport> {
+    pub(crate) fn default_tls(self) -> Result<Option<Tls>, UnknownTransport> {
         let from = match self {
             Self::NoData(from) | Self::ByPods(from) | Self::ByRecord(from) => from,
             Self::Unknown => return Err(UnknownTransport),
@@ -114,7 +114,7 @@ impl MemberTransport {
     }
 
     /// Whether there are members, and they use plain text only.
-    pub(crate) fn knows_no_tls(self) -> bool {
+    pub(crate) fn is_plaintext(self) -> bool {
         matches!(self, Self::ByPods(Transport::Plain) | Self::ByRecord(Transport::Plain))
     }
 }
@@ -175,7 +175,7 @@ pub(super) fn plan(
         wanted: input.spec.transport,
         annotation: set.annotations().get(PEER_LISTENER),
         members: &published.members,
-        asks_for_users: published.auth.as_ref().map(|auth| auth.enabled),
+        auth_enabled: published.auth.as_ref().map(|auth| auth.enabled),
     };
     let question = workload::question_for(set);
     let asked = question.is_some() && workload::question(set) == question.as_deref();
@@ -226,7 +226,7 @@ struct Switch<'a> {
     annotation: Option<&'a String>,
     members: &'a [MemberStatus],
     /// Whether etcd's authentication is enabled; `None` until an agent reports it.
-    asks_for_users: Option<bool>,
+    auth_enabled: Option<bool>,
 }
 
 impl Switch<'_> {
@@ -254,8 +254,8 @@ impl Switch<'_> {
         if self.annotation.is_none() && way == PeerListener::Plain {
             return None;
         }
-        if !self.wanted.has_tls() && self.asks_for_users != Some(false) {
-            let next = match (self.asks_for_users, self.input.spec.auth) {
+        if !self.wanted.has_tls() && self.auth_enabled != Some(false) {
+            let next = match (self.auth_enabled, self.input.spec.auth) {
                 (Some(_), None) => "set spec.auth to {enabled: false}, or turn it off with etcdctl",
                 _ => "an agent is to say that it is",
             };

@@ -11,18 +11,18 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::{ key};
+use muster_api::birth::key;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::version::{Version, VersionError};
-use muster_api::workload::{ replicas};
+use muster_api::workload::replicas;
 
 use super::downgrade::{MinorVersions, VersionPlan};
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::{may_be_member, reported_version};
 use crate::cluster::observe::stateful_set::{last_applied_template, revision, template_version};
-use crate::cluster::observe::{ObservedCluster, PodView, };
+use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::spec::{Invalid, ValidSpec};
-use crate::k8s::ownership::{self, };
+use crate::k8s::ownership;
 use crate::k8s::template::{self, image};
 
 #[cfg(test)]
@@ -110,7 +110,7 @@ impl DataVersion {
 
     /// The version for a spec that omits it; `None` for a new cluster. Neither an operator upgrade nor a recreated
     /// StatefulSet may change the running version.
-    pub(crate) fn unnamed(&self) -> Option<Version> {
+    pub(crate) fn default_version(&self) -> Option<Version> {
         self.template.as_ref().map(|(version, _)| *version).or(self.data)
     }
 
@@ -140,7 +140,7 @@ impl DataVersion {
         awaited_backup: Option<&str>,
     ) -> Result<(), Invalid> {
         if let Some(name) = &self.silent {
-            return Err(Invalid::Silent(name.clone()));
+            return Err(Invalid::UnknownVersion(name.clone()));
         }
         let same = |(version, image): &(Version, Option<String>)| {
             *version == wanted.version && image.as_ref().is_none_or(|image| *image == wanted.pods.image)
@@ -169,7 +169,7 @@ impl DataVersion {
             return Err(Invalid::OldLogs(wanted.version, self.old_logs.join(", ")));
         }
         match awaited_backup.filter(|_| self.is_minor_upgrade(wanted.version)) {
-            Some(until) => Err(Invalid::Unsaved(wanted.version, until.to_owned())),
+            Some(until) => Err(Invalid::AwaitsBackup(wanted.version, until.to_owned())),
             None => Ok(()),
         }
     }
@@ -205,7 +205,7 @@ impl DataVersion {
             Invalid::OldLogs(_, pods) => format!(
                 "the agents of {pods} have renewed the logs of etcd 3.5, which it cannot read; that takes minutes while all members run"
             ),
-            Invalid::Unsaved(_, until) => until.clone(),
+            Invalid::AwaitsBackup(_, until) => until.clone(),
             _ => self.minors.awaited(refused, version, refusal)?,
         };
         Some(VersionStep {
@@ -221,7 +221,7 @@ impl DataVersion {
     pub(crate) fn to_record(&self, wanted: Version) -> Option<Version> {
         let first = self.recorded.is_none() || (self.template.is_none() && self.data.is_none());
         let lowest = self.runs.map(|(lowest, _)| lowest);
-        let note = lowest.or_else(|| first.then(|| self.unnamed().unwrap_or(wanted)));
+        let note = lowest.or_else(|| first.then(|| self.default_version().unwrap_or(wanted)));
         note.filter(|note| self.recorded.as_ref() != Some(&note.to_string()))
     }
 }

@@ -46,7 +46,7 @@ pub(super) async fn read(client: &Client, namespace: &str, sight: &ObstacleInput
     let found = join_all((0..wanted).map(|seat| async move {
         match pod(seat) {
             Some(pod) => sight.of_pod(events, seat, pod).await,
-            None => event::not_created(refusals, &sight.names.pod(seat), sight.whole_until(), sight.now),
+            None => event::not_created(refusals, &sight.names.pod(seat), sight.last_ready_at(), sight.now),
         }
     }));
     let found = (0..wanted).zip(found.await);
@@ -72,7 +72,7 @@ impl ObstacleInput<'_> {
     }
 
     /// When the cluster was last ready, according to its `Ready` condition.
-    fn whole_until(&self) -> Option<Timestamp> {
+    fn last_ready_at(&self) -> Option<Timestamp> {
         let ready = previous(self.cluster, READY)?;
         Some(match ready.status.as_str() {
             "True" => self.now,

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::api::{ListParams, PartialObjectMeta};
-use kube::{Api, Client, Resource, };
+use kube::{Api, Client, Resource};
 use muster_api::bounds::MAX_SIZE;
 use muster_api::id::HexId;
 use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, Names};
@@ -72,7 +72,7 @@ impl PvcView {
     /// Whether the PVC is being deleted, or will be garbage-collected because its owner is an earlier EtcdCluster or
     /// StatefulSet with the cluster's name. Assumes that no StatefulSet exists now. Any other owner may exist
     /// indefinitely, and the PVC with it.
-    pub(crate) fn is_going(&self, cluster: ClusterIdentity<'_>) -> bool {
+    pub(crate) fn will_be_deleted(&self, cluster: ClusterIdentity<'_>) -> bool {
         let set = |owner: &OwnerReference| ownership::is_stateful_set(owner, cluster.name);
         let gone = |owner: &OwnerReference| cluster.succeeds(owner) || set(owner);
         self.deleted || self.owners.iter().any(gone)
@@ -226,10 +226,10 @@ mod tests {
             ("backup.example.com/v1", "Backup", "db", "1", false),
         ] {
             let pvc = owned_by(version, kind, name, uid);
-            assert_eq!(pvc.is_going(db), goes, "{version} {kind} {name} {uid}");
+            assert_eq!(pvc.will_be_deleted(db), goes, "{version} {kind} {name} {uid}");
         }
         let deleted = json!({ "name": "data-db-0", "uid": "c", "deletionTimestamp": "2026-01-01T00:00:00Z" });
-        assert!(view(deleted).unwrap().is_going(db));
+        assert!(view(deleted).unwrap().will_be_deleted(db));
     }
 
     #[test]

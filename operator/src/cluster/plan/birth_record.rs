@@ -39,7 +39,7 @@ pub(crate) struct RecordInput<'a> {
     /// The cluster's ID, if agents have published one.
     pub(crate) cluster_id: Option<HexId>,
     /// Whether the published members include old members of a migration.
-    pub(crate) elsewhere: bool,
+    pub(crate) old_members: bool,
     /// Whether pods or PVCs with the cluster's names exist.
     pub(crate) older_data: bool,
 }
@@ -47,7 +47,7 @@ pub(crate) struct RecordInput<'a> {
 impl<'a> RecordInput<'a> {
     pub(crate) fn new(observed: &'a ObservedCluster, published: &EtcdClusterStatus, cluster: &DesiredCluster) -> Self {
         Self {
-            elsewhere: origin::elsewhere(cluster, published) > 0,
+            old_members: origin::old_members(cluster, published) > 0,
             record: observed.record.as_ref(),
             set_exists: observed.set.is_some(),
             cluster_id: published.cluster_id,
@@ -79,7 +79,7 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
             Some(id) => create(BirthRecord {
                 namespace: cluster.spec.namespace.clone(),
                 transport: cluster.switch.pods,
-                joins: if input.elsewhere {
+                joins: if input.old_members {
                     origin::endpoints(cluster)
                 } else {
                     vec![]
@@ -112,10 +112,10 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
         .as_ref()
         .and_then(|data| data.get(key::OWNER))
         .map_or("", String::as_str);
-    let ends_with_owner = record.owner_references().iter().any(|found| found.uid == owner);
+    let deletes_data_with_cluster = record.owner_references().iter().any(|found| found.uid == owner);
     let has_label = record.labels().contains_key(CLUSTER_LABEL);
     Ok(
-        if has_label && recorded == owner && ends_with_owner == cluster.spec.ends_with_owner() {
+        if has_label && recorded == owner && deletes_data_with_cluster == cluster.spec.deletes_data_with_cluster() {
             RecordStep::Keep
         } else {
             RecordStep::Claim
@@ -157,7 +157,7 @@ mod tests {
         record: None,
         set_exists: false,
         cluster_id: None,
-        elsewhere: false,
+        old_members: false,
         older_data: false,
     };
 

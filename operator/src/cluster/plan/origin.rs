@@ -122,7 +122,7 @@ pub(crate) fn settled(
 }
 
 /// The number of published members that belong to no seat; 0 unless a migration is in progress.
-pub(crate) fn elsewhere(cluster: &DesiredCluster, published: &EtcdClusterStatus) -> usize {
+pub(crate) fn old_members(cluster: &DesiredCluster, published: &EtcdClusterStatus) -> usize {
     if cluster.migrating {
         without_seat(&cluster.spec.names, published)
     } else {

@@ -74,7 +74,7 @@ fn of_set(
     former: Option<&ControllerRevision>,
     desired: &DesiredCluster,
     plan: &SizePlan,
-    lacks_agents: bool,
+    needs_newer_agents: bool,
 ) -> Option<Template> {
     let annotation = |key: &str| live.annotations().get(key).cloned();
     // A plain manifest has no fingerprint, so it matches no spec.
@@ -84,7 +84,7 @@ fn of_set(
     let same_plan = desired.has_pod_plan(&fingerprint);
     // A switch to or from TLS needs agents that support it.
     let switches = desired.switch.waits.is_some() && desired.switch.pods.has_tls();
-    let newest = desired.spec.agent_update == AgentUpdate::Rolling || switches || lacks_agents;
+    let newest = desired.spec.agent_update == AgentUpdate::Rolling || switches || needs_newer_agents;
     let renewed = newest && !runs_agent(live, &desired.agent_image);
     let version = if same_plan {
         desired.spec.version.to_string()

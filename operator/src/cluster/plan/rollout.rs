@@ -52,9 +52,9 @@ pub(crate) struct RolloutInput<'a> {
     /// The name of the leader's pod.
     pub(crate) leader: Option<&'a str>,
     /// The number of old members of a migration.
-    pub(crate) elsewhere: usize,
+    pub(crate) old_members: usize,
     /// The lowest number of live old members that a ready seat reports.
-    pub(crate) elsewhere_live: usize,
+    pub(crate) old_members_live: usize,
     /// The pods whose eviction may lose data.
     pub(crate) data: DataInPods,
     /// Whether a new pod could not start, because it needs a certificate that cannot be issued now.
@@ -156,7 +156,7 @@ pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
         evict: input.next().filter(|_| may_evict).cloned(),
         hold: input
             .hold()
-            .filter(|_| may_evict && input.whole() && !input.outdated().is_empty()),
+            .filter(|_| may_evict && input.all_healthy() && !input.outdated().is_empty()),
     }
 }
 
@@ -192,8 +192,8 @@ impl<'a> RolloutInput<'a> {
             wanted: size.size,
             members: &published.members,
             leader: published.leader.as_deref(),
-            elsewhere: origin::elsewhere(cluster, published),
-            elsewhere_live: {
+            old_members: origin::old_members(cluster, published),
+            old_members_live: {
                 let counts = reported()
                     .filter(|(seat, _)| ready(*seat))
                     .map(|(_, it)| it.old_members_live);
@@ -234,7 +234,11 @@ impl<'a> RolloutInput<'a> {
         if outdated.iter().any(|pod| !pod.ready) {
             return self.next_broken(&outdated);
         }
-        if !self.whole() || self.hold().is_some() || self.unreadable || self.wanted_pods().any(|pod| pod.terminating) {
+        if !self.all_healthy()
+            || self.hold().is_some()
+            || self.unreadable
+            || self.wanted_pods().any(|pod| pod.terminating)
+        {
             return None;
         }
         let led = |pod: &&&PodView| Some(pod.name.as_str()) == self.leader;
@@ -249,15 +253,15 @@ impl<'a> RolloutInput<'a> {
     /// Why no ready pod may be evicted, even if all are ready. With PVCs, a cluster of one or two members is only
     /// unavailable during the restart, and loses nothing.
     fn hold(&self) -> Option<RolloutHold> {
-        let tolerates_one = self.wanted as usize + self.elsewhere >= 3;
-        if self.elsewhere_live < self.elsewhere {
-            Some(RolloutHold::OldMembersDown(self.elsewhere - self.elsewhere_live))
+        let tolerates_one = self.wanted as usize + self.old_members >= 3;
+        if self.old_members_live < self.old_members {
+            Some(RolloutHold::OldMembersDown(self.old_members - self.old_members_live))
         } else if tolerates_one {
             None
         } else if self.data != DataInPods::None {
             Some(RolloutHold::Ephemeral)
         } else {
-            (self.elsewhere > 0).then_some(RolloutHold::TooFewVoters)
+            (self.old_members > 0).then_some(RolloutHold::TooFewVoters)
         }
     }
 
@@ -295,7 +299,7 @@ impl<'a> RolloutInput<'a> {
     }
 
     /// Whether all wanted seats are ready voters, and no member is joining or leaving.
-    fn whole(&self) -> bool {
+    fn all_healthy(&self) -> bool {
         let ready: BTreeSet<u32> = self.pods.iter().filter(|pod| pod.ready).map(|pod| pod.seat).collect();
         let voters = self
             .members
@@ -304,6 +308,6 @@ impl<'a> RolloutInput<'a> {
             .count();
         ready == (0..self.wanted).collect()
             && voters == self.members.len()
-            && voters == self.wanted as usize + self.elsewhere
+            && voters == self.wanted as usize + self.old_members
     }
 }

@@ -146,7 +146,7 @@ fn adopted(input: &SizeInput, set: SetState) -> Option<u32> {
     let scaled = set.replicas != applied.replicas;
     let resized = input.size != applied.size && !input.adopted;
     // The old members of a migration need the seats for their quorum.
-    let ends_all = input.moving && set.replicas == 0;
+    let ends_all = input.migrating && set.replicas == 0;
     (scaled && !resized && !ends_all && set.replicas <= MAX_SIZE as u32).then_some(set.replicas)
 }
 
@@ -198,7 +198,7 @@ impl Sizing<'_> {
         let replicas = self.set.replicas;
         let seats = &self.input.seats;
         // No pod can replace an old member of a migration.
-        if self.input.moving {
+        if self.input.migrating {
             return None;
         }
         // A partitioned member may have a stale member list, so one ready seat with a quorum overrules it.

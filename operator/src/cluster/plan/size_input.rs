@@ -26,7 +26,7 @@ pub(crate) struct SizeInput {
     pub(crate) reverts: bool,
     pub(crate) set: Option<SetState>,
     /// Whether a migration is in progress.
-    pub(crate) moving: bool,
+    pub(crate) migrating: bool,
     /// Whether the etcd cluster may exist already.
     pub(crate) formed: bool,
     /// The seats of the published members.
@@ -96,7 +96,7 @@ pub(crate) fn size_input(
             .is_some(),
         reverts: cluster.spec.scale_policy == StatefulSetScalePolicy::Revert,
         set,
-        moving: cluster.migrating,
+        migrating: cluster.migrating,
         formed: may_be_formed(observed.record.as_ref(), published.cluster_id),
         members: member_seats(names, &published.members),
         voters: voter_seats(names, &published.members),

@@ -26,7 +26,7 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(
             Err(Blocked::Unfit { name, problem })
         });
     }
-    match observed.pvcs.iter().find(|pvc| pvc.is_going(cluster.identity())) {
+    match observed.pvcs.iter().find(|pvc| pvc.will_be_deleted(cluster.identity())) {
         Some(pvc) => Err(Blocked::Predecessor {
             kind: "PersistentVolumeClaim",
             name: pvc.name.clone(),

@@ -40,7 +40,7 @@ pub(crate) enum Invalid {
     OldLogs(Version, String),
     /// A minor upgrade waits for its backup. Holds the target version and the condition that it waits for.
     #[error("the change to etcd {0} begins when {1}")]
-    Unsaved(Version, String),
+    AwaitsBackup(Version, String),
     /// The version in the birth record cannot be parsed, and there is no StatefulSet to take it from.
     #[error(
         "the key version of ConfigMap {name} is {text:?}, which is no version: correct it to the etcd version that wrote the cluster's data"
@@ -54,7 +54,7 @@ pub(crate) enum Invalid {
     #[error(
         "nothing says which etcd version the image of StatefulSet {0} holds, and it is not taken over without: kubectl annotate statefulset {0} {VERSION}=VERSION"
     )]
-    Silent(String),
+    UnknownVersion(String),
     /// An entry of `spec.etcdOptions` is invalid.
     #[error(transparent)]
     Option(#[from] OptionError),
@@ -87,12 +87,12 @@ pub(crate) enum Invalid {
     Source(String, String),
     /// The transport does not match an endpoint of the cluster to migrate from. Holds the endpoint, and the remedy.
     #[error("spec.tls does not fit {0} in spec.bootstrap.join.endpoints: {1}")]
-    Elsewhere(String, &'static str),
+    MigrationTransport(String, &'static str),
     /// Size 0 during a migration would cost the old members their quorum.
     #[error(
         "size 0 would end all seats at once, and the members at spec.bootstrap.join.endpoints count on them for their quorum: scale to 1, or set spec.bootstrap.join.retire first"
     )]
-    Counted,
+    HibernationDuringMigration,
     /// The quota is lowered during a migration. A seat that exceeds it would stop all writes in the old cluster.
     #[error(
         "spec.etcdOptions lowers --quota-backend-bytes during a migration, which could make the old cluster refuse all writes: keep the value until the old members have left"

@@ -2,7 +2,6 @@
 //!
 //! The API server checks most of this too. These checks also cover objects that were stored under an older CRD.
 
-
 use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::{Resource, ResourceExt};
@@ -12,17 +11,17 @@ use muster_api::cluster::{
 };
 use muster_api::defragmentation::Defragmentation;
 use muster_api::migration::Migration;
-use muster_api::names::{MAX_NAME_LENGTH, Names, };
+use muster_api::names::{MAX_NAME_LENGTH, Names};
 use muster_api::network::Network;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate};
 use muster_api::tls::Tls;
 use muster_api::transport::Transport;
 use muster_api::version::{self, Version, VersionError};
-use muster_api::{ options, quantity};
+use muster_api::{options, quantity};
 use serde::Serialize;
 
-use crate::k8s::ownership::{ClusterIdentity, };
+use crate::k8s::ownership::ClusterIdentity;
 use crate::k8s::template_digest::digest;
 use crate::pki::settings::TlsPlan;
 
@@ -215,7 +214,12 @@ fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
 impl ValidSpec {
     /// The digest of everything that determines the certificates and the owner of their Secrets.
     pub(crate) fn certificate_request(&self, tls: &TlsPlan) -> String {
-        digest(&(tls, &self.pods.domain, &self.namespace, self.ends_with_owner()))
+        digest(&(
+            tls,
+            &self.pods.domain,
+            &self.namespace,
+            self.deletes_data_with_cluster(),
+        ))
     }
 
     /// Whether the agents have yet to enable or disable etcd's authentication as the spec asks.
@@ -225,13 +229,13 @@ impl ValidSpec {
     }
 
     /// Whether the data is deleted with the EtcdCluster.
-    pub(crate) fn ends_with_owner(&self) -> bool {
+    pub(crate) fn deletes_data_with_cluster(&self) -> bool {
         self.pvc.is_none() || self.when_deleted == Retention::Delete
     }
 
     /// The owner of objects that live as long as the data; `None` if the data outlives the EtcdCluster.
     pub(crate) fn data_owner(&self) -> Option<&OwnerReference> {
-        self.owner.as_ref().filter(|_| self.ends_with_owner())
+        self.owner.as_ref().filter(|_| self.deletes_data_with_cluster())
     }
 
     /// The EtcdCluster's UID; empty where there is none.

@@ -1,5 +1,7 @@
 //! Tests of which specs are accepted and which are rejected.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
 use muster_api::auth::Auth;
 use muster_api::defragmentation::DefragmentationMode;
@@ -31,7 +33,7 @@ fn a_spec_that_names_only_a_size_is_complete() {
             class: None
         })
     );
-    assert!(!valid.spec.ends_with_owner());
+    assert!(!valid.spec.deletes_data_with_cluster());
 }
 
 #[test]
@@ -103,7 +105,7 @@ fn what_can_never_work_is_refused() {
 fn ephemeral_storage_has_no_claim_and_ends_with_the_cluster() {
     let valid = check(|spec| spec.storage.ephemeral = Some(Ephemeral::default())).unwrap();
     assert_eq!(valid.spec.pvc, None);
-    assert!(valid.spec.ends_with_owner());
+    assert!(valid.spec.deletes_data_with_cluster());
     let both = check(|spec| {
         spec.storage.ephemeral = Some(Ephemeral::default());
         spec.storage.size = Some("1Gi".into());

@@ -203,7 +203,7 @@ impl<'a> HealthInput<'a> {
     /// counts as seeing a quorum only while its pod is ready: otherwise its entry may be from the previous pod.
     fn quorum(&self) -> Quorum {
         let views: Vec<Quorum> = self
-            .alive()
+            .current_seats()
             .filter(|seat| seat.quorum == Quorum::Lost || self.is_ready(seat))
             .map(|seat| seat.quorum)
             .collect();
@@ -219,7 +219,7 @@ impl<'a> HealthInput<'a> {
     }
 
     /// The entries of seats that have a pod and are within the planned replicas. The other entries are stale.
-    fn alive(&self) -> impl Iterator<Item = &SeatStatus> {
+    fn current_seats(&self) -> impl Iterator<Item = &SeatStatus> {
         self.status.seats.iter().filter(|seat| {
             let stays = |pod: &PodView| pod.name == seat.name && pod.seat < self.plan.replicas;
             self.pods.iter().any(stays)
@@ -233,9 +233,9 @@ impl<'a> HealthInput<'a> {
             self.plan.step,
             SizeStep::Keep | SizeStep::AwaitReady | SizeStep::AwaitMembers
         );
-        let seat = self.alive().find(|seat| seat.phase == SeatPhase::Lost)?;
+        let seat = self.current_seats().find(|seat| seat.phase == SeatPhase::Lost)?;
         // The message omits the seat's name, so that it is the same whichever seat reports it.
-        let nobody_runs = self.alive().all(|seat| seat.quorum == Quorum::Unknown);
+        let nobody_runs = self.current_seats().all(|seat| seat.quorum == Quorum::Unknown);
         (settled && nobody_runs).then(|| format!("A person has to decide: {}", seat.why))
     }
 
@@ -373,7 +373,7 @@ impl<'a> HealthInput<'a> {
             });
         }
         let extra = self.status.members.len().saturating_sub(self.plan.size as usize);
-        let extra = extra.saturating_sub(origin::elsewhere(self.cluster, self.status));
+        let extra = extra.saturating_sub(origin::old_members(self.cluster, self.status));
         if extra > 0 {
             let message = format!(
                 "The member list still has {extra} more than the {} that are wanted.",

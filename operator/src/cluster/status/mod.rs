@@ -14,7 +14,7 @@ use muster_api::workload::replicas;
 use self::health::HealthInput;
 pub(crate) use self::report::{report, report_released, report_unreadable, report_unreleased};
 use crate::cluster::apply::Applied;
-use crate::cluster::desired::{DesiredCluster, existing, };
+use crate::cluster::desired::{DesiredCluster, existing};
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::origin::endpoints;
 use crate::cluster::spec::Invalid;

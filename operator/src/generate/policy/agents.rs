@@ -10,8 +10,8 @@ use muster_api::names::CLUSTER_LABEL;
 
 use super::{list, policy, validation, writes};
 use crate::cli::AGENT_IMAGE;
+use crate::cluster::build;
 use crate::cluster::desired::DesiredCluster;
-use crate::cluster::{build, };
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 /// The name of the cluster whose Role is the model. Each name in its rules begins with it.

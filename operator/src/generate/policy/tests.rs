@@ -12,11 +12,11 @@ use serde_json::{Value, json};
 
 use super::pods::{APP_ARMOR, of_pods};
 use super::*;
+use crate::cluster::build;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
-use crate::cluster::{build, };
 
 /// The sentences with which a policy refuses a request.
 fn refused(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value, request: AdmissionRequest) -> Vec<String> {

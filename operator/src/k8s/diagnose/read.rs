@@ -16,7 +16,7 @@ use crate::k8s::error::{error_message, named};
 pub(crate) const SET_UP: SignedDuration = SignedDuration::from_secs(4);
 
 /// The timeout for listing Events. Without them, a message only has less detail.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(3);
+pub(crate) const EVENTS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The maximum number of Events read per object. Anyone who can create Events can add any number.
 pub(crate) const MOST: u32 = 100;
@@ -95,7 +95,7 @@ impl Events {
         let of_object = ListParams::default()
             .fields(&format!("involvedObject.uid={uid}"))
             .limit(MOST);
-        let problem = match tokio::time::timeout(PATIENCE, self.api.list(&of_object)).await {
+        let problem = match tokio::time::timeout(EVENTS_TIMEOUT, self.api.list(&of_object)).await {
             Ok(Ok(events)) => return events.items,
             Ok(Err(error)) => error_message(&error),
             Err(_) => "no answer in time".to_owned(),

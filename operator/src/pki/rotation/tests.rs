@@ -1,9 +1,9 @@
 //! Tests of CA rotation in a simulated cluster: golden scenarios, property tests and single cases.
 
 use proptest::prelude::*;
+use world::{AUTHORITY, Event, LEAF, World};
 
 use super::*;
-use world::{AUTHORITY, Event, LEAF, World};
 
 mod stories;
 mod world;
@@ -75,7 +75,7 @@ fn settle(world: &mut World) -> Vec<Change> {
         if world.seen.next.is_none() && world.seen.trusted.len() == 1 {
             return changes;
         }
-        world.pass(step.look);
+        world.pass(step.next_check);
     }
     panic!("it does not end: {world:?}");
 }
@@ -108,7 +108,7 @@ fn what_a_clock_has_made_that_was_ahead_delays_nothing() {
                 break;
             }
             (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
-            world.pass(step.look);
+            world.pass(step.next_check);
         }
         world.happen(Event::Ahead(0));
         assert_eq!(settle(&mut world), left);

@@ -3,7 +3,7 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSetStatus};
 use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
 use kube::ResourceExt;
-use muster_api::auth::AuthStatus;
+use muster_api::auth::{AuthStatus, AuthWish};
 use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::id::HexId;
 use muster_api::names::Names;
@@ -319,7 +319,7 @@ fn without_a_template_the_record_says_how_members_are_reached_and_then_their_url
         assert_eq!(by(None, &published.members), MemberTransport::ByRecord(kind));
     }
     assert_eq!(by(None, &[]), MemberTransport::Unknown);
-    assert_eq!(MemberTransport::Unknown.unnamed(), Err(UnknownTransport));
+    assert_eq!(MemberTransport::Unknown.default_tls(), Err(UnknownTransport));
     assert_eq!(
         MemberTransport::of(None, None, None, &[], true, false),
         MemberTransport::default(),
@@ -330,7 +330,7 @@ fn without_a_template_the_record_says_how_members_are_reached_and_then_their_url
 #[test]
 fn a_cluster_that_is_about_to_be_founded_keeps_the_kind_of_its_pods() {
     let (observed, _) = World::at_rest(Transport::Plain).observed();
-    let reached = |set| MemberTransport::of(set, None, None, &[], false, true).unnamed();
+    let reached = |set| MemberTransport::of(set, None, None, &[], false, true).default_tls();
     assert_eq!(reached(observed.set.as_ref()), Ok(None));
     assert_eq!(reached(None), Ok(Some(Tls::default())));
 }

@@ -8,10 +8,10 @@ use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::id::HexId;
 
 use super::*;
+use crate::cluster::build;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::PodView;
 use crate::cluster::plan::size::SizeStep;
-use crate::cluster::{build, };
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 

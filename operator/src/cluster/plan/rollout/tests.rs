@@ -49,11 +49,11 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         wanted: 3,
         members,
         leader: Some("db-2"),
-        elsewhere: 0,
+        old_members: 0,
         data: DataInPods::None,
         without_certificates: false,
         unreadable: false,
-        elsewhere_live: 0,
+        old_members_live: 0,
     }
 }
 
@@ -405,10 +405,10 @@ fn a_pod_with_ephemeral_data_is_evicted_only_if_the_others_are_a_quorum() {
 #[test]
 fn during_a_migration_no_pod_is_evicted_while_an_old_member_is_down() {
     let (pods, members) = (pods(&["old"; 3]), voters(6));
-    let with_live = |elsewhere_live| {
+    let with_live = |old_members_live| {
         next(&RolloutInput {
-            elsewhere: 3,
-            elsewhere_live,
+            old_members: 3,
+            old_members_live,
             ..rollout(&pods, &members)
         })
     };

@@ -23,7 +23,7 @@ fn at_rest(n: u32) -> SizeInput {
             applied: Some(AppliedSize { replicas: n, size: n }),
             shrink: None,
         }),
-        moving: false,
+        migrating: false,
         formed: true,
         members: (0..n).collect(),
         voters: (0..n).collect(),
@@ -253,7 +253,7 @@ fn a_stateful_set_that_was_scaled_directly_sets_the_size() {
 #[test]
 fn seats_on_which_members_elsewhere_count_come_back() {
     let mut input = SizeInput {
-        moving: true,
+        migrating: true,
         ..at_rest(3)
     };
     set(&mut input).replicas = 0;

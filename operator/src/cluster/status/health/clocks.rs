@@ -5,7 +5,7 @@ use super::HealthInput;
 impl HealthInput<'_> {
     /// The message that lists the seats with clock skew and says what to do.
     pub(super) fn wrong_clocks(&self) -> Option<String> {
-        let wrong = self.alive().filter_map(|seat| {
+        let wrong = self.current_seats().filter_map(|seat| {
             let ahead = seat.clock_ahead_seconds?;
             let side = if ahead > 0 { "ahead of" } else { "behind" };
             let minutes = ahead.unsigned_abs().div_ceil(60);

@@ -8,7 +8,7 @@ use super::trouble::Trouble;
 impl HealthInput<'_> {
     /// Whether a ready member reports this alarm.
     pub(super) fn is_raised(&self, alarm: &str) -> bool {
-        let mut seats = self.alive().filter(|seat| self.is_ready(seat));
+        let mut seats = self.current_seats().filter(|seat| self.is_ready(seat));
         seats.any(|seat| seat.alarms.iter().any(|raised| raised == alarm))
     }
 
@@ -44,7 +44,7 @@ impl HealthInput<'_> {
     /// The message about members whose agents have found that their data differs from the majority's.
     fn difference(&self) -> Option<String> {
         let members = self
-            .alive()
+            .current_seats()
             .filter_map(|seat| Some((seat.name.as_str(), seat.differs_at?)));
         let (names, revisions): (Vec<&str>, Vec<i64>) = members.unzip();
         let revision = revisions.into_iter().max()?;
@@ -66,7 +66,7 @@ impl HealthInput<'_> {
 
     /// The message about databases that are near their space quota.
     pub(super) fn nearly_full(&self) -> Option<String> {
-        let full = self.alive().filter(|seat| seat.database_is_nearly_full);
+        let full = self.current_seats().filter(|seat| seat.database_is_nearly_full);
         let names: Vec<&str> = full.map(|seat| seat.name.as_str()).collect();
         (!names.is_empty()).then(|| {
             format!(

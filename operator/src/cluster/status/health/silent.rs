@@ -7,7 +7,7 @@ use super::HealthInput;
 impl HealthInput<'_> {
     /// The message that lists the seats with stale entries, and since when they are stale.
     pub(super) fn silent_seats(&self) -> Option<String> {
-        let silent = self.alive().filter_map(|seat| self.silence(seat));
+        let silent = self.current_seats().filter_map(|seat| self.silence(seat));
         let silent: Vec<String> = silent.collect();
         (!silent.is_empty()).then(|| format!("{}. status.seats has the news from before.", silent.join(". ")))
     }

@@ -481,9 +481,9 @@ fn members_that_share_a_node_are_warned_about_and_nothing_else() {
     );
     let health = on(&["a", "a", "a"]).assess();
     assert_eq!((health.phase.name(), health.holds(DEGRADED)), ("Ready", Some(false)));
-    let mut moving = on(&["a", "a"]);
-    moving.pods[1].terminating = true;
-    assert_eq!(told(&moving), None);
+    let mut migrating = on(&["a", "a"]);
+    migrating.pods[1].terminating = true;
+    assert_eq!(told(&migrating), None);
 }
 
 #[test]

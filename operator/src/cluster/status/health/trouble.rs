@@ -177,7 +177,9 @@ impl HealthInput<'_> {
     fn without_start(&self) -> Option<&SeatStatus> {
         let unready: Vec<String> = self.unready().iter().map(|seat| self.names().pod(*seat)).collect();
         let fails = |seat: &&SeatStatus| seat.reason == Reason::EtcdDoesNotStart.name();
-        self.alive().filter(fails).find(|seat| unready.contains(&seat.name))
+        self.current_seats()
+            .filter(fails)
+            .find(|seat| unready.contains(&seat.name))
     }
 
     /// The wanted seats that are unready and have an obstacle.
@@ -213,7 +215,7 @@ impl HealthInput<'_> {
     /// The message about a lost quorum: the seats that report it, the state of the others, and the command to run next.
     pub(super) fn lost_quorum(&self) -> String {
         let (lost, others): (Vec<&SeatStatus>, Vec<&SeatStatus>) =
-            self.alive().partition(|seat| seat.quorum == Quorum::Lost);
+            self.current_seats().partition(|seat| seat.quorum == Quorum::Lost);
         let names: Vec<&str> = lost.iter().map(|seat| seat.name.as_str()).collect();
         let voters = lost.iter().map(|seat| seat.voters).max().unwrap_or(0);
         // Prefer a remaining voter, whose message has the command that fits its state.

@@ -46,7 +46,7 @@ fn events(line: &str) -> Option<Vec<Event>> {
 struct Telling {
     world: World,
     /// The time of the operator's next check.
-    look: Timestamp,
+    next_check: Timestamp,
     /// The certificates that are stuck.
     stuck: Vec<Certificate>,
     /// The pods' state as it was last printed.
@@ -58,13 +58,13 @@ impl Telling {
     fn new() -> Self {
         let world = World::new(PODS);
         let mut telling = Self {
-            look: world.now,
+            next_check: world.now,
             stuck: Vec::new(),
             pods: String::new(),
             text: String::new(),
             world,
         };
-        telling.look();
+        telling.reconcile();
         telling.pods = telling.pods();
         telling
     }
@@ -74,16 +74,16 @@ impl Telling {
         let minutes = line.strip_prefix("after ").and_then(|line| line.strip_suffix(" min"));
         if let Some(minutes) = minutes {
             let end = later(self.world.now, Duration::from_secs(60 * minutes.parse::<u64>().ok()?));
-            while self.look < end {
-                self.world.pass(self.look);
-                self.look();
+            while self.next_check < end {
+                self.world.pass(self.next_check);
+                self.reconcile();
             }
             self.world.pass(end);
-            self.look();
+            self.reconcile();
         } else {
             for event in events(line)? {
                 self.world.happen(event);
-                self.look();
+                self.reconcile();
             }
         }
         let pods = self.pods();
@@ -91,7 +91,7 @@ impl Telling {
             self.text.push_str(&pods);
             self.pods = pods;
         }
-        self.line(&format!("{}, until {}", self.pause(), clock(self.look)));
+        self.line(&format!("{}, until {}", self.pause(), clock(self.next_check)));
         Some(())
     }
 
@@ -115,7 +115,7 @@ impl Telling {
     }
 
     /// Applies and prints steps until nothing more is due.
-    fn look(&mut self) {
+    fn reconcile(&mut self) {
         loop {
             let step = self.world.step();
             let at = clock(self.world.now);
@@ -131,8 +131,8 @@ impl Telling {
             if !step.issue.is_empty() {
                 self.line(&format!("{at} authority {signer} signs {}", names(&step.issue)));
             } else if step.change == Change::Keep {
-                assert!(step.look > self.world.now, "it would look all the time");
-                (self.look, self.stuck) = (step.look, step.stuck);
+                assert!(step.next_check > self.world.now, "it would look all the time");
+                (self.next_check, self.stuck) = (step.next_check, step.stuck);
                 break;
             }
         }
