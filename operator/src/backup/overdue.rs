@@ -92,12 +92,12 @@ fn longest_pause(schedule: &str, since: Timestamp) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, Time};
+    use muster_api::Reason;
     use muster_api::backup::schedule::EtcdBackupScheduleStatus;
 
     use super::*;
     use crate::backup::tests::schedule;
     use crate::k8s::diagnose::Obstacle;
-    use muster_api::Reason;
 
     fn time(text: &str) -> Timestamp {
         text.parse().unwrap()

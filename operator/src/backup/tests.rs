@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 use super::access::Access;
 use super::cron_job;
 use super::job::{JobSettings, RestoreStep};
+use crate::cluster::build;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
-use crate::cluster::{build, };
 use crate::k8s::platform::Users;
 
 /// A cluster `db` in the namespace `prod`, and its StatefulSet with that many pods.

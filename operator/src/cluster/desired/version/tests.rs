@@ -31,7 +31,9 @@ fn v(text: &str) -> Version {
 }
 
 fn record(cluster: &EtcdCluster, record: &BirthRecord) -> ConfigMap {
-    let valid = of_new(cluster).unwrap();
+    let mut cluster = cluster.clone();
+    cluster.spec.bootstrap = None;
+    let valid = of_new(&cluster).unwrap();
     birth_record::build(&valid, record)
 }
 
