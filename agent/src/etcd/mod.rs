@@ -6,15 +6,15 @@ mod changes;
 pub(crate) mod corruption;
 mod data_hash;
 mod defragmentation;
-mod last_words;
+mod exit_reason;
 #[cfg(test)]
 pub(crate) mod mock_etcd;
 mod pending;
-mod release;
+mod quota;
 mod request_limits;
 mod requests;
-mod room;
 mod stored;
+mod version;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -28,11 +28,11 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::certificates::Certificates;
 use crate::request_counts::RequestCounts;
-pub(crate) use last_words::last_words;
-pub(crate) use release::EtcdRelease;
+pub(crate) use exit_reason::last_words;
+pub(crate) use quota::{DatabaseOwner, DatabaseRoom};
 pub(crate) use requests::PendingRequests;
-pub(crate) use room::{DatabaseOwner, DatabaseRoom};
 pub(crate) use stored::{has_no_leader, stored_list};
+pub(crate) use version::EtcdRelease;
 
 /// Time that an endpoint gets for its own member list.
 pub(crate) const LIST_TIMEOUT: Duration = Duration::from_millis(500);

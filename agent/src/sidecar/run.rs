@@ -10,8 +10,8 @@ use muster_membership::{Decision, Time, Workload, decide, timing};
 use tokio::sync::{Notify, mpsc, watch};
 
 use super::agent::Agent;
-use super::http;
 use super::metrics::{AgentMetrics, count_requests};
+use super::report::http;
 use crate::config::Config;
 use crate::kubernetes::{ApiClock, EventWriter, Kubernetes, Publisher, WorkloadReader, connect};
 use crate::request_counts::RequestCounts;

@@ -1,6 +1,10 @@
 //! Acting: each step of a decision, in order; the first that does not surely succeed ends the list.
 
+pub(crate) mod drain;
+pub(crate) mod learner_restart;
+pub(crate) mod learner_slots;
 mod members;
+pub(crate) mod snapshot_upload;
 mod start;
 mod volume;
 
@@ -12,8 +16,8 @@ use muster_membership::{Action, ClusterId, Decision, Reading, Time};
 
 use self::volume::opened;
 use super::agent::{Agent, new_token};
-use super::membership_changes;
 use super::metrics::AgentMetrics;
+use super::metrics::membership_changes;
 use super::observe::refusal;
 use crate::kubernetes::LeaderView;
 use crate::kubernetes::events::log::event_of_step;

@@ -15,8 +15,8 @@ use super::voters::settled_since;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, note_view, view};
 use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
+use crate::sidecar::act::learner_restart;
 use crate::sidecar::agent::Agent;
-use crate::sidecar::first_start;
 
 /// The local etcd's answers.
 struct LocalEtcd {
@@ -89,7 +89,7 @@ impl Agent {
         let running = self.observed.launcher == Launcher::Running;
         let url = self.local_url();
         let enough = if self.has_just_joined() {
-            first_start::ANSWER_TIMEOUT
+            learner_restart::ANSWER_TIMEOUT
         } else {
             ETCD_TIMEOUT
         };

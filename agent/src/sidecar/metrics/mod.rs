@@ -1,5 +1,12 @@
 //! Metrics of the agent.
 
+mod certificate_expiry;
+mod join_duration;
+mod leave_duration;
+pub(crate) mod membership_changes;
+mod volume_usage;
+mod wait_time;
+
 use std::sync::atomic::AtomicU64;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -13,12 +20,12 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
-use super::certificate_ends::CertificateEnds;
-use super::departures::Departures;
-use super::membership_changes::MembershipChange;
-use super::volume_usage::VolumeUsage;
-use super::waits::{WaitLabel, WaitTimes};
-use super::way_in::{EntryKind, WayIn};
+use self::certificate_expiry::CertificateEnds;
+use self::join_duration::{EntryKind, WayIn};
+use self::leave_duration::Departures;
+use self::membership_changes::MembershipChange;
+use self::volume_usage::VolumeUsage;
+use self::wait_time::{WaitLabel, WaitTimes};
 use crate::config::Config;
 use crate::etcd::Etcd;
 use crate::request_counts::RequestCounts;
@@ -347,7 +354,7 @@ mod tests {
         let text = encoded(&registry);
         let samples = text.lines().filter(|line| !line.starts_with('#'));
         let names: BTreeSet<_> = samples.filter_map(|line| line.split(['{', ' ']).next()).collect();
-        let listed = include_str!("../../../tests/monitoring/exported/muster-agent.txt");
+        let listed = include_str!("../../../../tests/monitoring/exported/muster-agent.txt");
         assert_eq!(
             names.into_iter().collect::<Vec<_>>(),
             listed.lines().collect::<Vec<_>>()

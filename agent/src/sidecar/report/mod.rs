@@ -1,6 +1,11 @@
 //! Reports on the seat: the answer to `/status`, the seat's entry in the EtcdCluster's status, and, beside the
 //! leader, the members.
 
+pub(crate) mod confirm;
+pub(crate) mod http;
+pub(crate) mod state;
+pub(crate) mod transfer;
+
 use std::path::Path;
 
 use muster_api::HexId;
@@ -11,12 +16,12 @@ use muster_membership::{
     Workload, timing,
 };
 
-use super::agent::Agent;
-use super::clock::wall_clock;
-use super::metrics::AgentMetrics;
-use super::state::SeatState;
-use super::transfer::bytes_in;
+use self::state::SeatState;
+use self::transfer::bytes_in;
 use crate::kubernetes::{LeaderView, Publisher};
+use crate::sidecar::agent::Agent;
+use crate::sidecar::clock::wall_clock;
+use crate::sidecar::metrics::AgentMetrics;
 
 /// The facts that all reports share.
 struct Facts<'a> {

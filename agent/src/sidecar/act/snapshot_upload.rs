@@ -29,8 +29,8 @@ use tokio::sync::{Mutex, Notify, Semaphore};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::agent::Agent;
 use crate::certificates::Certificates;
+use crate::sidecar::agent::Agent;
 use crate::socket::protocol::Exit;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::source_file;
@@ -279,7 +279,7 @@ impl Agent {
 
     /// Notes if the snapshot is here that the cluster is to begin with. While data is made from it, a pod that ends stops that:
     /// its claim can only be given back before there is data, and the next pod may have another volume.
-    pub(super) fn look_for_snapshot(&mut self) {
+    pub(crate) fn look_for_snapshot(&mut self) {
         let here = self.observed.disk.wal.is_none() && self.awaited().is_some_and(|file| file.exists());
         let founder = self.observed.known_record().and_then(|record| record.founder.as_ref());
         self.observed.disk.snapshot = founder.filter(|_| here).map(|(token, ..)| token.clone());
@@ -289,7 +289,7 @@ impl Agent {
     }
 
     /// Deletes a snapshot that `etcdutl` could not use, so that another one can be handed in.
-    pub(super) fn drop_useless_snapshot(&mut self, exit: &Exit) {
+    pub(crate) fn drop_useless_snapshot(&mut self, exit: &Exit) {
         let of_disk = |line: &String| DISK.iter().any(|words| line.contains(words));
         let failed = exit.code.is_some_and(|code| code != 0) && !exit.had_wal && !exit.stderr.iter().any(of_disk);
         if failed
@@ -407,12 +407,12 @@ mod tests {
     async fn a_database_above_the_quota_is_refused_with_the_flag_to_set() {
         let folder = tempfile::tempdir().unwrap();
         let (_intake, address, _) = open(folder.path()).await;
-        let large = include_bytes!("../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
+        let large = include_bytes!("../../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
         let answer = send(address, large.len(), large).await;
         assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");
         assert!(answer.contains("--quota-backend-bytes=57344"), "{answer}");
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
-        let small = include_bytes!("../../../tests/corpus/database/etcd-3.6.16.db");
+        let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
         assert!(send(address, small.len(), small).await.starts_with("HTTP/1.1 200"));
     }
 }

@@ -16,16 +16,16 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::agent::Agent;
 use crate::etcd::Etcd;
 use crate::kubernetes::WorkloadReader;
+use crate::sidecar::agent::Agent;
 
 /// Pause after a request: etcd's leader carries it out within that time.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// A request to etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum DowngradeStep {
+pub(crate) enum DowngradeStep {
     Enable(MinorVersion),
     Cancel,
 }
@@ -49,14 +49,14 @@ struct WayBackFacts {
 
 impl Agent {
     /// Starts the task that asks etcd for what the channel says.
-    pub(super) fn keep_downgrade(&self) -> watch::Sender<Option<DowngradeStep>> {
+    pub(crate) fn keep_downgrade(&self) -> watch::Sender<Option<DowngradeStep>> {
         let (sender, step) = watch::channel(None);
         tokio::spawn(ask(self.etcd.clone(), self.workload.clone(), self.local_url(), step));
         sender
     }
 
     /// The request that etcd is due, for the agent beside the leader.
-    pub(super) fn downgrade_step(&self) -> Option<DowngradeStep> {
+    pub(crate) fn downgrade_step(&self) -> Option<DowngradeStep> {
         let list = self.observed.local_list.as_ref()?;
         let Some(Workload::Wants(wanted)) = self.observed.hint else {
             return None;
@@ -76,7 +76,7 @@ impl Agent {
     }
 
     /// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
-    pub(super) fn storage_version(&self) -> Option<MinorVersion> {
+    pub(crate) fn storage_version(&self) -> Option<MinorVersion> {
         match self.release.minor() {
             // The version of the cluster follows that of its members, unless it is on its way back.
             Some(version) => self.release.goes_back_to.and(self.release.storage).or(Some(version)),
@@ -85,7 +85,7 @@ impl Agent {
     }
 
     /// Notes on the volume which etcd can start with its data: one that does not start says nothing.
-    pub(super) fn note_storage_version(&mut self) {
+    pub(crate) fn note_storage_version(&mut self) {
         let says = self.release.storage.or(self.release.minor());
         let Some(says) = says.map(|version| version.to_string()) else {
             return;

@@ -11,10 +11,10 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::agent::Agent;
 use crate::etcd::authentication::{Login, disable, let_agents_in};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
+use crate::sidecar::agent::Agent;
 
 /// Pause before a step that failed is made again.
 const RETRY: Duration = Duration::from_secs(5);

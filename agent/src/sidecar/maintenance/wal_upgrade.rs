@@ -14,11 +14,11 @@ use muster_api::version::MinorVersion;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::agent::Agent;
 use crate::etcd::{Etcd, EtcdRelease};
+use crate::sidecar::agent::Agent;
 
 /// The index from which on a log has nothing of etcd 3.5, if that is true of all that a member reads.
-pub(super) const ALL: u64 = 0;
+pub(crate) const ALL: u64 = 0;
 /// Pause between two entries. The usual 10,000 of etcd 3.6 take less than two minutes.
 const PAUSE: Duration = Duration::from_millis(10);
 /// Pause after one that failed.
@@ -26,14 +26,14 @@ const RETRY: Duration = Duration::from_secs(5);
 
 impl Agent {
     /// Starts the task that adds entries while the channel says so.
-    pub(super) fn renew_log(&self) -> watch::Sender<bool> {
+    pub(crate) fn renew_log(&self) -> watch::Sender<bool> {
         let (sender, wish) = watch::channel(false);
         tokio::spawn(add_entries(self.etcd.clone(), self.local_url(), wish));
         sender
     }
 
     /// Notes from which index on the log has nothing of etcd 3.5, and returns true while the log has to be renewed.
-    pub(super) fn note_log(&mut self) -> bool {
+    pub(crate) fn note_log(&mut self) -> bool {
         let status = self.observed.local.fresh(self.now());
         let Some((applied, learner)) = status.map(|status| (status.applied, status.learner)) else {
             return false;
@@ -51,7 +51,7 @@ impl Agent {
 
     /// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
     /// that is not known.
-    pub(super) fn log_version(&self) -> Option<&'static str> {
+    pub(crate) fn log_version(&self) -> Option<&'static str> {
         match self.volume.as_ref()?.identity().log_without_3_5_from {
             Some(ALL) => Some("3.6"),
             _ => (!self.release.version.is_empty()).then_some("3.5"),

@@ -14,7 +14,7 @@ pub(super) struct MembershipChange {
 
 /// The kind of change that a step asks etcd for; none for another step. `event` is the reason of the step's Event, and `own`
 /// the seat's own member.
-pub(super) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) -> Option<&'static str> {
+pub(crate) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) -> Option<&'static str> {
     Some(match step {
         Action::AddLearner => "add",
         Action::Promote { .. } => "promote",

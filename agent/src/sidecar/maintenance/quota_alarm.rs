@@ -1,15 +1,15 @@
 //! The end of the alarm of a full database, kept by the agent beside the leader. etcd itself never ends it, and refuses writes also when
 //! somebody has made room, or has raised the quota.
 //!
-//! [`super::defragmentation`] makes room where etcd has forgotten enough. The rest is left to people.
+//! [`super::defrag`] makes room where etcd has forgotten enough. The rest is left to people.
 
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::agent::Agent;
 use crate::etcd::{DatabaseRoom, Etcd, Failure};
+use crate::sidecar::agent::Agent;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(5);
@@ -18,7 +18,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Agent {
     /// Starts the task that ends the alarm once there is room, while the channel says that there is an alarm.
-    pub(super) fn keep_room(&self) -> anyhow::Result<watch::Sender<bool>> {
+    pub(crate) fn keep_room(&self) -> anyhow::Result<watch::Sender<bool>> {
         let (sender, full) = watch::channel(false);
         let options = self.config.options()?;
         tokio::spawn(end_alarm(self.etcd.clone(), self.local_url(), options, full));
@@ -27,7 +27,7 @@ impl Agent {
 
     /// Notes the room in the local database; returns true if this agent may end the alarm for want of it. etcd 3.5 would lift the
     /// block for corrupt data, too, and what members elsewhere have room for is not known here.
-    pub(super) fn note_room(&mut self) -> bool {
+    pub(crate) fn note_room(&mut self) -> bool {
         let options = self.config.options().unwrap_or_default();
         let scarce = self.room.with_options(&options).is_scarce(self.room_is_scarce);
         self.room_is_scarce = scarce;
@@ -35,7 +35,7 @@ impl Agent {
     }
 
     /// The alarms of etcd, in its own words.
-    pub(super) fn alarms(&self) -> Vec<String> {
+    pub(crate) fn alarms(&self) -> Vec<String> {
         let raised = [("NOSPACE", self.room.full), ("CORRUPT", self.room.corrupt)];
         let raised = raised.into_iter().filter(|(_, raised)| *raised);
         raised.map(|(alarm, _)| alarm.to_owned()).collect()

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use muster_membership::{Decision, Reason, Time};
 
-use super::agent::Agent;
+use crate::sidecar::agent::Agent;
 
 /// Time between two measurements: each new sentence is a write at the API server.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -41,7 +41,7 @@ impl DatabaseTransfer {
 
 impl Agent {
     /// Adds the progress to the sentence of a learner that does not answer yet.
-    pub(super) fn tell_transfer(&mut self, decision: &mut Decision, now: Time) {
+    pub(crate) fn tell_transfer(&mut self, decision: &mut Decision, now: Time) {
         let learns = self.volume.as_ref().is_some_and(|volume| volume.identity().learner);
         if !learns || decision.reason != Some(Reason::EtcdStarting) {
             self.transfer = DatabaseTransfer::default();

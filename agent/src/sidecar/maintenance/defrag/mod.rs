@@ -35,9 +35,9 @@ use tokio::time::timeout;
 
 use self::figures::figures;
 use self::turn::{Occupation, Roommate, Turn, cramped, next, untimely, waits};
-use super::agent::Agent;
 use crate::etcd::{DatabaseOwner, Etcd, Failure, StatusAnswer};
 use crate::pod_metrics::MetricsPage;
+use crate::sidecar::agent::Agent;
 
 /// Pause after the member of this agent has begun to lead.
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
@@ -58,7 +58,7 @@ type MaintenanceDuty = Option<(Occupation, Option<MaintenanceWindow>)>;
 
 impl Agent {
     /// Starts the task that defragments while the channel says that it is this agent's duty.
-    pub(super) fn keep_databases_small(&self) -> anyhow::Result<watch::Sender<MaintenanceDuty>> {
+    pub(crate) fn keep_databases_small(&self) -> anyhow::Result<watch::Sender<MaintenanceDuty>> {
         let (sender, duty) = watch::channel(None);
         let caretaker = Caretaker {
             etcd: self.etcd.clone(),
@@ -75,7 +75,7 @@ impl Agent {
     }
 
     /// The duty of this agent; `leads` is true beside the leader.
-    pub(super) fn defragmentation_duty(&self, leads: bool) -> MaintenanceDuty {
+    pub(crate) fn defragmentation_duty(&self, leads: bool) -> MaintenanceDuty {
         let list = self.observed.local_list.as_ref()?;
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
         let complete = match self.observed.hint {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Decision, Phase, Time};
 
-use super::agent::Agent;
+use crate::sidecar::agent::Agent;
 
 /// Time after the EndpointSlices say that a pod gets no new clients until that is true on every node: kube-proxy may
 /// wait for a second between two writes of its rules (its `minSyncPeriod`).
@@ -37,14 +37,14 @@ pub(crate) struct DrainProgress {
 impl DrainProgress {
     /// Notes a read of the EndpointSlices. What they said while etcd started does not count hours later: nobody reads them in
     /// between, and the pod has served since.
-    pub(super) fn note_slices(&mut self, own_serves: bool, higher_serving: u32, at: Time) {
+    pub(crate) fn note_slices(&mut self, own_serves: bool, higher_serving: u32, at: Time) {
         let lately = self.read_at.replace(at).is_some_and(|read| at.since(read) <= FRESHNESS);
         self.unserved_since = (!own_serves).then(|| self.unserved_since.filter(|_| lately).unwrap_or(at));
         self.higher_serving = higher_serving;
     }
 
     /// The time from which on no new client comes, if one is in sight.
-    pub(super) fn done_at(&self) -> Option<Time> {
+    pub(crate) fn done_at(&self) -> Option<Time> {
         self.unserved_since.map(|since| since.after(PROXY_LAG))
     }
 
@@ -59,7 +59,7 @@ impl DrainProgress {
 
 impl Agent {
     /// Has the launcher tell the kubelet whether Services may send new clients here.
-    pub(super) fn tell_readiness(&mut self, decision: &Decision, now: Time) {
+    pub(crate) fn tell_readiness(&mut self, decision: &Decision, now: Time) {
         let Some(phase) = decision.phase else { return };
         let draining = self.launcher.state().draining;
         let drains = self.drain.may_begin(decision.drains, phase, now) || (decision.drains && draining);

@@ -16,12 +16,12 @@ use muster_membership::MemberId;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::agent::Agent;
-use super::observe::read_report;
 use crate::config::Config;
 use crate::etcd::{DatabaseOwner, Etcd, StatusAnswer};
 use crate::pod_metrics::{LastCompaction, MetricsPage};
 use crate::secure_get::KeptConnections;
+use crate::sidecar::agent::Agent;
+use crate::sidecar::observe::read_report;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(60);
@@ -41,7 +41,7 @@ pub(crate) struct ComparedData {
 
 impl Agent {
     /// Starts the task that compares the data of the local member with those of the others.
-    pub(super) fn compare_data(&self) {
+    pub(crate) fn compare_data(&self) {
         let comparison = Comparison {
             etcd: self.etcd.clone(),
             url: self.local_url(),

@@ -10,8 +10,8 @@
 
 use muster_membership::{LEARNER_PLACES, Launcher, StartPlan};
 
-use super::agent::Agent;
-use super::log_renewal::ALL;
+use crate::sidecar::agent::Agent;
+use crate::sidecar::maintenance::wal_upgrade::ALL;
 use crate::volume::VolumeIdentity;
 
 /// The number of a founder whose etcd has not said yet which release it is.
@@ -27,7 +27,7 @@ pub(crate) struct StartedPlaces {
 
 impl Agent {
     /// The number that etcd is to be started with. It is durable before, unless there is data: that start waits for nothing.
-    pub(super) fn places_for(&mut self, plan: &StartPlan) -> anyhow::Result<u32> {
+    pub(crate) fn places_for(&mut self, plan: &StartPlan) -> anyhow::Result<u32> {
         let identity = self.volume.as_ref().map(|volume| volume.identity());
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
         let (places, log) = match plan {

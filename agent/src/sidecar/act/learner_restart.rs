@@ -15,17 +15,17 @@ use muster_membership::Launcher;
 use muster_membership::timing::{FRESHNESS, TIME_TO_PROMOTE};
 use tokio::time::sleep;
 
-use super::agent::Agent;
 use crate::pod_metrics::MetricsPage;
+use crate::sidecar::agent::Agent;
 
 /// Time that such an etcd gets for each answer. One that comes later counts at the next look.
-pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
 /// The same for its metrics.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Agent {
     /// True while the local etcd runs for the first time, has never answered, and is too young to be promoted by others.
-    pub(super) fn has_just_joined(&self) -> bool {
+    pub(crate) fn has_just_joined(&self) -> bool {
         let young = self
             .joined_at
             .is_some_and(|at| self.now().since(at) + METRICS_TIMEOUT < TIME_TO_PROMOTE);
@@ -34,7 +34,7 @@ impl Agent {
     }
 
     /// Ends such an etcd if it has applied the leader's snapshot and stays silent; the core then resumes from its data.
-    pub(super) async fn restart_unpublished(&mut self) {
+    pub(crate) async fn restart_unpublished(&mut self) {
         if !self.has_just_joined() || self.observed.disk.wal.is_none() {
             return;
         }

@@ -5,8 +5,8 @@
 //! etcd's own. So the answer needs a fenced list, read after the question was seen. Later lists of the same etcd are
 //! newer still, and keep the answer.
 
-use super::agent::Agent;
-use super::observe::FENCE_TIMEOUT;
+use crate::sidecar::agent::Agent;
+use crate::sidecar::observe::FENCE_TIMEOUT;
 
 impl Agent {
     /// Reads a fenced list if the operator asks for one and this agent `publishes` the members. A read that fails is
