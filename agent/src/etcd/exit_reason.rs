@@ -47,6 +47,11 @@ pub(crate) fn last_words(first: Option<&str>, last: &[String]) -> Option<String>
     panic.or(plain).map(|line| clause(line))
 }
 
+/// Whether etcd's last lines on stderr report a full disk.
+pub(crate) fn is_disk_full(stderr: &[String]) -> bool {
+    stderr.iter().any(|line| line.contains("no space left on device"))
+}
+
 impl LogLine {
     /// True if the line can be a cause. Warnings without an error are advice.
     fn tells(&self) -> bool {

@@ -28,7 +28,7 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::certificates::Certificates;
 use crate::request_counts::RequestCounts;
-pub(crate) use exit_reason::last_words;
+pub(crate) use exit_reason::{is_disk_full, last_words};
 pub(crate) use quota::{DatabaseOwner, DatabaseRoom};
 pub(crate) use requests::PendingRequests;
 pub(crate) use stored::{has_no_leader, stored_list};

@@ -13,8 +13,10 @@
 pub(crate) mod act;
 pub(crate) mod agent;
 pub(crate) mod clock;
+mod context;
 pub(crate) mod install;
 pub(crate) mod maintenance;
+mod member;
 pub(crate) mod metrics;
 pub(crate) mod observe;
 pub(crate) mod report;

@@ -10,6 +10,7 @@ use muster_membership::{Decision, Time, Workload, decide, timing};
 use tokio::sync::{Notify, mpsc, watch};
 
 use super::agent::Agent;
+use super::context::Context;
 use super::metrics::{AgentMetrics, count_requests};
 use super::report::http;
 use crate::config::Config;
@@ -42,13 +43,18 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         let certificates = config.certificates.clone();
         http::serve_report(SocketAddr::new(any, REPORT_PORT), certificates, report.clone()).await?;
     }
-    let mut agent = Agent::new(config, launcher, api, reader, hint, writer, report_sender)?;
+    let mut agent = Agent::new(
+        Arc::new(Context::new(config, launcher, api, reader)?),
+        hint,
+        writer,
+        report_sender,
+    );
     let mut wake_ups = WakeUps {
-        launcher: agent.launcher.watch(),
+        launcher: agent.ctx.launcher.watch(),
         hint: agent.hint.clone(),
         snapshot: agent.snapshot_come.clone(),
     };
-    count_requests(&mut registry, &api_requests, &agent.etcd);
+    count_requests(&mut registry, &api_requests, &agent.ctx.etcd);
     http::serve(SocketAddr::new(any, AGENT_PORT), report, Arc::new(registry)).await?;
     let authentication = agent.keep_authentication(publisher.auth.clone());
     let renewal = agent.renew_log();
@@ -59,10 +65,10 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     let mut needs = BTreeSet::new();
     loop {
         agent.observe(&needs).await;
-        let now = agent.now();
-        let mut decision = decide(&agent.observed, &agent.memory, now);
+        let now = agent.ctx.now();
+        let mut decision = decide(&agent.member.observed, &agent.member.memory, now);
         agent.tell_transfer(&mut decision, now);
-        agent.memory = decision.memory.clone();
+        agent.member.memory = decision.memory.clone();
         metrics.count(&decision);
         agent.note_good_start(now);
         agent.note_home(now);
@@ -74,7 +80,7 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         hand_to(&downgrade, agent.downgrade_step().filter(|_| publishes));
         hand_to(&room, agent.note_room() && publishes);
         hand_to(&duty, agent.defragmentation_duty(publishes));
-        hand_to(&authentication, publishes.then(|| agent.workload.auth()));
+        hand_to(&authentication, publishes.then(|| agent.ctx.workload.auth()));
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);
         agent.send_events(&decision, now);
@@ -82,12 +88,16 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.await_snapshot(&decision, any).await;
         agent.carry_out(&decision, &mut metrics, now).await;
         agent.restart_unpublished().await;
-        tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?agent.observed.hint, "turn");
+        tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?agent.member.observed.hint, "turn");
         needs = decision.needs;
-        let drained = agent.drain.done_at().filter(|done| decision.drains && *done > now);
+        let drained = agent
+            .member
+            .drain
+            .done_at()
+            .filter(|done| decision.drains && *done > now);
         let next = drained.map_or(decision.next_check, |done| done.min(decision.next_check));
-        let wait = with_jitter(agent.until(next));
-        wake_ups.wait(wait, &mut socket.leaves, &mut agent.hooks).await;
+        let wait = with_jitter(agent.ctx.until(next));
+        wake_ups.wait(wait, &mut socket.leaves, &mut agent.member.hooks).await;
     }
 }
 
@@ -143,7 +153,7 @@ impl Agent {
     /// Sends the Events that follow from the seat's state.
     fn send_events(&mut self, decision: &Decision, now: Time) {
         let Some(phase) = decision.phase else { return };
-        let (quorum, seat) = (self.quorum(now), self.observed.me.seat);
+        let (quorum, seat) = (self.quorum(now), self.member.observed.me.seat);
         for event in self.event_log.state_seen(phase, quorum, &decision.why, seat, now) {
             self.events.send(event);
         }

@@ -11,8 +11,7 @@
 use std::time::Duration;
 
 use muster_api::names::METRICS_PORT;
-use muster_membership::Launcher;
-use muster_membership::timing::{FRESHNESS, TIME_TO_PROMOTE};
+use muster_membership::timing::FRESHNESS;
 use tokio::time::sleep;
 
 use crate::pod_metrics::MetricsPage;
@@ -21,39 +20,31 @@ use crate::sidecar::agent::Agent;
 /// Time that such an etcd gets for each answer. One that comes later counts at the next look.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
 /// The same for its metrics.
-const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
+pub(crate) const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Agent {
-    /// True while the local etcd runs for the first time, has never answered, and is too young to be promoted by others.
-    pub(crate) fn has_just_joined(&self) -> bool {
-        let young = self
-            .joined_at
-            .is_some_and(|at| self.now().since(at) + METRICS_TIMEOUT < TIME_TO_PROMOTE);
-        let observed = &self.observed;
-        young && observed.launcher == Launcher::Running && observed.local.seen.is_none() && !observed.container_ends
-    }
-
     /// Ends such an etcd if it has applied the leader's snapshot and stays silent; the core then resumes from its data.
     pub(crate) async fn restart_unpublished(&mut self) {
-        if !self.has_just_joined() || self.observed.disk.wal.is_none() {
+        if !self.member.has_just_joined() || self.member.observed.disk.wal.is_none() {
             return;
         }
-        let url = self.local_url();
+        let url = self.ctx.local_url();
         let page = MetricsPage::read(&url, METRICS_PORT, METRICS_TIMEOUT).await;
         if page.is_ok_and(|page| has_applied_snapshot(&page))
             && self
+                .ctx
                 .requests
                 .status(&url, FRESHNESS, sleep(ANSWER_TIMEOUT))
                 .await
                 .is_err()
-            && self.has_just_joined()
+            && self.member.has_just_joined()
         {
             tracing::info!(
                 "etcd has the leader's snapshot, and would wait seven seconds for its own name: it starts again"
             );
-            self.joined_at = None;
+            self.member.joined_at = None;
             // Without a launcher etcd goes on by itself.
-            if self.launcher.send_end().is_ok() {
+            if self.ctx.launcher.send_end().is_ok() {
                 // A last answer must not earn it a vote.
                 self.ends_within(FRESHNESS).await;
             }

@@ -12,6 +12,7 @@ use muster_membership::{LEARNER_PLACES, Launcher, StartPlan};
 
 use crate::sidecar::agent::Agent;
 use crate::sidecar::maintenance::wal_upgrade::ALL;
+use crate::sidecar::member::last_reports;
 use crate::volume::VolumeIdentity;
 
 /// The number of a founder whose etcd has not said yet which release it is.
@@ -28,12 +29,12 @@ pub(crate) struct StartedPlaces {
 impl Agent {
     /// The number that etcd is to be started with. It is durable before, unless there is data: that start waits for nothing.
     pub(crate) fn places_for(&mut self, plan: &StartPlan) -> anyhow::Result<u32> {
-        let identity = self.volume.as_ref().map(|volume| volume.identity());
+        let identity = self.member.volume.as_ref().map(|volume| volume.identity());
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
         let (places, log) = match plan {
             StartPlan::New { .. } => (UNDECIDED, None),
             // What it will read is what the others have.
-            StartPlan::Existing { learner_places, .. } => (*learner_places, self.renewed_logs.then_some(ALL)),
+            StartPlan::Existing { learner_places, .. } => (*learner_places, self.member.renewed_logs.then_some(ALL)),
             StartPlan::Resume => (of_data(identity, self.places_elsewhere()), noted_log),
         };
         self.started_places = Some(StartedPlaces {
@@ -41,8 +42,9 @@ impl Agent {
             founds: matches!(plan, StartPlan::New { .. }),
         });
         if noted != Some(places)
-            && let Err(error) =
-                self.update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(places), log))
+            && let Err(error) = self
+                .member
+                .update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(places), log))
         {
             anyhow::ensure!(*plan == StartPlan::Resume, error);
             tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
@@ -52,19 +54,20 @@ impl Agent {
 
     /// Notes the number, once it is known which release runs.
     pub(crate) fn note_learner_places(&mut self) {
-        let answers = self.observed.launcher == Launcher::Running && self.observed.local.fresh(self.now()).is_some();
+        let answers = self.member.observed.launcher == Launcher::Running
+            && self.member.observed.local.fresh(self.ctx.now()).is_some();
         let (noted, places) = (self.noted_places(), self.learner_places());
         if !answers || places == UNDECIDED || noted == Some(places) {
             return;
         }
-        let founds = self.started_places.is_some_and(|started| started.founds) && self.release.is_since_3_6();
+        let founds = self.started_places.is_some_and(|started| started.founds) && self.member.release.is_since_3_6();
         let note = |id: &mut VolumeIdentity| {
             id.learner_places = Some(places);
             if founds {
                 id.log_without_3_5_from = Some(ALL);
             }
         };
-        if let Err(error) = self.update_volume(note) {
+        if let Err(error) = self.member.update_volume(note) {
             tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
         }
     }
@@ -74,20 +77,20 @@ impl Agent {
         let started = self.started_places.map(|started| started.places);
         match started.or(self.noted_places()) {
             None => UNDECIDED,
-            Some(UNDECIDED) if self.release.version.is_empty() => UNDECIDED,
-            Some(UNDECIDED) if !self.release.is_since_3_6() => 1,
+            Some(UNDECIDED) if self.member.release.version.is_empty() => UNDECIDED,
+            Some(UNDECIDED) if !self.member.release.is_since_3_6() => 1,
             Some(places) => started_with(places),
         }
     }
 
     /// The number on the volume. One of an earlier build has none.
     fn noted_places(&self) -> Option<u32> {
-        self.volume.as_ref()?.identity().learner_places
+        self.member.volume.as_ref()?.identity().learner_places
     }
 
     /// The most places that another seat's agent tells of.
     fn places_elsewhere(&self) -> Option<u32> {
-        let places = self.last_reports().map(|report| report.learner_places);
+        let places = last_reports(&self.member.observed).map(|report| report.learner_places);
         places.max().filter(|places| *places > UNDECIDED)
     }
 }

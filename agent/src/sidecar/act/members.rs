@@ -7,11 +7,11 @@ use futures::future::try_join_all;
 use muster_membership::{ClusterId, Identity, MemberId, Reading};
 use tokio::time::timeout;
 
-use super::volume::opened;
 use crate::certificates::Certificates;
 use crate::etcd::Failure;
 use crate::secure_get::secure_get;
 use crate::sidecar::agent::Agent;
+use crate::sidecar::member::opened;
 use crate::socket::server::LauncherPhase;
 use crate::volume::JoinRecord;
 
@@ -34,22 +34,22 @@ impl Agent {
     pub(super) async fn add_learner(&mut self) -> anyhow::Result<()> {
         let (cluster, leader) = self.change_endpoint()?;
         // A member that cannot be noted would be taken for another volume's, and removed again.
-        if let Err(error) = opened(&mut self.volume)?.rewrite() {
+        if let Err(error) = opened(&mut self.member.volume)?.rewrite() {
             return self.record_outcome(Err(Failure::Refused(format!("the volume cannot be written: {error}"))));
         }
-        let me = &self.observed.me;
-        let peer_url = self.observed.listed_at.as_ref().unwrap_or(&me.peer_url).clone();
+        let me = &self.member.observed.me;
+        let peer_url = self.member.observed.listed_at.as_ref().unwrap_or(&me.peer_url).clone();
         let mut urls = self.voters_urls(cluster);
         urls.retain(|url| *url != leader);
         urls.insert(0, leader);
-        self.forget_list();
-        let added = self.etcd.add_learner(&urls, cluster, &peer_url).await;
+        self.member.forget_list();
+        let added = self.ctx.etcd.add_learner(&urls, cluster, &peer_url).await;
         let member = self.record_outcome(added)?;
         let join = JoinRecord {
             member_id: member.0,
             cluster_id: cluster.0,
         };
-        self.update_volume(|id| {
+        self.member.update_volume(|id| {
             (id.join, id.learner) = (Some(join), true);
             id.join_attempts = id.join_attempts.saturating_add(1);
         })
@@ -58,13 +58,13 @@ impl Agent {
     /// Has the others reach the local etcd at `peer_url`.
     pub(super) async fn change_peer_url(&mut self, peer_url: &str) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint()?;
-        let own = self.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        let own = self.member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         let member = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not said which member it is"))?;
         if let Err(error) = self.others_listen_as(peer_url).await {
             return self.record_outcome(Err(Failure::Refused(format!("{error:#}"))));
         }
-        self.forget_list();
-        let changed = self.etcd.change_peer_url(&url, cluster, member, peer_url).await;
+        self.member.forget_list();
+        let changed = self.ctx.etcd.change_peer_url(&url, cluster, member, peer_url).await;
         self.record_outcome(changed)
     }
 
@@ -73,11 +73,11 @@ impl Agent {
     async fn others_listen_as(&self, peer_url: &str) -> anyhow::Result<()> {
         let port = peer_url.rsplit(':').next().unwrap_or_default();
         let certificates = match peer_url.starts_with("https") {
-            true => self.config.certificates.clone(),
+            true => self.ctx.config.certificates.clone(),
             false => Certificates::default(),
         };
         let certificates = &certificates;
-        let asked = self.known_addresses().into_values().map(async |address| {
+        let asked = self.member.known_addresses().into_values().map(async |address| {
             let host = format!("{}:{port}", address.host);
             let answer = secure_get(certificates, &host, "/members", TIME_TO_CONNECT).await;
             let answer =
@@ -90,26 +90,26 @@ impl Agent {
 
     pub(super) async fn promote(&mut self, member: MemberId) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint()?;
-        self.forget_list();
-        let promoted = self.etcd.promote(&url, cluster, member).await;
+        self.member.forget_list();
+        let promoted = self.ctx.etcd.promote(&url, cluster, member).await;
         self.record_outcome(promoted)
     }
 
     pub(super) async fn remove(&mut self, member: MemberId) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint()?;
         let next_leader = self.next_leader(cluster, member);
-        self.forget_list();
-        let own = self.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        self.member.forget_list();
+        let own = self.member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         if own == Some(member) {
             // Removal ends etcd; without a launcher that listens, its container restarts once more.
-            _ = self.launcher.send_leaving();
+            _ = self.ctx.launcher.send_leaving();
         }
-        let mut removed = self.etcd.remove(&url, cluster, member).await;
+        let mut removed = self.ctx.etcd.remove(&url, cluster, member).await;
         let is_ending = std::mem::take(&mut self.is_ending_etcd);
         if is_ending && removed.as_ref().is_err_and(Failure::is_of_connections) && self.ends_within(TIME_TO_END).await {
             // The leader lets a connected member go only if the others have been connected for five seconds. One that has ended
             // may go at once.
-            removed = self.etcd.remove(&url, cluster, member).await;
+            removed = self.ctx.etcd.remove(&url, cluster, member).await;
         }
         self.mistrust(&removed, cluster, &url, next_leader).await;
         self.record_outcome(removed)
@@ -128,25 +128,25 @@ impl Agent {
             self.mistrusted_since = None;
             return;
         };
-        let now = self.now();
+        let now = self.ctx.now();
         if now.since(*self.mistrusted_since.get_or_insert(now)) < TIME_TO_COUNT_AS_CONNECTED {
             return;
         }
         self.mistrusted_since = None;
-        let moved = self.etcd.move_leader(leader, cluster, next).await;
+        let moved = self.ctx.etcd.move_leader(leader, cluster, next).await;
         tracing::info!(%next, ?moved, "the leader counts a member as not connected that follows it: another one is to lead");
-        self.requests.forget_statuses();
+        self.ctx.requests.forget_statuses();
     }
 
     /// A voter that could lead while `leaving` is removed, if every voter answers and follows one leader: one of a wanted
     /// seat if there is one.
     fn next_leader(&self, cluster: ClusterId, leaving: MemberId) -> Option<MemberId> {
-        let (_, list) = self.observed.list.seen.as_ref()?;
-        let live = self.observed.live(cluster, self.now());
+        let (_, list) = self.member.observed.list.seen.as_ref()?;
+        let live = self.member.observed.live(cluster, self.ctx.now());
         if !list.voters().all(|(id, _)| live.following_one_leader.contains(id)) {
             return None;
         }
-        let leader = self.observed.leader_of(cluster, self.now());
+        let leader = self.member.observed.leader_of(cluster, self.ctx.now());
         let others = list.voters().filter(|(id, _)| **id != leaving && Some(**id) != leader);
         let by_seat = others.filter_map(|(id, member)| Some((member.seat?, *id)));
         by_seat.min().map(|(_, id)| id)
@@ -154,9 +154,15 @@ impl Agent {
 
     /// The client URLs of the voters that answer.
     fn voters_urls(&self, cluster: ClusterId) -> Vec<String> {
-        let list = self.observed.list.seen.iter().flat_map(|(_, list)| list.voters());
+        let list = self
+            .member
+            .observed
+            .list
+            .seen
+            .iter()
+            .flat_map(|(_, list)| list.voters());
         list.filter_map(|(member, _)| {
-            self.url_of(Identity {
+            self.member.url_of(Identity {
                 member: *member,
                 cluster,
             })
@@ -170,10 +176,10 @@ impl Agent {
         // It is ended only if its removal can be asked for.
         let (_, url) = self.change_endpoint()?;
         anyhow::ensure!(
-            url != self.local_url(),
+            url != self.ctx.local_url(),
             "the local etcd leads, and its removal is asked of the leader"
         );
-        self.launcher.send_end()?;
+        self.ctx.launcher.send_end()?;
         self.is_ending_etcd = true;
         self.ends_within(TIME_TO_ANSWER).await;
         Ok(())
@@ -181,23 +187,23 @@ impl Agent {
 
     /// Waits for the end of the local etcd; true if it has come.
     pub(in crate::sidecar) async fn ends_within(&self, time: Duration) -> bool {
-        let mut launcher = self.launcher.watch();
+        let mut launcher = self.ctx.launcher.watch();
         let ended = launcher.wait_for(|state| !matches!(state.phase, LauncherPhase::Running { .. }));
         timeout(time, ended).await.is_ok_and(|ended| ended.is_ok())
     }
 
     pub(super) async fn move_leader(&mut self, to: MemberId) -> anyhow::Result<()> {
-        let Some((_, own)) = &self.observed.local.seen else {
+        let Some((_, own)) = &self.member.observed.local.seen else {
             anyhow::bail!("the local etcd is not known any more");
         };
         let cluster = own.identity.cluster;
         // Only the leader hands leadership on: one elsewhere is asked for it.
         let leader = own.leader.map(|member| Identity { member, cluster });
-        let url = leader.and_then(|leader| self.url_of(leader));
-        let url = url.unwrap_or_else(|| self.local_url());
+        let url = leader.and_then(|leader| self.member.url_of(leader));
+        let url = url.unwrap_or_else(|| self.ctx.local_url());
         // Answers on their way name the leader of before.
-        self.requests.forget_statuses();
-        let moved = self.etcd.move_leader(&url, cluster, to).await;
+        self.ctx.requests.forget_statuses();
+        let moved = self.ctx.etcd.move_leader(&url, cluster, to).await;
         self.record_outcome(moved)
     }
 
@@ -210,7 +216,7 @@ impl Agent {
             )),
             false => failure,
         });
-        self.observed.refusal = match &outcome {
+        self.member.observed.refusal = match &outcome {
             Ok(_) => None,
             Err(Failure::Refused(why) | Failure::Unknown(why)) => Some(why.clone()),
         };
@@ -219,14 +225,14 @@ impl Agent {
 
     /// The cluster, and the client URL of its leader, which decides changes of membership and answers at once.
     fn change_endpoint(&mut self) -> anyhow::Result<(ClusterId, String)> {
-        let cluster = match &self.observed.list.seen {
+        let cluster = match &self.member.observed.list.seen {
             Some((_, list)) => list.cluster,
             None => anyhow::bail!("the members are not known"),
         };
-        let leader = self.observed.leader_of(cluster, self.now());
-        let Some(url) = leader.and_then(|member| self.url_of(Identity { member, cluster })) else {
+        let leader = self.member.observed.leader_of(cluster, self.ctx.now());
+        let Some(url) = leader.and_then(|member| self.member.url_of(Identity { member, cluster })) else {
             // The next look asks the peers for the leader; this step is not tried again before that.
-            self.observed.peers = Reading::default();
+            self.member.observed.peers = Reading::default();
             return self.record_outcome(Err(Failure::Refused("the leader does not answer".into())));
         };
         Ok((cluster, url))

@@ -21,7 +21,7 @@ use muster_api::limits::QUOTA;
 use muster_api::names::SNAPSHOT_PORT;
 use muster_api::snapshot_hash::{SnapshotDamage, SnapshotHash};
 use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
-use muster_membership::{Action, Decision, Launcher};
+use muster_membership::{Action, Decision};
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 use tokio::net::{TcpListener, TcpStream};
@@ -31,7 +31,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::certificates::Certificates;
 use crate::sidecar::agent::Agent;
-use crate::socket::protocol::Exit;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::source_file;
 
@@ -46,8 +45,6 @@ const LONGEST_SOURCE: usize = 4096;
 /// Bytes that are written at a time.
 const WRITE: usize = 1 << 20;
 
-/// The operating system's words for a disk that is at fault, and not what is on it.
-const DISK: [&str; 3] = ["disk quota exceeded", "input/output error", "read-only file system"];
 /// Senders at a time, most of whom can only be told to wait.
 const MOST_SENDERS: usize = 16;
 
@@ -246,13 +243,13 @@ async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expecte
 impl Agent {
     /// Lets somebody hand in a snapshot while the founder waits for one.
     pub(crate) async fn await_snapshot(&mut self, decision: &Decision, any: IpAddr) {
-        let file = self.awaited();
+        let file = self.member.awaited();
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
-        let come = starts || self.observed.disk.snapshot.is_some();
+        let come = starts || self.member.observed.disk.snapshot.is_some();
         self.intake
             .take_if(|intake| come || Some(&intake.file) != file.as_ref());
         let waits = decision.reason == Some(Reason::WaitingForSnapshot) && self.intake.is_none();
-        let (Some(file), Some(volume)) = (file.filter(|_| waits), &self.volume) else {
+        let (Some(file), Some(volume)) = (file.filter(|_| waits), &self.member.volume) else {
             return;
         };
         // Those of other foundings take the room for this one.
@@ -261,44 +258,12 @@ impl Agent {
         }
         let (address, come) = (SocketAddr::new(any, SNAPSHOT_PORT), self.snapshot_come.clone());
         let etcd = TargetEtcd {
-            image: self.config.etcd_image.clone(),
-            quota: QUOTA.of(&self.config.options().unwrap_or_default()),
+            image: self.ctx.config.etcd_image.clone(),
+            quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),
         };
-        match SnapshotIntake::open(address, self.config.certificates.clone(), file, etcd, come).await {
+        match SnapshotIntake::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
             Ok(intake) => self.intake = Some(intake),
             Err(error) => tracing::warn!(%error, "nobody can hand in a snapshot yet"),
-        }
-    }
-
-    /// The file of the snapshot that the birth record asks for, as it was read last.
-    pub(crate) fn awaited(&self) -> Option<PathBuf> {
-        let record = self.observed.known_record()?;
-        let (token, ..) = record.founder.as_ref()?;
-        Some(self.volume.as_ref()?.snapshot(token, record.snapshot.as_ref()?))
-    }
-
-    /// Notes if the snapshot is here that the cluster is to begin with. While data is made from it, a pod that ends stops that:
-    /// its claim can only be given back before there is data, and the next pod may have another volume.
-    pub(crate) fn look_for_snapshot(&mut self) {
-        let here = self.observed.disk.wal.is_none() && self.awaited().is_some_and(|file| file.exists());
-        let founder = self.observed.known_record().and_then(|record| record.founder.as_ref());
-        self.observed.disk.snapshot = founder.filter(|_| here).map(|(token, ..)| token.clone());
-        if here && self.observed.hook_waits && self.observed.launcher == Launcher::Running {
-            _ = self.launcher.send_end();
-        }
-    }
-
-    /// Deletes a snapshot that `etcdutl` could not use, so that another one can be handed in.
-    pub(crate) fn drop_useless_snapshot(&mut self, exit: &Exit) {
-        let of_disk = |line: &String| DISK.iter().any(|words| line.contains(words));
-        let failed = exit.code.is_some_and(|code| code != 0) && !exit.had_wal && !exit.stderr.iter().any(of_disk);
-        if failed
-            && self.awaited().is_some_and(|file| file.exists())
-            && !self.ended_for_lack_of_room()
-            && let Some(volume) = &self.volume
-            && let Err(error) = volume.forget_snapshots()
-        {
-            tracing::warn!(%error, "a snapshot that cannot be used could not be deleted");
         }
     }
 }

@@ -6,11 +6,11 @@ use muster_api::HexId;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, StartPlan, founding_cluster_id};
 
-use super::volume::opened;
 use crate::flags::{SeatFlags, restore_args, start_flags};
 use crate::revision;
 use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
+use crate::sidecar::member::opened;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::database;
 use crate::volume::{Archiving, FoundingClaim};
@@ -27,42 +27,42 @@ impl Agent {
     pub(super) fn start(&mut self, plan: &StartPlan) -> anyhow::Result<()> {
         // Not for long: certificates that somebody has changed since are no reason to keep data from serving.
         anyhow::ensure!(
-            self.age() > CERTIFICATES_PATIENCE || !self.config.certificates.are_outdated(),
+            self.ctx.age() > CERTIFICATES_PATIENCE || !self.ctx.config.certificates.are_outdated(),
             "the kubelet has not brought the present certificate authorities yet"
         );
         if let StartPlan::New { token, from_snapshot } = plan {
             // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
             let claim = FoundingClaim {
                 token: token.clone(),
-                cluster_id: founding_cluster_id(&self.observed.me.peer_url, token).0,
+                cluster_id: founding_cluster_id(&self.member.observed.me.peer_url, token).0,
             };
-            self.update_volume(|id| id.claim = Some(claim))?;
+            self.member.update_volume(|id| id.claim = Some(claim))?;
             self.set_unborn_aside()?;
             let source = from_snapshot.then(|| self.snapshot_source()).transpose()?;
-            self.update_volume(|id| id.restored_from = source)?;
+            self.member.update_volume(|id| id.restored_from = source)?;
         }
         if let StartPlan::Existing { .. } = plan {
-            for archive in opened(&mut self.volume)?.make_room(self.observed.database)? {
+            for archive in opened(&mut self.member.volume)?.make_room(self.member.observed.database)? {
                 tracing::info!(%archive, "an older archive is deleted: the database to come has no room beside it");
             }
         }
-        if *plan == StartPlan::Resume && self.ended_for_lack_of_room() && self.archives_are_in_the_way() {
+        if *plan == StartPlan::Resume && self.ctx.ended_for_lack_of_room() && self.archives_are_in_the_way() {
             // An etcd that cannot write ends before it could be seen to vote. Its start waits for nothing.
             if let Err(error) = self.prune_archives() {
                 tracing::warn!(%error, "archives are in etcd's way, and could not be deleted");
             }
         }
         let beside_others = self.is_beside_others(plan)?;
-        let (options, data_dir) = (self.config.options()?, self.config.data_dir());
-        let common_name = self.names.member_common_name(&self.config.namespace);
+        let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
+        let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
         let seat = SeatFlags {
-            certificates: &self.config.certificates,
+            certificates: &self.ctx.config.certificates,
             common_name: (!beside_others).then_some(&common_name),
             migrating: beside_others,
-            name: &self.config.pod,
+            name: &self.ctx.config.pod,
             data_dir: &data_dir,
-            peer_url: &self.observed.me.peer_url,
-            ipv6: self.config.pod_ip.is_ipv6(),
+            peer_url: &self.member.observed.me.peer_url,
+            ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &options,
         };
         let args = start_flags(seat, plan);
@@ -71,12 +71,12 @@ impl Agent {
             _ => None,
         };
         let learner_places = self.places_for(plan)?;
-        self.voters.note_start(matches!(plan, StartPlan::New { .. }));
+        self.member.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
         let joins = matches!(plan, StartPlan::Existing { .. });
-        self.joined_at = joins.then(|| self.now());
+        self.member.joined_at = joins.then(|| self.ctx.now());
         let log_within = joins.then_some(TIME_TO_BEGIN);
-        Ok(self.launcher.send_start(StartOrder {
+        Ok(self.ctx.launcher.send_start(StartOrder {
             plan: self.next_plan,
             args,
             data_dir,
@@ -89,13 +89,13 @@ impl Agent {
     /// True if members that run elsewhere are there: their certificates have names of their own. A member that starts again without
     /// an answer of the API server has to know them as before, so it is noted on the volume.
     fn is_beside_others(&mut self, plan: &StartPlan) -> anyhow::Result<bool> {
-        let noted = opened(&mut self.volume)?.identity().beside_others;
+        let noted = opened(&mut self.member.volume)?.identity().beside_others;
         // Those belong to the cluster before, if another one begins.
         let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
-        let known = self.observed.known_record().map(beside);
+        let known = self.member.observed.known_record().map(beside);
         let there = known.unwrap_or(noted);
         if there != noted
-            && let Err(error) = self.update_volume(|id| id.beside_others = there)
+            && let Err(error) = self.member.update_volume(|id| id.beside_others = there)
         {
             anyhow::ensure!(*plan == StartPlan::Resume, error);
             tracing::warn!(%error, "the volume does not note whether members elsewhere are there");
@@ -105,13 +105,13 @@ impl Agent {
 
     /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
     fn restore_order(&self, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
-        let (Some(volume), Some(snapshot)) = (&self.volume, self.awaited()) else {
+        let (Some(volume), Some(snapshot)) = (&self.member.volume, self.member.awaited()) else {
             anyhow::bail!("the snapshot is not known any more");
         };
         let made = volume.restored();
         // If the file is no database, `etcdutl` says so.
         let last = database::revisions(&snapshot).map_or(0, |revisions| revisions.last_key);
-        let bump = revision::bump(last, self.api.clock.now());
+        let bump = revision::bump(last, self.ctx.api.clock.now());
         Ok(RestoreOrder {
             args: restore_args(seat, token, &snapshot, &made, bump),
             made,
@@ -120,7 +120,7 @@ impl Agent {
 
     /// Describes the snapshot that is here: by what its sender said, and by the database itself.
     fn snapshot_source(&self) -> anyhow::Result<SnapshotSource> {
-        let (Some(record), Some(file)) = (self.observed.known_record(), self.awaited()) else {
+        let (Some(record), Some(file)) = (self.member.observed.known_record(), self.member.awaited()) else {
             anyhow::bail!("the snapshot is not known any more");
         };
         let sent = crate::volume::source_of(&file);
@@ -135,7 +135,7 @@ impl Agent {
 
     /// Archives a log without a single commit: etcd would resume from it, and wait for a leader for ever.
     fn set_unborn_aside(&mut self) -> anyhow::Result<()> {
-        let volume = opened(&mut self.volume)?;
+        let volume = opened(&mut self.member.volume)?;
         if !volume.is_unborn()? {
             return Ok(());
         }
@@ -147,13 +147,13 @@ impl Agent {
             member_id: found.map(|m| m.node_id),
             cluster_id: found.map(|m| m.cluster_id),
             random: rand::random(),
-            discarded_corrupt: self.observed.disk.corrupt_before,
+            discarded_corrupt: self.member.observed.disk.corrupt_before,
         };
         match volume.archive_unborn(archiving) {
             Ok(_) => tracing::info!("a log without a single commit is set aside"),
             Err(error) => {
                 // Opening it again finishes what was begun.
-                self.volume = None;
+                self.member.volume = None;
                 return Err(error.into());
             }
         }

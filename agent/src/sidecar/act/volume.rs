@@ -4,8 +4,9 @@ use muster_membership::{ArchiveReason, Time};
 
 use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
+use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
-use crate::volume::{self, Archiving, MinFree, Tombstone, Volume, VolumeIdentity};
+use crate::volume::{self, Archiving, MinFree, Tombstone, Volume};
 
 /// Archives that are kept, unless the disk is nearly full.
 const KEEP: usize = 1;
@@ -17,16 +18,10 @@ const MIN_FREE: MinFree = MinFree {
 };
 
 impl Agent {
-    /// Changes the identity file, durably.
-    pub(crate) fn update_volume(&mut self, change: impl FnOnce(&mut VolumeIdentity)) -> anyhow::Result<()> {
-        let volume = opened(&mut self.volume)?;
-        Ok(volume.update(change)?)
-    }
-
     /// Notes on the volume that its member was removed.
     pub(super) fn note_tombstone(&mut self) -> anyhow::Result<()> {
-        let wal = self.observed.disk.wal;
-        self.update_volume(|id| {
+        let wal = self.member.observed.disk.wal;
+        self.member.update_volume(|id| {
             id.tombstone = wal.map(|w| Tombstone {
                 member_id: w.member.0,
                 cluster_id: w.cluster.0,
@@ -36,7 +31,7 @@ impl Agent {
 
     /// Sets the volume's data aside.
     pub(super) fn archive(&mut self, reason: ArchiveReason, why: &str) -> anyhow::Result<()> {
-        let volume = opened(&mut self.volume)?;
+        let volume = opened(&mut self.member.volume)?;
         let never_voted = reason == ArchiveReason::Removed && volume.identity().learner;
         let name = if never_voted {
             LEARNER.to_owned()
@@ -52,6 +47,7 @@ impl Agent {
     /// Sets the volume's data aside, and keeps its database for the cluster that this volume has claimed to found.
     pub(super) fn keep_database(&mut self, why: &str) -> anyhow::Result<()> {
         let file = self
+            .member
             .awaited()
             .ok_or_else(|| anyhow::anyhow!("the claim is not known any more"))?;
         self.set_aside("recovered".to_owned(), why, false, |volume, archiving| {
@@ -66,7 +62,7 @@ impl Agent {
         corrupt: bool,
         how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<()>,
     ) -> anyhow::Result<()> {
-        let data = self.observed.disk.wal.or(self.observed.disk.join);
+        let data = self.member.observed.disk.wal.or(self.member.observed.disk.join);
         let archiving = Archiving {
             reason,
             why: why.to_owned(),
@@ -74,35 +70,35 @@ impl Agent {
             member_id: data.map(|data| data.member.0),
             cluster_id: data.map(|data| data.cluster.0),
             random: rand::random(),
-            discarded_corrupt: self.observed.disk.corrupt_before || corrupt,
+            discarded_corrupt: self.member.observed.disk.corrupt_before || corrupt,
         };
-        let result = how(opened(&mut self.volume)?, archiving);
+        let result = how(opened(&mut self.member.volume)?, archiving);
         if result.is_err() {
             // Opening it again finishes what was begun.
-            self.volume = None;
+            self.member.volume = None;
         }
         Ok(result?)
     }
 
     pub(super) fn prune_archives(&mut self) -> anyhow::Result<()> {
-        let volume = opened(&mut self.volume)?;
+        let volume = opened(&mut self.member.volume)?;
         volume.prune(KEEP, MIN_FREE)?;
         volume.forget_snapshots()?;
-        self.memory.pruned = true;
+        self.member.memory.pruned = true;
         Ok(())
     }
 
     /// True if archives take the last room of a member's disk. What a learner received is nobody's only copy, and gives
     /// way in other places.
     pub(super) fn archives_are_in_the_way(&self) -> bool {
-        let volume = self.volume.as_ref().filter(|volume| !volume.identity().learner);
+        let volume = self.member.volume.as_ref().filter(|volume| !volume.identity().learner);
         volume.is_some_and(|volume| volume.has_archives_in_the_way(MIN_FREE).unwrap_or(false))
     }
 
     /// Has the archives looked at again when the disk has filled since.
     pub(crate) fn note_full_disk(&mut self) {
-        if self.memory.pruned && self.archives_are_in_the_way() {
-            self.memory.pruned = false;
+        if self.member.memory.pruned && self.archives_are_in_the_way() {
+            self.member.memory.pruned = false;
         }
     }
 
@@ -110,57 +106,69 @@ impl Agent {
     /// seat's own URL, which names the namespace.
     pub(crate) fn note_home(&mut self, now: Time) {
         let noted = self
+            .member
             .volume
             .as_ref()
             .is_none_or(|volume| volume.identity().home.is_some());
-        let (false, Some(list), Some(status)) = (noted, &self.observed.local_list, self.observed.local.fresh(now))
-        else {
+        let (false, Some(list), Some(status)) = (
+            noted,
+            &self.member.observed.local_list,
+            self.member.observed.local.fresh(now),
+        ) else {
             return;
         };
         let listed = list.members.get(&status.identity.member);
         let here = listed.is_some_and(|member| {
             let mut urls = member.peer_urls.iter();
-            urls.any(|url| self.observed.me.is_reached_at(url))
+            urls.any(|url| self.member.observed.me.is_reached_at(url))
         });
         if !here || list.cluster != status.identity.cluster || status.leader.is_none() {
             return;
         }
-        let home = self.config.home();
-        if let Err(error) = self.update_volume(|id| id.home = Some(home)) {
+        let home = self.ctx.config.home();
+        if let Err(error) = self.member.update_volume(|id| id.home = Some(home)) {
             tracing::warn!(%error, "the cluster of this volume could not be noted on it");
         }
     }
 
     /// Notes that the member votes, and the image and settings of an etcd that serves: they can open this data.
     pub(crate) fn note_good_start(&mut self, now: Time) {
-        let votes = self.observed.local.fresh(now).is_some_and(|status| !status.learner);
-        let known = self.volume.as_ref().is_none_or(|volume| !volume.identity().learner);
+        let votes = self
+            .member
+            .observed
+            .local
+            .fresh(now)
+            .is_some_and(|status| !status.learner);
+        let known = self
+            .member
+            .volume
+            .as_ref()
+            .is_none_or(|volume| !volume.identity().learner);
         if votes
             && !known
-            && let Err(error) = self.update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
+            && let Err(error) = self
+                .member
+                .update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
         {
             tracing::warn!(%error, "that the member votes could not be noted on the volume");
         }
         let serves = self
+            .member
             .observed
             .local
             .fresh(now)
             .is_some_and(|status| status.leader.is_some());
-        let settings = self.settings();
+        let settings = self.ctx.settings();
         let known = self
+            .member
             .volume
             .as_ref()
             .is_some_and(|v| v.identity().last_good.as_ref() == Some(&settings));
         if serves
             && !known
-            && let Err(error) = self.update_volume(|id| id.last_good = Some(settings))
+            && let Err(error) = self.member.update_volume(|id| id.last_good = Some(settings))
         {
             tracing::warn!(%error, "the settings that serve could not be noted on the volume");
         }
     }
-}
-
-/// The volume, if it is open.
-pub(super) fn opened(volume: &mut Option<Volume>) -> anyhow::Result<&mut Volume> {
-    volume.as_mut().ok_or_else(|| anyhow::anyhow!("the volume is not open"))
 }

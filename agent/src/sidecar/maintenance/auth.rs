@@ -91,12 +91,12 @@ impl Agent {
     ) -> watch::Sender<Option<AuthWish>> {
         let (sender, wish) = watch::channel(None);
         let keeper = Keeper {
-            etcd: self.etcd.clone(),
-            workload: self.workload.clone(),
-            url: self.local_url(),
-            user: self.names.member_common_name(&self.config.namespace),
-            secret: self.names.root_password(),
-            password: self.config.certificates.root_password(),
+            etcd: self.ctx.etcd.clone(),
+            workload: self.ctx.workload.clone(),
+            url: self.ctx.local_url(),
+            user: self.ctx.names.member_common_name(&self.ctx.config.namespace),
+            secret: self.ctx.names.root_password(),
+            password: self.ctx.config.certificates.root_password(),
             known: Known::default(),
         };
         tokio::spawn(keeper.keep(wish, state));

@@ -19,6 +19,7 @@ use tokio::time::sleep;
 use crate::etcd::Etcd;
 use crate::kubernetes::WorkloadReader;
 use crate::sidecar::agent::Agent;
+use crate::sidecar::member::last_reports;
 
 /// Pause after a request: etcd's leader carries it out within that time.
 const PAUSE: Duration = Duration::from_secs(5);
@@ -51,48 +52,77 @@ impl Agent {
     /// Starts the task that asks etcd for what the channel says.
     pub(crate) fn keep_downgrade(&self) -> watch::Sender<Option<DowngradeStep>> {
         let (sender, step) = watch::channel(None);
-        tokio::spawn(ask(self.etcd.clone(), self.workload.clone(), self.local_url(), step));
+        tokio::spawn(ask(
+            self.ctx.etcd.clone(),
+            self.ctx.workload.clone(),
+            self.ctx.local_url(),
+            step,
+        ));
         sender
     }
 
     /// The request that etcd is due, for the agent beside the leader.
     pub(crate) fn downgrade_step(&self) -> Option<DowngradeStep> {
-        let list = self.observed.local_list.as_ref()?;
-        let Some(Workload::Wants(wanted)) = self.observed.hint else {
+        let list = self.member.observed.local_list.as_ref()?;
+        let Some(Workload::Wants(wanted)) = self.member.observed.hint else {
             return None;
         };
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
         let facts = WayBackFacts {
-            asked: self.workload.downgrade(),
-            enabled: self.release.goes_back_to.is_some() || self.last_reports().any(|report| report.downgrades),
-            storage: self.release.storage,
-            oldest: self.release.minor().into_iter().chain(self.oldest_version).min(),
+            asked: self.ctx.workload.downgrade(),
+            enabled: self.member.release.goes_back_to.is_some()
+                || last_reports(&self.member.observed).any(|report| report.downgrades),
+            storage: self.member.release.storage,
+            oldest: self
+                .member
+                .release
+                .minor()
+                .into_iter()
+                .chain(self.member.oldest_version)
+                .min(),
             complete: wanted.seats().all(votes),
             settled: list.members.len() <= wanted.0 as usize,
         };
         // Without an operator, people change versions by hand.
-        let owned = self.workload.cluster().borrow().is_some();
+        let owned = self.ctx.workload.cluster().borrow().is_some();
         next(facts).filter(|step| owned || *step != DowngradeStep::Cancel)
     }
 
     /// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
     pub(crate) fn storage_version(&self) -> Option<MinorVersion> {
-        match self.release.minor() {
+        match self.member.release.minor() {
             // The version of the cluster follows that of its members, unless it is on its way back.
-            Some(version) => self.release.goes_back_to.and(self.release.storage).or(Some(version)),
-            None => self.volume.as_ref()?.identity().storage_version.as_ref()?.parse().ok(),
+            Some(version) => self
+                .member
+                .release
+                .goes_back_to
+                .and(self.member.release.storage)
+                .or(Some(version)),
+            None => self
+                .member
+                .volume
+                .as_ref()?
+                .identity()
+                .storage_version
+                .as_ref()?
+                .parse()
+                .ok(),
         }
     }
 
     /// Notes on the volume which etcd can start with its data: one that does not start says nothing.
     pub(crate) fn note_storage_version(&mut self) {
-        let says = self.release.storage.or(self.release.minor());
+        let says = self.member.release.storage.or(self.member.release.minor());
         let Some(says) = says.map(|version| version.to_string()) else {
             return;
         };
-        let noted = self.volume.as_ref().map(|volume| &volume.identity().storage_version);
+        let noted = self
+            .member
+            .volume
+            .as_ref()
+            .map(|volume| &volume.identity().storage_version);
         if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
-            && let Err(error) = self.update_volume(|id| id.storage_version = Some(says))
+            && let Err(error) = self.member.update_volume(|id| id.storage_version = Some(says))
         {
             tracing::warn!(%error, "the version of the data could not be noted on the volume");
         }

@@ -43,9 +43,9 @@ impl Agent {
     /// Starts the task that compares the data of the local member with those of the others.
     pub(crate) fn compare_data(&self) {
         let comparison = Comparison {
-            etcd: self.etcd.clone(),
-            url: self.local_url(),
-            config: self.config.clone(),
+            etcd: self.ctx.etcd.clone(),
+            url: self.ctx.local_url(),
+            config: self.ctx.config.clone(),
             member: None,
             before: None,
             asked: None,

@@ -20,23 +20,26 @@ impl Agent {
     /// Starts the task that ends the alarm once there is room, while the channel says that there is an alarm.
     pub(crate) fn keep_room(&self) -> anyhow::Result<watch::Sender<bool>> {
         let (sender, full) = watch::channel(false);
-        let options = self.config.options()?;
-        tokio::spawn(end_alarm(self.etcd.clone(), self.local_url(), options, full));
+        let options = self.ctx.config.options()?;
+        tokio::spawn(end_alarm(self.ctx.etcd.clone(), self.ctx.local_url(), options, full));
         Ok(sender)
     }
 
     /// Notes the room in the local database; returns true if this agent may end the alarm for want of it. etcd 3.5 would lift the
     /// block for corrupt data, too, and what members elsewhere have room for is not known here.
     pub(crate) fn note_room(&mut self) -> bool {
-        let options = self.config.options().unwrap_or_default();
-        let scarce = self.room.with_options(&options).is_scarce(self.room_is_scarce);
+        let options = self.ctx.config.options().unwrap_or_default();
+        let scarce = self.member.room.with_options(&options).is_scarce(self.room_is_scarce);
         self.room_is_scarce = scarce;
-        self.room.full && !self.room.corrupt && self.etcd.elsewhere().is_empty()
+        self.member.room.full && !self.member.room.corrupt && self.ctx.etcd.elsewhere().is_empty()
     }
 
     /// The alarms of etcd, in its own words.
     pub(crate) fn alarms(&self) -> Vec<String> {
-        let raised = [("NOSPACE", self.room.full), ("CORRUPT", self.room.corrupt)];
+        let raised = [
+            ("NOSPACE", self.member.room.full),
+            ("CORRUPT", self.member.room.corrupt),
+        ];
         let raised = raised.into_iter().filter(|(_, raised)| *raised);
         raised.map(|(alarm, _)| alarm.to_owned()).collect()
     }

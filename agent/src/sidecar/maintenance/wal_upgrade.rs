@@ -28,21 +28,23 @@ impl Agent {
     /// Starts the task that adds entries while the channel says so.
     pub(crate) fn renew_log(&self) -> watch::Sender<bool> {
         let (sender, wish) = watch::channel(false);
-        tokio::spawn(add_entries(self.etcd.clone(), self.local_url(), wish));
+        tokio::spawn(add_entries(self.ctx.etcd.clone(), self.ctx.local_url(), wish));
         sender
     }
 
     /// Notes from which index on the log has nothing of etcd 3.5, and returns true while the log has to be renewed.
     pub(crate) fn note_log(&mut self) -> bool {
-        let status = self.observed.local.fresh(self.now());
+        let status = self.member.observed.local.fresh(self.ctx.now());
         let Some((applied, learner)) = status.map(|status| (status.applied, status.learner)) else {
             return false;
         };
-        let Some(volume) = &self.volume else { return false };
+        let Some(volume) = &self.member.volume else {
+            return false;
+        };
         let noted = volume.identity().log_without_3_5_from;
-        let from = next(&self.release, noted, applied, || volume.newest_snapshot());
+        let from = next(&self.member.release, noted, applied, || volume.newest_snapshot());
         if from != noted
-            && let Err(error) = self.update_volume(|id| id.log_without_3_5_from = from)
+            && let Err(error) = self.member.update_volume(|id| id.log_without_3_5_from = from)
         {
             tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
         }
@@ -52,9 +54,9 @@ impl Agent {
     /// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
     /// that is not known.
     pub(crate) fn log_version(&self) -> Option<&'static str> {
-        match self.volume.as_ref()?.identity().log_without_3_5_from {
+        match self.member.volume.as_ref()?.identity().log_without_3_5_from {
             Some(ALL) => Some("3.6"),
-            _ => (!self.release.version.is_empty()).then_some("3.5"),
+            _ => (!self.member.release.version.is_empty()).then_some("3.5"),
         }
     }
 }

@@ -28,17 +28,27 @@ pub(super) struct ElsewhereAnswers {
 impl Agent {
     /// Asks each for its Status, if that is `needed`.
     pub(super) async fn ask_elsewhere(&self, at: Time, needed: bool) -> ElsewhereAnswers {
-        let asked = self.etcd.elsewhere().into_iter().filter(|_| needed).map(async |url| {
-            let answer = self.requests.status(&url, PEER_TIMEOUT, std::future::pending()).await;
-            (url, answer)
-        });
+        let asked = self
+            .ctx
+            .etcd
+            .elsewhere()
+            .into_iter()
+            .filter(|_| needed)
+            .map(async |url| {
+                let answer = self
+                    .ctx
+                    .requests
+                    .status(&url, PEER_TIMEOUT, std::future::pending())
+                    .await;
+                (url, answer)
+            });
         let mut answers = ElsewhereAnswers::default();
         for (url, answer) in join_all(asked).await {
             let status = match answer {
                 Ok((sent, answer)) => {
                     answers.releases.push(answer.release.version);
                     answers.rooms.push(answer.room);
-                    Reading::saw(self.time(sent), answer.status)
+                    Reading::saw(self.ctx.time(sent), answer.status)
                 }
                 Err(failure) => {
                     let mut status = Reading::default();
@@ -54,20 +64,20 @@ impl Agent {
     /// Notes a limit of the seats that is too low for the old cluster. Request limits are probed only before anybody joins.
     /// A member whose probe is inconclusive counts as not answering, so nobody joins yet.
     pub(super) async fn compare_limits(&mut self, old: &mut ElsewhereAnswers) {
-        let options = self.config.options().unwrap_or_default();
-        let record = self.observed.known_record();
+        let options = self.ctx.config.options().unwrap_or_default();
+        let record = self.member.observed.known_record();
         let probes =
             record.is_some_and(|record| record.phase == BirthPhase::Unclaimed) && old.rooms.len() == old.statuses.len();
-        self.observed.limit_gap = match quota_gap(&old.rooms, &options) {
+        self.member.observed.limit_gap = match quota_gap(&old.rooms, &options) {
             None if probes => {
                 let probed = self
                     .old_limits
-                    .request_gap(&self.etcd, &self.etcd.elsewhere(), &options)
+                    .request_gap(&self.ctx.etcd, &self.ctx.etcd.elsewhere(), &options)
                     .await;
                 probed.unwrap_or_else(|(url, failure)| {
                     tracing::warn!(%url, error = %failure, "cannot probe the request limits of an old member");
                     let mut status = Reading::default();
-                    status.fail(self.now(), failure.unread());
+                    status.fail(self.ctx.now(), failure.unread());
                     old.statuses.insert(url, status);
                     None
                 })
@@ -76,20 +86,20 @@ impl Agent {
         };
     }
 
-    /// True if the local etcd lists members that belong to no seat.
-    pub(super) fn has_old_members(&self) -> bool {
-        let mut members = self.observed.local_list.iter().flat_map(|list| list.members.values());
-        members.any(|member| member.seat.is_none())
-    }
-
     /// The number of old members that answer and have a leader; none if there are no old members.
     pub(crate) fn old_members_live(&self) -> Option<i32> {
-        let list = self.observed.local_list.as_ref().filter(|_| self.has_old_members())?;
+        let list = self
+            .member
+            .observed
+            .local_list
+            .as_ref()
+            .filter(|_| self.member.has_old_members())?;
         let answers = self
+            .member
             .observed
             .elsewhere
             .values()
-            .filter_map(|status| status.fresh(self.now()));
+            .filter_map(|status| status.fresh(self.ctx.now()));
         let live: Vec<_> = answers
             .filter(|status| status.identity.cluster == list.cluster && status.leader.is_some())
             .map(|status| status.identity.member)

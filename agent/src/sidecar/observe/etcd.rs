@@ -11,12 +11,12 @@ use tokio::time::sleep;
 
 use super::read::{read_if, timed};
 use super::unread::Cause;
-use super::voters::settled_since;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, note_view, view};
 use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::act::learner_restart;
 use crate::sidecar::agent::Agent;
+use crate::sidecar::member::voters::settled_since;
 
 /// The local etcd's answers.
 struct LocalEtcd {
@@ -47,59 +47,66 @@ struct Stored {
 impl Agent {
     /// Asks the etcds, and notes the answers. `list` asks for a fenced list, preferably of the cluster in it.
     pub(super) async fn look_at_etcd(&mut self, at: Time, peers: bool, list: Option<Option<ClusterId>>) {
-        let addresses = self.known_addresses();
+        let addresses = self.member.known_addresses();
         let (local, mut elsewhere, others, members) = tokio::join!(
             self.ask_local(),
             timed(
                 "members elsewhere",
-                self.ask_elsewhere(at, peers || self.has_old_members())
+                self.ask_elsewhere(at, peers || self.member.has_old_members())
             ),
             timed("the other seats", self.ask_peers(at, &addresses, peers)),
             timed("member list", self.ask_members(&addresses, list)),
         );
         if !elsewhere.statuses.is_empty() {
-            self.observed.version_gap = elsewhere.gap(&self.config.etcd_image);
+            self.member.observed.version_gap = elsewhere.gap(&self.ctx.config.etcd_image);
             self.compare_limits(&mut elsewhere).await;
         }
-        self.observed.elsewhere.extend(elsewhere.statuses);
-        let before = view(&self.observed);
+        self.member.observed.elsewhere.extend(elsewhere.statuses);
+        let before = view(&self.member.observed);
         let no_leader = self.note_local(at, local);
-        note_view(&mut self.observed, &before, at);
+        note_view(&mut self.member.observed, &before, at);
         // Without the EndpointSlices the pods are not known: answers by name say nothing about the seats.
-        if let Some(found) = others.filter(|_| self.addresses.is_some()) {
+        if let Some(found) = others.filter(|_| self.member.addresses.is_some()) {
             self.note_others(at, found.values());
             let peers = found.into_iter().map(|(seat, other)| (seat, other.peer)).collect();
-            self.observed.peers = Reading::saw(at, peers);
+            self.member.observed.peers = Reading::saw(at, peers);
         }
         match members {
             Some(Ok((sent, found))) => {
-                let sent = self.time(sent);
+                let sent = self.ctx.time(sent);
                 // A late answer may be older than one of another endpoint.
-                if self.observed.list.seen.as_ref().is_none_or(|(known, _)| sent > *known) {
-                    self.observed.list = Reading::saw(sent, found);
+                if self
+                    .member
+                    .observed
+                    .list
+                    .seen
+                    .as_ref()
+                    .is_none_or(|(known, _)| sent > *known)
+                {
+                    self.member.observed.list = Reading::saw(sent, found);
                 }
             }
-            Some(Err(cause)) => self.observed.list.fail(at, cause),
+            Some(Err(cause)) => self.member.observed.list.fail(at, cause),
             None => {}
         }
         self.note_leaderless(at, no_leader);
     }
 
     async fn ask_local(&self) -> LocalEtcd {
-        let running = self.observed.launcher == Launcher::Running;
-        let url = self.local_url();
-        let enough = if self.has_just_joined() {
+        let running = self.member.observed.launcher == Launcher::Running;
+        let url = self.ctx.local_url();
+        let enough = if self.member.has_just_joined() {
             learner_restart::ANSWER_TIMEOUT
         } else {
             ETCD_TIMEOUT
         };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
-            let (sent, answer) = self.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
+            let (sent, answer) = self.ctx.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
             let StatusAnswer { status, release, room } = answer;
             let members = if status.learner {
                 None
             } else {
-                self.etcd.list(&url, &self.names).await.ok()
+                self.ctx.etcd.list(&url, &self.ctx.names).await.ok()
             };
             Ok::<_, Failure>(LocalStatus {
                 sent,
@@ -111,7 +118,7 @@ impl Agent {
         });
         match status.await {
             // Its other ports are slow to answer, too, and a joiner has no outage to tell of.
-            Some(Err(cause)) if !self.has_just_joined() => LocalEtcd {
+            Some(Err(cause)) if !self.member.has_just_joined() => LocalEtcd {
                 status: Some(Err(cause)),
                 stored: Some(self.ask_stored().await),
             },
@@ -120,15 +127,15 @@ impl Agent {
     }
 
     async fn ask_stored(&self) -> Stored {
-        let (metrics, peer) = (self.local_host(METRICS_PORT), self.local_host(PEER_PORT));
+        let (metrics, peer) = (self.ctx.local_host(METRICS_PORT), self.ctx.local_host(PEER_PORT));
         let no_leader = has_no_leader(&metrics, STORED_TIMEOUT).await;
         let no_leader = no_leader
             .inspect_err(|error| tracing::trace!(%error, "whether etcd knows a leader is not known"))
             .ok();
-        if !no_leader.unwrap_or(self.observed.leaderless_since.is_some()) {
+        if !no_leader.unwrap_or(self.member.observed.leaderless_since.is_some()) {
             return Stored { no_leader, list: None };
         }
-        let list = stored_list(&self.config.certificates, &peer, &self.names, STORED_TIMEOUT).await;
+        let list = stored_list(&self.ctx.config.certificates, &peer, &self.ctx.names, STORED_TIMEOUT).await;
         let list = list.inspect_err(|error| tracing::trace!(%error, "no stored list")).ok();
         Stored { no_leader, list }
     }
@@ -139,15 +146,15 @@ impl Agent {
         list: Option<Option<ClusterId>>,
     ) -> Option<Result<(Instant, MemberList), Unread>> {
         let expected = list?;
-        let mut urls: Vec<String> = addresses.values().map(|address| self.client_url(address)).collect();
-        if self.observed.launcher == Launcher::Running {
-            urls.push(self.local_url());
+        let mut urls: Vec<String> = addresses.values().map(|address| self.ctx.client_url(address)).collect();
+        if self.member.observed.launcher == Launcher::Running {
+            urls.push(self.ctx.local_url());
         }
-        urls.extend(self.etcd.elsewhere());
-        let names: &Names = &self.names;
+        urls.extend(self.ctx.etcd.elsewhere());
+        let names: &Names = &self.ctx.names;
         let sent = urls
             .iter()
-            .map(|url| self.requests.fenced_list(url, names, FENCE_TIMEOUT))
+            .map(|url| self.ctx.requests.fenced_list(url, names, FENCE_TIMEOUT))
             .collect();
         Some(first_list(sent, expected).await)
     }
@@ -156,43 +163,53 @@ impl Agent {
     fn note_local(&mut self, at: Time, local: LocalEtcd) -> Option<bool> {
         match local.status {
             Some(Ok(seen)) => {
-                self.release = seen.release;
-                self.room = seen.room;
+                self.member.release = seen.release;
+                self.member.room = seen.room;
                 if let (Some(_), Some(list)) = (seen.status.leader, &seen.members) {
-                    let since = if self.voters.note(list, at) {
+                    let since = if self.member.voters.note(list, at) {
                         at
                     } else {
-                        self.observed.voters_since.unwrap_or(settled_since(at))
+                        self.member.observed.voters_since.unwrap_or(settled_since(at))
                     };
-                    self.observed.voters_since = Some(since);
+                    self.member.observed.voters_since = Some(since);
                 }
-                self.observed.local = Reading::saw(self.time(seen.sent), seen.status);
+                self.member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
                 if seen.members.is_some() {
-                    self.observed.local_list = seen.members;
+                    self.member.observed.local_list = seen.members;
                 }
             }
-            Some(Err(cause)) => self.observed.local.fail(at, cause),
+            Some(Err(cause)) => self.member.observed.local.fail(at, cause),
             None => {}
         }
         let stored = local.stored?;
         if stored.list.is_some() {
-            self.observed.local_list = stored.list;
+            self.member.observed.local_list = stored.list;
         }
         stored.no_leader
     }
 
     fn note_leaderless(&mut self, at: Time, no_leader: Option<bool>) {
-        let status = self.observed.local.fresh(self.now());
-        self.observed.leaderless_since = match status.map(|status| status.leader.is_none()).or(no_leader) {
-            Some(true) => self.observed.leaderless_since.or(Some(at)),
+        let status = self.member.observed.local.fresh(self.ctx.now());
+        self.member.observed.leaderless_since = match status.map(|status| status.leader.is_none()).or(no_leader) {
+            Some(true) => self.member.observed.leaderless_since.or(Some(at)),
             Some(false) => None,
-            None => self.observed.leaderless_since,
+            None => self.member.observed.leaderless_since,
         };
         // A learner may have received next to nothing.
-        let learns = self.volume.as_ref().is_none_or(|volume| volume.identity().learner);
-        match self.observed.leaderless_since.filter(|_| !learns) {
-            Some(_) => _ = self.observed.outage.get_or_insert_with(|| outage(&self.config.pod)),
-            None => self.observed.outage = None,
+        let learns = self
+            .member
+            .volume
+            .as_ref()
+            .is_none_or(|volume| volume.identity().learner);
+        match self.member.observed.leaderless_since.filter(|_| !learns) {
+            Some(_) => {
+                _ = self
+                    .member
+                    .observed
+                    .outage
+                    .get_or_insert_with(|| outage(&self.ctx.config.pod))
+            }
+            None => self.member.observed.outage = None,
         }
     }
 }

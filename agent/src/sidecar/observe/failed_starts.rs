@@ -16,19 +16,19 @@ impl Agent {
             return;
         };
         self.drop_useless_snapshot(exit);
-        let served = self.observed.local.seen.is_some();
-        let meant = self.observed.container_ends || self.observed.hook_waits;
-        self.observed.failed_starts = if served || meant {
+        let served = self.member.observed.local.seen.is_some();
+        let meant = self.member.observed.container_ends || self.member.observed.hook_waits;
+        self.member.observed.failed_starts = if served || meant {
             None
         } else {
-            after(self.observed.failed_starts.take(), exit, self.now())
+            after(self.member.observed.failed_starts.take(), exit, self.ctx.now())
         };
     }
 
     /// Forgets failed starts once etcd has answered.
     pub(super) fn forget_failed_starts(&mut self) {
-        if self.observed.local.seen.is_some() {
-            self.observed.failed_starts = None;
+        if self.member.observed.local.seen.is_some() {
+            self.member.observed.failed_starts = None;
         }
     }
 }

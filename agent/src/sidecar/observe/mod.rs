@@ -1,5 +1,6 @@
 //! Looking: the volume, the launcher and the local etcd every time, the rest when the core needs it.
 
+mod confirm;
 mod elsewhere;
 mod etcd;
 mod failed_starts;
@@ -7,9 +8,9 @@ mod launcher;
 pub(super) mod old_limits;
 mod peers;
 mod read;
+mod snapshot;
 mod unread;
 mod volume;
-pub(super) mod voters;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -48,16 +49,15 @@ impl Agent {
     pub(crate) async fn observe(&mut self, needs: &BTreeSet<Need>) {
         self.note_own_url();
         self.look_at_volume();
-        self.hooks.retain(|hook| !hook.is_gone());
-        self.observed.hook_waits = !self.hooks.is_empty();
+        self.member.hooks.retain(|hook| !hook.is_gone());
+        self.member.observed.hook_waits = !self.member.hooks.is_empty();
         self.look_at_launcher();
         // Two changes at once may look like none.
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();
-        note_hint(&mut self.observed, hint, changed);
-        self.observed.replicas = self.workload.replicas();
-        self.observed.setback.clone_from(&self.setback);
-        let at = self.now();
+        note_hint(&mut self.member.observed, hint, changed);
+        self.member.observed.replicas = self.ctx.workload.replicas();
+        let at = self.ctx.now();
         let list = needs.iter().find_map(|need| match need {
             Need::List(cluster) => Some(*cluster),
             _ => None,
@@ -68,54 +68,60 @@ impl Agent {
             // At once, now that the record is known: the core would refuse the volume meanwhile.
             self.look_at_volume();
         }
-        self.observed.retires = self.workload.retires();
+        self.member.observed.retires = self.ctx.workload.retires();
         self.look_at_etcd(at, peers, list).await;
         self.forget_failed_starts();
         self.look_for_snapshot();
-        let now = self.now();
-        self.observed.drained = self.drain.done_at().is_some_and(|done| done <= now);
+        let now = self.ctx.now();
+        self.member.observed.drained = self.member.drain.done_at().is_some_and(|done| done <= now);
     }
 
     /// Notes at which of its listeners the operator wants this member to be reached.
     fn note_own_url(&mut self) {
-        let listeners = self.config.certificates.transport().listeners();
-        let named = self.workload.peer_listener();
+        let listeners = self.ctx.config.certificates.transport().listeners();
+        let named = self.ctx.workload.peer_listener();
         let named = named.filter(|listener| listeners.contains(listener));
-        self.observed.listed_at = named.map(|listener| self.peer_url(listener));
+        self.member.observed.listed_at = named.map(|listener| self.ctx.peer_url(listener));
     }
 
     /// Reads what `needs` names, all at the same time. For a member list, addresses are read if they are old.
     async fn look_at_api_server(&mut self, at: Time, needs: &BTreeSet<Need>, list: bool) {
         let stale = self
+            .member
             .addresses
             .as_ref()
             .is_none_or(|(read, _)| at.since(*read) > FRESHNESS);
         let wants = |need| needs.contains(&need);
         let addresses = wants(Need::Peers) || (list && stale);
         // It names the members that run elsewhere, whom nothing else does.
-        let birth = wants(Need::Birth) || (addresses && self.observed.birth.seen.is_none());
+        let birth = wants(Need::Birth) || (addresses && self.member.observed.birth.seen.is_none());
         let (workload, birth, status, published, slices) = tokio::join!(
-            read_if(wants(Need::Workload), "StatefulSet", API_TIMEOUT, self.workload.read()),
-            read_if(birth, "birth record", API_TIMEOUT, self.birth.read()),
+            read_if(
+                wants(Need::Workload),
+                "StatefulSet",
+                API_TIMEOUT,
+                self.ctx.workload.read()
+            ),
+            read_if(birth, "birth record", API_TIMEOUT, self.ctx.birth.read()),
             // The StatefulSet says whether there is an EtcdCluster at all.
             read_if(wants(Need::StatusCluster), "EtcdCluster", API_TIMEOUT, async {
-                self.workload.read().await?;
-                self.workload.status_cluster().await
+                self.ctx.workload.read().await?;
+                self.ctx.workload.status_cluster().await
             }),
             read_if(wants(Need::Published), "published members", API_TIMEOUT, async {
-                self.workload.read().await?;
-                self.workload.published().await
+                self.ctx.workload.read().await?;
+                self.ctx.workload.published().await
             }),
-            read_if(addresses, "EndpointSlices", API_TIMEOUT, self.api.read_slices()),
+            read_if(addresses, "EndpointSlices", API_TIMEOUT, self.ctx.api.read_slices()),
         );
-        merge_reading(&mut self.observed.workload, at, workload);
-        merge_reading(&mut self.observed.birth, at, birth);
-        if let Some(record) = self.observed.known_record() {
+        merge_reading(&mut self.member.observed.workload, at, workload);
+        merge_reading(&mut self.member.observed.birth, at, birth);
+        if let Some(record) = self.member.observed.known_record() {
             // They stay known when the record is lost.
-            self.etcd.know_elsewhere(&record.joins);
+            self.ctx.etcd.know_elsewhere(&record.joins);
         }
-        merge_reading(&mut self.observed.status_cluster, at, status);
-        merge_reading(&mut self.observed.published, at, published);
+        merge_reading(&mut self.member.observed.status_cluster, at, status);
+        merge_reading(&mut self.member.observed.published, at, published);
         if let Some(slices) = slices {
             self.note_slices(at, slices);
         }
@@ -124,21 +130,23 @@ impl Agent {
     fn note_slices(&mut self, at: Time, slices: Result<Slices, Unread>) {
         match slices {
             Ok(slices) => {
-                self.observed.endpoint = Reading::saw(at, slices.own);
-                self.drain.note_slices(slices.own_serves, slices.higher_serving, at);
+                self.member.observed.endpoint = Reading::saw(at, slices.own);
+                self.member
+                    .drain
+                    .note_slices(slices.own_serves, slices.higher_serving, at);
                 // An agent that was restarted after its hook had its answer does not know of the hook.
                 self.pod_ends |= slices.own_ends;
-                self.observed.container_ends |= self.pod_ends;
-                let peers = slices.peers.values().map(|address| self.client_url(address));
-                let known = peers.chain([self.local_url()]).chain(self.etcd.elsewhere());
+                self.member.observed.container_ends |= self.pod_ends;
+                let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
+                let known = peers.chain([self.ctx.local_url()]).chain(self.ctx.etcd.elsewhere());
                 let known: BTreeSet<_> = known.collect();
-                self.requests.retain(|url| known.contains(url));
-                self.addresses = Some((at, slices.peers));
+                self.ctx.requests.retain(|url| known.contains(url));
+                self.member.addresses = Some((at, slices.peers));
             }
             Err(cause) => {
-                self.observed.endpoint.fail(at, cause.clone());
-                self.observed.peers.fail(at, cause);
-                self.addresses = None;
+                self.member.observed.endpoint.fail(at, cause.clone());
+                self.member.observed.peers.fail(at, cause);
+                self.member.addresses = None;
             }
         }
     }

@@ -9,22 +9,20 @@ use muster_api::status::SeatPhase;
 use muster_api::status_report::StatusReport;
 use muster_api::transport::Transport;
 use muster_api::version::MinorVersion;
-use muster_membership::{AgentReport, ClusterId, EtcdStatus, Identity, MemberId, Peer, Reading, Seat, Time, Workload};
+use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Seat, Time};
 use tokio::sync::Notify;
 
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
-use super::voters::settled_since;
 use crate::config::Config;
 use crate::etcd::{Failure, StatusAnswer};
 use crate::http_get::http_get;
 use crate::kubernetes::PeerAddress;
 use crate::secure_get::KeptConnections;
 use crate::sidecar::agent::Agent;
+use crate::sidecar::member::voters::settled_since;
 
-/// Seats that are asked by their names at least, where neither the API server nor a list tells how many there are.
-const GUESSED_SEATS: u32 = 9;
 /// Time that an etcd gets to answer after its agent has said that it is starting.
 const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
@@ -45,25 +43,21 @@ pub(super) struct OtherSeat {
 impl Agent {
     /// Notes what the other seats tell beside their state.
     pub(super) fn note_others<'a>(&mut self, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
-        self.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
+        self.member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
         let mut logs = others.clone().filter_map(|other| other.renewed_log).peekable();
-        self.renewed_logs = logs.peek().is_some() && logs.all(|renewed| renewed);
-        self.oldest_version = others.clone().filter_map(|other| other.version).min();
+        self.member.renewed_logs = logs.peek().is_some() && logs.all(|renewed| renewed);
+        self.member.oldest_version = others.clone().filter_map(|other| other.version).min();
         // An agent has not watched the others for long when its own member gets its vote.
-        let Some(list) = &self.observed.local_list else { return };
-        let shown = (list.cluster, self.voters.voters().clone());
+        let Some(list) = &self.member.observed.local_list else {
+            return;
+        };
+        let shown = (list.cluster, self.member.voters.voters().clone());
         let since = settled_since(at);
         if others.into_iter().any(|other| other.settled.as_ref() == Some(&shown))
-            && self.observed.voters_since.is_some_and(|known| known > since)
+            && self.member.observed.voters_since.is_some_and(|known| known > since)
         {
-            self.observed.voters_since = Some(since);
+            self.member.observed.voters_since = Some(since);
         }
-    }
-
-    /// The last report of each other seat's agent, however old.
-    pub(crate) fn last_reports(&self) -> impl Iterator<Item = &AgentReport> {
-        let peers = self.observed.peers.seen.iter().flat_map(|(_, peers)| peers.values());
-        peers.filter_map(|peer| Some(&peer.agent.seen.as_ref()?.1))
     }
 
     /// Asks the etcds and agents of the other seats, all at the same time.
@@ -83,7 +77,7 @@ impl Agent {
     }
 
     async fn ask_peer(&self, at: Time, seat: Seat, address: &PeerAddress) -> OtherSeat {
-        let url = self.client_url(address);
+        let url = self.ctx.client_url(address);
         let (status, report) = self.ask_both(&url, seat, address).await;
         let mut peer = Peer {
             terminating: address.terminating,
@@ -93,7 +87,7 @@ impl Agent {
         match status {
             Ok((sent, answer)) => {
                 database = answer.room.size;
-                peer.etcd = Reading::saw(self.time(sent), answer.status);
+                peer.etcd = Reading::saw(self.ctx.time(sent), answer.status);
             }
             Err(failure) => peer.etcd.fail(at, failure.unread()),
         }
@@ -139,65 +133,16 @@ impl Agent {
             tokio::time::sleep(STARTING_TIMEOUT).await;
         };
         let report = async {
-            let report = fetch_report(&self.report_connections, &self.config, seat, address, PEER_TIMEOUT).await?;
+            let report = fetch_report(&self.report_connections, &self.ctx.config, seat, address, PEER_TIMEOUT).await?;
             if starts_as_learner(&report) {
                 starts.notify_one();
             }
             Ok(report)
         };
         tokio::join!(
-            timed("a peer's etcd", self.requests.status(url, PEER_TIMEOUT, enough)),
+            timed("a peer's etcd", self.ctx.requests.status(url, PEER_TIMEOUT, enough)),
             timed("a peer's agent", report)
         )
-    }
-
-    /// The peers' addresses by the EndpointSlices, or by their names while the API server does not answer.
-    pub(crate) fn known_addresses(&self) -> BTreeMap<Seat, PeerAddress> {
-        if let Some((_, known)) = &self.addresses {
-            return known.clone();
-        }
-        let wanted = match self.observed.hint {
-            Some(Workload::Wants(wanted)) => wanted.0,
-            _ => 0,
-        };
-        let listed = self
-            .observed
-            .local_list
-            .iter()
-            .flat_map(|list| list.members.values())
-            .filter_map(|m| m.seat);
-        let seats: BTreeSet<Seat> = (0..wanted.max(GUESSED_SEATS)).map(Seat).chain(listed).collect();
-        let domain = self.config.dns_domain();
-        let by_name = |seat: Seat| PeerAddress {
-            host: self.names.peer_host(seat.0, &self.config.namespace, &domain),
-            uid: None,
-            terminating: false,
-        };
-        seats
-            .into_iter()
-            .filter(|seat| *seat != self.observed.me.seat)
-            .map(|seat| (seat, by_name(seat)))
-            .collect()
-    }
-
-    /// The client URL of a member of a cluster, if it answered lately.
-    pub(crate) fn url_of(&self, identity: Identity) -> Option<String> {
-        let is_it = |status: &EtcdStatus| status.identity == identity;
-        let now = self.now();
-        if self.observed.local.fresh(now).is_some_and(is_it) {
-            return Some(self.local_url());
-        }
-        let mut elsewhere = self.observed.elsewhere.iter();
-        if let Some((url, _)) = elsewhere.find(|(_, etcd)| etcd.fresh(now).is_some_and(is_it)) {
-            return Some(url.clone());
-        }
-        let (_, peers) = self.observed.peers.seen.as_ref()?;
-        let seat = peers
-            .iter()
-            .find(|(_, peer)| peer.etcd.fresh(now).is_some_and(is_it))
-            .map(|(seat, _)| *seat)?;
-        let address = self.known_addresses().remove(&seat)?;
-        Some(self.client_url(&address))
     }
 }
 

@@ -10,43 +10,48 @@ impl Agent {
     /// Opens the volume if it is not open, and notes what is on it.
     pub(super) fn look_at_volume(&mut self) {
         if let Err(error) = self.open_volume() {
-            self.observed.disk = Disk {
+            self.member.observed.disk = Disk {
                 of_another: is_of_another(&error),
                 unreadable: Some(error.to_string()),
                 ..Disk::default()
             };
             return;
         }
-        let Some(volume) = &self.volume else { return };
-        self.observed.me.volume.clone_from(&volume.identity().volume);
-        self.observed.disk = disk(volume, &self.observed.me.peer_url);
+        let Some(volume) = &self.member.volume else { return };
+        self.member.observed.me.volume.clone_from(&volume.identity().volume);
+        self.member.observed.disk = disk(volume, &self.member.observed.me.peer_url);
     }
 }
 
 impl Agent {
     /// True if the birth record asks for the data of volumes that came from elsewhere.
     fn adopts(&self) -> bool {
-        let record = self.observed.birth.fresh(self.now()).and_then(|record| record.as_ref());
+        let record = self
+            .member
+            .observed
+            .birth
+            .fresh(self.ctx.now())
+            .and_then(|record| record.as_ref());
         record.is_some_and(|record| record.adopts)
     }
 
     /// True if the volume is to be adopted, and was not yet.
     pub(super) fn awaits_adoption(&self) -> bool {
-        (self.observed.disk.nameless || self.observed.disk.of_another) && self.adopts()
+        (self.member.observed.disk.nameless || self.member.observed.disk.of_another) && self.adopts()
     }
 
     /// Opens the volume, and adopts it if it came from another cluster or tool and the birth record asks for that. etcd is never
     /// started on adopted data as it is.
     fn open_volume(&mut self) -> Result<(), VolumeError> {
-        let (root, pod, home) = (&self.config.volume, &self.config.pod, self.config.home());
-        let opened = match self.volume.take() {
+        let (root, pod, home) = (&self.ctx.config.volume, &self.ctx.config.pod, self.ctx.config.home());
+        let opened = match self.member.volume.take() {
             Some(volume) => Ok(volume),
             None => Volume::open(root, pod, &home, rand::random()),
         };
         let from_elsewhere = opened
             .as_ref()
             .map_or_else(is_of_another, |volume| volume.identity().home.is_none());
-        self.volume = Some(match from_elsewhere && self.adopts() {
+        self.member.volume = Some(match from_elsewhere && self.adopts() {
             true => Volume::adopt(root, pod, home, rand::random())?,
             false => opened?,
         });

@@ -1,7 +1,6 @@
 //! Reports on the seat: the answer to `/status`, the seat's entry in the EtcdCluster's status, and, beside the
 //! leader, the members.
 
-pub(crate) mod confirm;
 pub(crate) mod http;
 pub(crate) mod state;
 pub(crate) mod transfer;
@@ -44,9 +43,9 @@ impl Agent {
     ) {
         self.note_state(decision);
         let Some(state) = &self.state else { return };
-        let status = self.observed.local.fresh(now);
-        let list = self.observed.local_list.as_ref();
-        let disk = &self.observed.disk;
+        let status = self.member.observed.local.fresh(now);
+        let list = self.member.observed.local_list.as_ref();
+        let disk = &self.member.observed.disk;
         let identity = status.map(|s| s.identity).or(disk.wal).or(disk.join);
         self.voters_told = voters(self.voters_told, identity, list);
         let facts = Facts {
@@ -59,13 +58,13 @@ impl Agent {
         };
         metrics.show_seat(seat_phase(state.phase), state.reason, now);
         metrics.show_voters(self.voters_told);
-        metrics.show_alarm("NOSPACE", self.room.full);
-        metrics.show_alarm("CORRUPT", self.room.corrupt);
+        metrics.show_alarm("NOSPACE", self.member.room.full);
+        metrics.show_alarm("CORRUPT", self.member.room.corrupt);
         metrics.show_difference(self.data.borrow().differs_at.is_some());
         let seat = Some(self.seat_status(&facts));
         publisher.seat.send_if_modified(|entry| replace(entry, seat));
         let view = self.leader_view(&facts);
-        metrics.note_members(self.observed.hint, list, view.is_some(), now);
+        metrics.note_members(self.member.observed.hint, list, view.is_some(), now);
         publisher.leader.send_if_modified(|entry| replace(entry, view));
         self.report.send_replace(Some(self.status_report(&facts)));
     }
@@ -78,7 +77,7 @@ impl Agent {
         if self.state.as_ref().is_none_or(|state| !state.reads_like(&next)) {
             let (phase, reason) = (next.phase, next.reason.map(Reason::name));
             tracing::info!(?phase, reason, "{}", next.why);
-            for hook in &self.hooks {
+            for hook in &self.member.hooks {
                 hook.progress(next.why.clone());
             }
         }
@@ -87,23 +86,28 @@ impl Agent {
 
     fn seat_status(&self, facts: &Facts<'_>) -> SeatStatus {
         SeatStatus {
-            name: self.config.pod.clone(),
+            name: self.ctx.config.pod.clone(),
             phase: seat_phase(facts.state.phase),
             reason: facts.state.reason_name(),
             why: facts.state.why.clone(),
             member_id: facts.identity.map(|id| HexId(id.member.0)),
             quorum: facts.quorum,
             voters: i32::try_from(facts.voters).unwrap_or(i32::MAX),
-            version: Some(self.release.version.clone()).filter(|version| !version.is_empty()),
+            version: Some(self.member.release.version.clone()).filter(|version| !version.is_empty()),
             log_version: self.log_version().map(str::to_owned),
             storage_version: self.storage_version().map(|version| version.to_string()),
             agent_version: Some(env!("CARGO_PKG_VERSION").to_owned()),
-            clock_ahead_seconds: self.api.clock.ahead(),
+            clock_ahead_seconds: self.ctx.api.clock.ahead(),
             alarms: self.alarms(),
             database_is_nearly_full: self.room_is_scarce,
             differs_at: self.data.borrow().differs_at,
             old_members_live: self.old_members_live(),
-            outage: self.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
+            outage: self
+                .member
+                .observed
+                .outage
+                .clone()
+                .filter(|_| facts.quorum == Quorum::Lost),
         }
     }
 
@@ -112,20 +116,20 @@ impl Agent {
         let leader = facts.status.filter(|s| s.leader == Some(s.identity.member))?;
         let list = facts.list.filter(|list| list.cluster == leader.identity.cluster)?;
         Some(LeaderView {
-            confirmed: self.confirmed.clone(),
-            ..LeaderView::new(list, self.config.pod.clone())
+            confirmed: self.member.confirmed.clone(),
+            ..LeaderView::new(list, self.ctx.config.pod.clone())
         })
     }
 
     fn status_report(&self, facts: &Facts<'_>) -> StatusReport {
-        let disk = &self.observed.disk;
+        let disk = &self.member.observed.disk;
         StatusReport {
-            cluster: self.config.cluster.clone(),
-            namespace: Some(self.config.namespace.clone()),
-            seat: self.observed.me.seat.0,
-            pod: self.config.pod.clone(),
-            pod_uid: self.config.pod_uid.clone(),
-            volume: self.observed.me.volume.clone(),
+            cluster: self.ctx.config.cluster.clone(),
+            namespace: Some(self.ctx.config.namespace.clone()),
+            seat: self.member.observed.me.seat.0,
+            pod: self.ctx.config.pod.clone(),
+            pod_uid: self.ctx.config.pod_uid.clone(),
+            volume: self.member.observed.me.volume.clone(),
             // A volume that cannot be read is not known to be empty.
             has_data: disk.wal.is_some() || self.has_claimed() || disk.unreadable.is_some(),
             member_id: facts.identity.map(|id| HexId(id.member.0)),
@@ -137,24 +141,28 @@ impl Agent {
             quorum: facts.quorum,
             voters: u32::try_from(facts.voters).unwrap_or(u32::MAX),
             leader: facts.status.and_then(|s| s.leader).map(|id| HexId(id.0)),
-            wanted_seats: match self.observed.hint {
+            wanted_seats: match self.member.observed.hint {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
             },
-            terminating: self.observed.container_ends,
-            version: self.release.version.clone(),
+            terminating: self.member.observed.container_ends,
+            version: self.member.release.version.clone(),
             log_version: self.log_version().map(str::to_owned),
             snapshot_bytes: bytes_received(
-                self.observed.local.seen.as_ref().map(|(_, last)| last),
-                &self.config.data_dir(),
+                self.member.observed.local.seen.as_ref().map(|(_, last)| last),
+                &self.ctx.config.data_dir(),
             ),
-            join_attempts: self.volume.as_ref().map_or(0, |volume| volume.identity().join_attempts),
+            join_attempts: self
+                .member
+                .volume
+                .as_ref()
+                .map_or(0, |volume| volume.identity().join_attempts),
             adoptable_revision: disk.foreign.then_some(disk.foreign_revision),
-            cut_off: is_cut_off(&self.observed, self.now()),
+            cut_off: is_cut_off(&self.member.observed, self.ctx.now()),
             learner_places: self.learner_places(),
             // Of an etcd that does not answer, this may have changed.
-            beyond_3_5: facts.status.is_some() && self.release.beyond_3_5(),
-            downgrades: facts.status.is_some() && self.release.goes_back_to.is_some(),
+            beyond_3_5: facts.status.is_some() && self.member.release.beyond_3_5(),
+            downgrades: facts.status.is_some() && self.member.release.goes_back_to.is_some(),
             settled_voters: self.settled_voters(),
             defragmentation: self.defragmentation.borrow().clone(),
             data_hashes: self.data.borrow().hashes.clone(),
@@ -163,23 +171,31 @@ impl Agent {
 
     /// The voters that were judged, if none of them is new.
     fn settled_voters(&self) -> Vec<HexId> {
-        let (now, since) = (self.now(), self.observed.voters_since);
+        let (now, since) = (self.ctx.now(), self.member.observed.voters_since);
         let settled = since.is_some_and(|since| now.since(since) >= timing::TIME_TO_SETTLE);
-        let voters = self.voters.voters().iter().filter(|_| settled);
+        let voters = self.member.voters.voters().iter().filter(|_| settled);
         voters.map(|id| HexId(id.0)).collect()
     }
 
     /// True if the volume has claimed to found the cluster: then no other seat may take the cluster for lost.
     fn has_claimed(&self) -> bool {
-        let given_up = self.observed.known_record().and_then(|record| record.abandoned);
-        let claim = self.volume.as_ref().and_then(|volume| volume.identity().claim.as_ref());
+        let given_up = self.member.observed.known_record().and_then(|record| record.abandoned);
+        let claim = self
+            .member
+            .volume
+            .as_ref()
+            .and_then(|volume| volume.identity().claim.as_ref());
         claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id)) != given_up)
     }
 
     /// The quorum as the local etcd sees it.
     pub(crate) fn quorum(&self, now: Time) -> Quorum {
-        let status = self.observed.local.fresh(now);
-        match (&self.observed.launcher, status, self.observed.leaderless_since) {
+        let status = self.member.observed.local.fresh(now);
+        match (
+            &self.member.observed.launcher,
+            status,
+            self.member.observed.leaderless_since,
+        ) {
             (Launcher::Running, Some(s), _) if s.leader.is_some() => Quorum::Ok,
             // Without an answer, too: an etcd that has found no leader since it started serves no clients.
             (Launcher::Running, _, Some(since)) if now.since(since) >= timing::ELECTION_TIME => Quorum::Lost,

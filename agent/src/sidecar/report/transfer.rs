@@ -42,13 +42,17 @@ impl DatabaseTransfer {
 impl Agent {
     /// Adds the progress to the sentence of a learner that does not answer yet.
     pub(crate) fn tell_transfer(&mut self, decision: &mut Decision, now: Time) {
-        let learns = self.volume.as_ref().is_some_and(|volume| volume.identity().learner);
+        let learns = self
+            .member
+            .volume
+            .as_ref()
+            .is_some_and(|volume| volume.identity().learner);
         if !learns || decision.reason != Some(Reason::EtcdStarting) {
             self.transfer = DatabaseTransfer::default();
             return;
         }
-        let bytes = bytes_in(&self.config.data_dir(), "snap");
-        if let Some(clause) = self.transfer.note(now, bytes, self.observed.database) {
+        let bytes = bytes_in(&self.ctx.config.data_dir(), "snap");
+        if let Some(clause) = self.transfer.note(now, bytes, self.member.observed.database) {
             decision.why = format!("{}: {clause}", decision.why);
         }
     }

@@ -61,9 +61,9 @@ impl Agent {
     pub(crate) fn keep_databases_small(&self) -> anyhow::Result<watch::Sender<MaintenanceDuty>> {
         let (sender, duty) = watch::channel(None);
         let caretaker = Caretaker {
-            etcd: self.etcd.clone(),
-            url: self.local_url(),
-            options: self.config.options()?,
+            etcd: self.ctx.etcd.clone(),
+            url: self.ctx.local_url(),
+            options: self.ctx.config.options()?,
             duty,
             said: self.defragmentation.clone(),
             turns: BTreeMap::new(),
@@ -76,21 +76,21 @@ impl Agent {
 
     /// The duty of this agent; `leads` is true beside the leader.
     pub(crate) fn defragmentation_duty(&self, leads: bool) -> MaintenanceDuty {
-        let list = self.observed.local_list.as_ref()?;
+        let list = self.member.observed.local_list.as_ref()?;
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
-        let complete = match self.observed.hint {
+        let complete = match self.member.observed.hint {
             Some(Workload::Wants(wanted)) => wanted.seats().all(votes) && list.members.len() == wanted.0 as usize,
             _ => false,
         };
-        let goes_back = self.release.goes_back_to.is_some() || self.workload.downgrade().is_some();
+        let goes_back = self.member.release.goes_back_to.is_some() || self.ctx.workload.downgrade().is_some();
         let occupation = Occupation {
-            elsewhere: !self.etcd.elsewhere().is_empty(),
+            elsewhere: !self.ctx.etcd.elsewhere().is_empty(),
             resizes: !complete,
-            rolls: self.workload.rolls(),
+            rolls: self.ctx.workload.rolls(),
             downgrades: goes_back,
-            corrupt: self.room.corrupt,
+            corrupt: self.member.room.corrupt,
         };
-        let settings = self.workload.defragmentation();
+        let settings = self.ctx.workload.defragmentation();
         (leads && settings.mode == DefragmentationMode::Automatic).then_some((occupation, settings.window))
     }
 }

@@ -12,21 +12,22 @@ impl Agent {
     /// Reads a fenced list if the operator asks for one and this agent `publishes` the members. A read that fails is
     /// repeated at the next turn.
     pub(crate) async fn confirm_members(&mut self, publishes: bool) {
-        let Some(question) = self.workload.question().filter(|_| publishes) else {
+        let Some(question) = self.ctx.workload.question().filter(|_| publishes) else {
             return;
         };
-        if self.confirmed.as_ref() == Some(&question) {
+        if self.member.confirmed.as_ref() == Some(&question) {
             return;
         }
         // Not one of the pending requests: an answer to an earlier request may be older than the question.
         match self
+            .ctx
             .etcd
-            .fenced_list(&self.local_url(), &self.names, FENCE_TIMEOUT)
+            .fenced_list(&self.ctx.local_url(), &self.ctx.names, FENCE_TIMEOUT)
             .await
         {
             Ok(list) => {
-                self.observed.local_list = Some(list);
-                self.confirmed = Some(question);
+                self.member.observed.local_list = Some(list);
+                self.member.confirmed = Some(question);
             }
             Err(error) => tracing::debug!(%error, "the members could not be confirmed; it is tried again"),
         }

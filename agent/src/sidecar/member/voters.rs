@@ -28,7 +28,7 @@ pub(crate) struct VoterWatch {
 }
 
 /// The latest time at which a voter may have got its vote that is not new at `now`.
-pub(super) fn settled_since(now: Time) -> Time {
+pub(crate) fn settled_since(now: Time) -> Time {
     Time(now.0.saturating_sub(TIME_TO_SETTLE.as_millis() as u64))
 }
 

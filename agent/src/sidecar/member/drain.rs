@@ -8,9 +8,7 @@
 use std::time::Duration;
 
 use muster_membership::timing::FRESHNESS;
-use muster_membership::{Decision, Phase, Time};
-
-use crate::sidecar::agent::Agent;
+use muster_membership::{Phase, Time};
 
 /// Time after the EndpointSlices say that a pod gets no new clients until that is true on every node: kube-proxy may
 /// wait for a second between two writes of its rules (its `minSyncPeriod`).
@@ -49,24 +47,11 @@ impl DrainProgress {
     }
 
     /// Notes whether the core wants the drain; true if it may begin.
-    fn may_begin(&mut self, wanted: bool, phase: Phase, now: Time) -> bool {
+    pub(crate) fn may_begin(&mut self, wanted: bool, phase: Phase, now: Time) -> bool {
         let turn = (TIME_TO_DRAIN_FIRST * self.higher_serving).min(LONGEST_TURN);
         self.begins_by = wanted.then(|| self.begins_by.unwrap_or(now.after(turn)));
         let behind = phase == Phase::Leaving && self.higher_serving > 0;
         self.begins_by.is_some_and(|latest| !behind || latest <= now)
-    }
-}
-
-impl Agent {
-    /// Has the launcher tell the kubelet whether Services may send new clients here.
-    pub(crate) fn tell_readiness(&mut self, decision: &Decision, now: Time) {
-        let Some(phase) = decision.phase else { return };
-        let draining = self.launcher.state().draining;
-        let drains = self.drain.may_begin(decision.drains, phase, now) || (decision.drains && draining);
-        if drains != draining {
-            // Without a launcher there is no etcd that could be ready.
-            _ = self.launcher.send_drain(drains);
-        }
     }
 }
 

@@ -1,0 +1,136 @@
+//! What every part of the sidecar shares and none changes: the configuration, the clients and the monotonic clock.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use muster_api::names::{CLIENT_PORT, Names};
+use muster_api::transport::PeerListener;
+use muster_membership::{Seat, Time};
+
+use crate::config::Config;
+use crate::etcd::{Etcd, PendingRequests, is_disk_full};
+use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WorkloadReader};
+use crate::socket::server::LauncherHandle;
+use crate::volume::LastGood;
+
+/// The time on the agent's clock when the agent starts.
+const PAST: Duration = Duration::from_secs(3600);
+
+/// The configuration, clients and clock of one agent.
+#[derive(Debug)]
+pub(crate) struct Context {
+    pub(crate) config: Config,
+    pub(crate) names: Names,
+    pub(crate) seat: Seat,
+    pub(crate) launcher: LauncherHandle,
+    pub(crate) api: Kubernetes,
+    pub(crate) workload: Arc<WorkloadReader>,
+    pub(crate) birth: BirthStore,
+    pub(crate) etcd: Etcd,
+    /// Reads from etcd whose responses may arrive in a later iteration.
+    pub(crate) requests: PendingRequests,
+    /// The DNS domain of the Kubernetes cluster.
+    domain: String,
+    epoch: Instant,
+}
+
+impl Context {
+    /// Creates the context and starts its clock.
+    ///
+    /// # Errors
+    /// The pod's name has no StatefulSet ordinal.
+    pub(crate) fn new(
+        config: Config,
+        launcher: LauncherHandle,
+        api: Kubernetes,
+        workload: Arc<WorkloadReader>,
+    ) -> anyhow::Result<Self> {
+        let etcd = Etcd::new(config.certificates.clone());
+        Ok(Self {
+            names: config.names(),
+            seat: Seat(config.seat()?),
+            launcher,
+            birth: BirthStore::new(api.clone()),
+            api,
+            workload,
+            requests: PendingRequests::over(&etcd),
+            etcd,
+            domain: config.dns_domain(),
+            epoch: Instant::now(),
+            config,
+        })
+    }
+
+    /// The present time on the agent's clock.
+    pub(crate) fn now(&self) -> Time {
+        self.time(Instant::now())
+    }
+
+    /// A moment on the agent's clock, which begins with a past: others tell of what was before this agent.
+    pub(crate) fn time(&self, at: Instant) -> Time {
+        Time(u64::try_from((PAST + (at - self.epoch)).as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// Time since the agent started.
+    pub(crate) fn age(&self) -> Duration {
+        self.epoch.elapsed()
+    }
+
+    /// The time until `at` on the agent's clock.
+    pub(crate) fn until(&self, at: Time) -> Duration {
+        at.since(self.now())
+    }
+
+    /// This seat's URL for other members.
+    pub(crate) fn peer_url(&self, listener: PeerListener) -> String {
+        let seat = self.seat.0;
+        self.names
+            .peer_url(listener, seat, &self.config.namespace, &self.domain)
+    }
+
+    /// The local etcd's client URL.
+    pub(crate) fn local_url(&self) -> String {
+        format!(
+            "{}://{}",
+            self.config.certificates.scheme(),
+            self.local_host(CLIENT_PORT)
+        )
+    }
+
+    /// The client URL of a pod.
+    pub(crate) fn client_url(&self, address: &PeerAddress) -> String {
+        format!("{}://{}:{CLIENT_PORT}", self.config.certificates.scheme(), address.host)
+    }
+
+    /// A port of this pod, as its own processes reach it.
+    pub(crate) fn local_host(&self, port: u16) -> String {
+        let host = if self.config.pod_ip.is_ipv6() {
+            "[::1]"
+        } else {
+            "127.0.0.1"
+        };
+        format!("{host}:{port}")
+    }
+
+    /// The image and the further options that etcd is started with.
+    pub(crate) fn settings(&self) -> LastGood {
+        LastGood {
+            image: self.config.etcd_image.clone(),
+            options: self.config.options().unwrap_or_default(),
+        }
+    }
+
+    /// True if etcd ended last because its disk was full.
+    pub(crate) fn ended_for_lack_of_room(&self) -> bool {
+        self.launcher
+            .state()
+            .last_exit
+            .as_ref()
+            .is_some_and(|exit| is_disk_full(&exit.stderr))
+    }
+
+    /// Generates a unique initial cluster token.
+    pub(crate) fn new_token(&self) -> String {
+        format!("{}-{:016x}", self.config.cluster, rand::random::<u64>())
+    }
+}

@@ -1,0 +1,207 @@
+//! The state of the local member that the stages of the loop share.
+//!
+//! `observe` fills it in, `act` invalidates what an action makes stale, and everything else only reads it.
+
+pub(crate) mod drain;
+pub(crate) mod voters;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use muster_api::version::MinorVersion;
+use muster_membership::timing::TIME_TO_PROMOTE;
+use muster_membership::{
+    AgentReport, EtcdStatus, Identity, Launcher, Me, Memory, Observed, Reading, Seat, Time, Workload,
+};
+
+use self::drain::DrainProgress;
+use self::voters::VoterWatch;
+use super::act::learner_restart::METRICS_TIMEOUT;
+use super::context::Context;
+use crate::etcd::{DatabaseRoom, EtcdRelease};
+use crate::kubernetes::PeerAddress;
+use crate::socket::server::LeaveRequest;
+use crate::volume::{Volume, VolumeIdentity};
+
+/// Seats that are asked by their names at least, where neither the API server nor a list tells how many there are.
+const GUESSED_SEATS: u32 = 9;
+
+/// What the agent knows about its member and the cluster.
+#[derive(Debug)]
+pub(crate) struct LocalMember {
+    ctx: Arc<Context>,
+    /// The input of the membership core.
+    pub(crate) observed: Observed,
+    /// The state that the core carries from one decision to the next.
+    pub(crate) memory: Memory,
+    /// The volume, while it is open.
+    pub(crate) volume: Option<Volume>,
+    /// The versions that the local etcd last reported.
+    pub(crate) release: EtcdRelease,
+    /// The database size and alarms that the local etcd last reported.
+    pub(crate) room: DatabaseRoom,
+    /// The addresses of the other pods, and when they were read.
+    pub(crate) addresses: Option<(Time, BTreeMap<Seat, PeerAddress>)>,
+    /// Whether the WALs of all other members are free of etcd 3.5 entries, among the agents that responded.
+    pub(crate) renewed_logs: bool,
+    /// The oldest version of another member, among the agents that responded.
+    pub(crate) oldest_version: Option<MinorVersion>,
+    /// The operator's confirmation request that the local member list is known to be newer than.
+    pub(crate) confirmed: Option<String>,
+    /// The preStop hooks that are waiting for a response.
+    pub(crate) hooks: Vec<LeaveRequest>,
+    pub(crate) voters: VoterWatch,
+    pub(crate) drain: DrainProgress,
+    /// When etcd was first started as a learner, while that process runs.
+    pub(crate) joined_at: Option<Time>,
+}
+
+/// A read-only view of what the loop observed, for the maintenance tasks.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct MemberView<'a> {
+    pub(crate) observed: &'a Observed,
+    pub(crate) volume: Option<&'a Volume>,
+    pub(crate) release: &'a EtcdRelease,
+    pub(crate) room: DatabaseRoom,
+    /// The oldest version of another member, among the agents that responded.
+    pub(crate) oldest_version: Option<MinorVersion>,
+    /// Whether this is the leader's agent, which does the cluster-wide maintenance.
+    pub(crate) leads: bool,
+    pub(crate) now: Time,
+}
+
+impl LocalMember {
+    /// Creates the state before the first observation.
+    pub(crate) fn new(ctx: &Arc<Context>) -> Self {
+        let me = Me {
+            seat: ctx.seat,
+            name: ctx.config.pod.clone(),
+            peer_url: ctx.peer_url(ctx.config.certificates.transport().listeners()[0]),
+            volume: String::new(),
+        };
+        Self {
+            ctx: ctx.clone(),
+            observed: Observed::nothing_yet(me, ctx.new_token()),
+            memory: Memory::default(),
+            volume: None,
+            release: EtcdRelease::default(),
+            room: DatabaseRoom::default(),
+            addresses: None,
+            renewed_logs: false,
+            oldest_version: None,
+            confirmed: None,
+            hooks: Vec::new(),
+            voters: VoterWatch::default(),
+            drain: DrainProgress::default(),
+            joined_at: None,
+        }
+    }
+
+    /// Returns the view for the maintenance tasks. `leads` is true in the leader's agent.
+    pub(crate) fn view(&self, leads: bool) -> MemberView<'_> {
+        MemberView {
+            observed: &self.observed,
+            volume: self.volume.as_ref(),
+            release: &self.release,
+            room: self.room,
+            oldest_version: self.oldest_version,
+            leads,
+            now: self.ctx.now(),
+        }
+    }
+
+    /// Forgets the member list: it is from before a change.
+    pub(crate) fn forget_list(&mut self) {
+        self.observed.list = Reading::default();
+        self.ctx.requests.forget_lists();
+    }
+
+    /// Changes the identity file, durably.
+    pub(crate) fn update_volume(&mut self, change: impl FnOnce(&mut VolumeIdentity)) -> anyhow::Result<()> {
+        let volume = opened(&mut self.volume)?;
+        Ok(volume.update(change)?)
+    }
+
+    /// The peers' addresses by the EndpointSlices, or by their names while the API server does not answer.
+    pub(crate) fn known_addresses(&self) -> BTreeMap<Seat, PeerAddress> {
+        if let Some((_, known)) = &self.addresses {
+            return known.clone();
+        }
+        let wanted = match self.observed.hint {
+            Some(Workload::Wants(wanted)) => wanted.0,
+            _ => 0,
+        };
+        let listed = self
+            .observed
+            .local_list
+            .iter()
+            .flat_map(|list| list.members.values())
+            .filter_map(|m| m.seat);
+        let seats: BTreeSet<Seat> = (0..wanted.max(GUESSED_SEATS)).map(Seat).chain(listed).collect();
+        let domain = self.ctx.config.dns_domain();
+        let by_name = |seat: Seat| PeerAddress {
+            host: self.ctx.names.peer_host(seat.0, &self.ctx.config.namespace, &domain),
+            uid: None,
+            terminating: false,
+        };
+        seats
+            .into_iter()
+            .filter(|seat| *seat != self.observed.me.seat)
+            .map(|seat| (seat, by_name(seat)))
+            .collect()
+    }
+
+    /// The client URL of a member of a cluster, if it answered lately.
+    pub(crate) fn url_of(&self, identity: Identity) -> Option<String> {
+        let is_it = |status: &EtcdStatus| status.identity == identity;
+        let now = self.ctx.now();
+        if self.observed.local.fresh(now).is_some_and(is_it) {
+            return Some(self.ctx.local_url());
+        }
+        let mut elsewhere = self.observed.elsewhere.iter();
+        if let Some((url, _)) = elsewhere.find(|(_, etcd)| etcd.fresh(now).is_some_and(is_it)) {
+            return Some(url.clone());
+        }
+        let (_, peers) = self.observed.peers.seen.as_ref()?;
+        let seat = peers
+            .iter()
+            .find(|(_, peer)| peer.etcd.fresh(now).is_some_and(is_it))
+            .map(|(seat, _)| *seat)?;
+        let address = self.known_addresses().remove(&seat)?;
+        Some(self.ctx.client_url(&address))
+    }
+
+    /// True if the local etcd lists members that belong to no seat.
+    pub(crate) fn has_old_members(&self) -> bool {
+        let mut members = self.observed.local_list.iter().flat_map(|list| list.members.values());
+        members.any(|member| member.seat.is_none())
+    }
+
+    /// The file of the snapshot that the birth record asks for, as it was read last.
+    pub(crate) fn awaited(&self) -> Option<PathBuf> {
+        let record = self.observed.known_record()?;
+        let (token, ..) = record.founder.as_ref()?;
+        Some(self.volume.as_ref()?.snapshot(token, record.snapshot.as_ref()?))
+    }
+
+    /// True while the local etcd runs for the first time, has never answered, and is too young to be promoted by others.
+    pub(crate) fn has_just_joined(&self) -> bool {
+        let young = self
+            .joined_at
+            .is_some_and(|at| self.ctx.now().since(at) + METRICS_TIMEOUT < TIME_TO_PROMOTE);
+        let observed = &self.observed;
+        young && observed.launcher == Launcher::Running && observed.local.seen.is_none() && !observed.container_ends
+    }
+}
+
+/// The last report of each other agent, however old.
+pub(crate) fn last_reports(observed: &Observed) -> impl Iterator<Item = &AgentReport> {
+    let peers = observed.peers.seen.iter().flat_map(|(_, peers)| peers.values());
+    peers.filter_map(|peer| Some(&peer.agent.seen.as_ref()?.1))
+}
+
+/// The volume, if it is open.
+pub(crate) fn opened(volume: &mut Option<Volume>) -> anyhow::Result<&mut Volume> {
+    volume.as_mut().ok_or_else(|| anyhow::anyhow!("the volume is not open"))
+}
