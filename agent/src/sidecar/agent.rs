@@ -9,6 +9,7 @@ use tokio::sync::{Notify, watch};
 use super::act::learner_slots::StartedPlaces;
 use super::act::snapshot_upload::SnapshotIntake;
 use super::context::Context;
+use super::maintenance::Maintenance;
 use super::maintenance::hash_check::ComparedData;
 use super::member::LocalMember;
 use super::observe::old_limits::OldLimits;
@@ -24,6 +25,7 @@ use crate::socket::protocol::LaunchId;
 pub(crate) struct Agent {
     pub(crate) ctx: Arc<Context>,
     pub(crate) member: LocalMember,
+    pub(crate) maintenance: Maintenance,
     pub(crate) hint: watch::Receiver<Option<Workload>>,
     /// The connections to other agents.
     pub(crate) report_connections: KeptConnections,
@@ -68,6 +70,7 @@ impl Agent {
     /// An agent that has seen nothing yet.
     pub(crate) fn new(
         ctx: Arc<Context>,
+        maintenance: Maintenance,
         hint: watch::Receiver<Option<Workload>>,
         events: EventWriter,
         report: watch::Sender<Option<StatusReport>>,
@@ -75,6 +78,7 @@ impl Agent {
         Self {
             member: LocalMember::new(&ctx),
             ctx,
+            maintenance,
             hint,
             report_connections: KeptConnections::default(),
             events,

@@ -11,6 +11,7 @@ use tokio::sync::{Notify, mpsc, watch};
 
 use super::agent::Agent;
 use super::context::Context;
+use super::maintenance::Maintenance;
 use super::metrics::{AgentMetrics, count_requests};
 use super::report::http;
 use crate::config::Config;
@@ -43,12 +44,9 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         let certificates = config.certificates.clone();
         http::serve_report(SocketAddr::new(any, REPORT_PORT), certificates, report.clone()).await?;
     }
-    let mut agent = Agent::new(
-        Arc::new(Context::new(config, launcher, api, reader)?),
-        hint,
-        writer,
-        report_sender,
-    );
+    let ctx = Arc::new(Context::new(config, launcher, api, reader)?);
+    let maintenance = Maintenance::start(&ctx, publisher.auth.clone())?;
+    let mut agent = Agent::new(ctx, maintenance, hint, writer, report_sender);
     let mut wake_ups = WakeUps {
         launcher: agent.ctx.launcher.watch(),
         hint: agent.hint.clone(),
@@ -56,7 +54,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     };
     count_requests(&mut registry, &api_requests, &agent.ctx.etcd);
     http::serve(SocketAddr::new(any, AGENT_PORT), report, Arc::new(registry)).await?;
-    let authentication = agent.keep_authentication(publisher.auth.clone());
     let renewal = agent.renew_log();
     let downgrade = agent.keep_downgrade();
     let room = agent.keep_room()?;
@@ -80,7 +77,7 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         hand_to(&downgrade, agent.downgrade_step().filter(|_| publishes));
         hand_to(&room, agent.note_room() && publishes);
         hand_to(&duty, agent.defragmentation_duty(publishes));
-        hand_to(&authentication, publishes.then(|| agent.ctx.workload.auth()));
+        agent.maintenance.update(&agent.member.view(publishes));
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);
         agent.send_events(&decision, now);

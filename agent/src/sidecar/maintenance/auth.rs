@@ -11,10 +11,12 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::task::Task;
 use crate::etcd::authentication::{Login, disable, let_agents_in};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
 
 /// Pause before a step that failed is made again.
 const RETRY: Duration = Duration::from_secs(5);
@@ -34,7 +36,7 @@ const SPREAD: Duration = Duration::from_secs(150);
 
 /// The task.
 #[derive(Debug)]
-struct Keeper {
+struct AuthReconciler {
     etcd: Etcd,
     workload: Arc<WorkloadReader>,
     /// The local etcd's client URL.
@@ -83,29 +85,40 @@ enum Unsettled {
     Etcd(#[from] Failure),
 }
 
-impl Agent {
-    /// Starts the task. The wish is `None` while another agent is beside the leader.
-    pub(crate) fn keep_authentication(
-        &self,
-        state: watch::Sender<Option<AuthStatus>>,
-    ) -> watch::Sender<Option<AuthWish>> {
-        let (sender, wish) = watch::channel(None);
-        let keeper = Keeper {
-            etcd: self.ctx.etcd.clone(),
-            workload: self.ctx.workload.clone(),
-            url: self.ctx.local_url(),
-            user: self.ctx.names.member_common_name(&self.ctx.config.namespace),
-            secret: self.ctx.names.root_password(),
-            password: self.ctx.config.certificates.root_password(),
+/// Keeps etcd's authentication in the requested state.
+#[derive(Debug)]
+pub(super) struct Auth {
+    workload: Arc<WorkloadReader>,
+    /// The requested state; `None` unless this is the leader's agent.
+    task: Task<Option<AuthWish>>,
+}
+
+impl Auth {
+    /// Starts the task, which publishes its result to `status`.
+    pub(super) fn start(ctx: &Context, status: watch::Sender<Option<AuthStatus>>) -> Self {
+        let reconciler = AuthReconciler {
+            etcd: ctx.etcd.clone(),
+            workload: ctx.workload.clone(),
+            url: ctx.local_url(),
+            user: ctx.names.member_common_name(&ctx.config.namespace),
+            secret: ctx.names.root_password(),
+            password: ctx.config.certificates.root_password(),
             known: Known::default(),
         };
-        tokio::spawn(keeper.keep(wish, state));
-        sender
+        Self {
+            workload: ctx.workload.clone(),
+            task: Task::spawn(|requested| reconciler.run(requested, status)),
+        }
+    }
+
+    /// Passes the requested state to the task.
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        self.task.set(view.leads.then(|| self.workload.auth()));
     }
 }
 
-impl Keeper {
-    async fn keep(mut self, mut wish: watch::Receiver<Option<AuthWish>>, state: watch::Sender<Option<AuthStatus>>) {
+impl AuthReconciler {
+    async fn run(mut self, mut wish: watch::Receiver<Option<AuthWish>>, state: watch::Sender<Option<AuthStatus>>) {
         loop {
             let wanted = *wish.borrow_and_update();
             let pause = match wanted {
@@ -320,7 +333,7 @@ mod tests {
                 send.send_response(Response::new(Body::from(object.to_string().into_bytes())));
             }
         });
-        let mut keeper = Keeper {
+        let mut reconciler = AuthReconciler {
             etcd: Etcd::default(),
             workload: Arc::new(WorkloadReader::new(Kubernetes::new(client, &config()))),
             url: etcd.url(),
@@ -329,7 +342,7 @@ mod tests {
             password: PathBuf::new(),
             known: Known::default(),
         };
-        let settled = keeper.settle(AuthWish::Off).await;
+        let settled = reconciler.settle(AuthWish::Off).await;
         api.abort();
         assert_eq!(settled.is_ok(), wish == AuthWish::Off, "{settled:?}");
         let asked = etcd.asked().pop().unwrap_or_default();

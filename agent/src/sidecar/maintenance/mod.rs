@@ -1,8 +1,42 @@
-//! Background maintenance tasks.
+//! Maintenance of etcd that does not change the membership.
+//!
+//! Each task runs in the background, so a slow request never delays the loop. Once per iteration, its `update` derives the
+//! task's input from a [`MemberView`].
 
-pub(crate) mod auth;
+mod auth;
 pub(crate) mod defrag;
 pub(crate) mod downgrade;
 pub(crate) mod hash_check;
 pub(crate) mod quota_alarm;
+mod task;
 pub(crate) mod wal_upgrade;
+
+use muster_api::auth::AuthStatus;
+use tokio::sync::watch;
+
+use self::auth::Auth;
+use super::context::Context;
+use super::member::MemberView;
+
+/// All maintenance tasks of one agent.
+#[derive(Debug)]
+pub(crate) struct Maintenance {
+    auth: Auth,
+}
+
+impl Maintenance {
+    /// Starts the tasks. The state of authentication is published to `auth_status`.
+    ///
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(crate) fn start(ctx: &Context, auth_status: watch::Sender<Option<AuthStatus>>) -> anyhow::Result<Self> {
+        Ok(Self {
+            auth: Auth::start(ctx, auth_status),
+        })
+    }
+
+    /// Updates the input of every task.
+    pub(crate) fn update(&mut self, view: &MemberView<'_>) {
+        self.auth.update(view);
+    }
+}
