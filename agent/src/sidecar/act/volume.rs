@@ -131,6 +131,24 @@ impl Agent {
         }
     }
 
+    /// Notes on the volume which etcd can start with its data: one that does not start says nothing.
+    pub(crate) fn note_storage_version(&mut self) {
+        let says = self.member.release.storage.or(self.member.release.minor());
+        let Some(says) = says.map(|version| version.to_string()) else {
+            return;
+        };
+        let noted = self
+            .member
+            .volume
+            .as_ref()
+            .map(|volume| &volume.identity().storage_version);
+        if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
+            && let Err(error) = self.member.update_volume(|id| id.storage_version = Some(says))
+        {
+            tracing::warn!(%error, "the version of the data could not be noted on the volume");
+        }
+    }
+
     /// Notes that the member votes, and the image and settings of an etcd that serves: they can open this data.
     pub(crate) fn note_good_start(&mut self, now: Time) {
         let votes = self

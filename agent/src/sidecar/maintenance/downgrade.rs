@@ -16,9 +16,11 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::task::Task;
 use crate::etcd::Etcd;
 use crate::kubernetes::WorkloadReader;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
 use crate::sidecar::member::last_reports;
 
 /// Pause after a request: etcd's leader carries it out within that time.
@@ -26,14 +28,14 @@ const PAUSE: Duration = Duration::from_secs(5);
 
 /// A request to etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DowngradeStep {
+enum DowngradeStep {
     Enable(MinorVersion),
     Cancel,
 }
 
 /// The facts that the next step depends on.
 #[derive(Debug, Clone, Copy)]
-struct WayBackFacts {
+struct DowngradeFacts {
     /// The version that the operator asks for.
     asked: Option<MinorVersion>,
     /// True if etcd is on its way back.
@@ -48,88 +50,48 @@ struct WayBackFacts {
     settled: bool,
 }
 
-impl Agent {
-    /// Starts the task that asks etcd for what the channel says.
-    pub(crate) fn keep_downgrade(&self) -> watch::Sender<Option<DowngradeStep>> {
-        let (sender, step) = watch::channel(None);
-        tokio::spawn(ask(
-            self.ctx.etcd.clone(),
-            self.ctx.workload.clone(),
-            self.ctx.local_url(),
-            step,
-        ));
-        sender
+/// Enables and cancels etcd's downgrade.
+#[derive(Debug)]
+pub(super) struct Downgrade {
+    workload: Arc<WorkloadReader>,
+    task: Task<Option<DowngradeStep>>,
+}
+
+impl Downgrade {
+    /// Starts the task.
+    pub(super) fn start(ctx: &Context) -> Self {
+        Self {
+            workload: ctx.workload.clone(),
+            task: Task::spawn(|step| ask(ctx.etcd.clone(), ctx.workload.clone(), ctx.local_url(), step)),
+        }
     }
 
-    /// The request that etcd is due, for the agent beside the leader.
-    pub(crate) fn downgrade_step(&self) -> Option<DowngradeStep> {
-        let list = self.member.observed.local_list.as_ref()?;
-        let Some(Workload::Wants(wanted)) = self.member.observed.hint else {
+    /// Passes the request that is due to the task, if this is the leader's agent.
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        self.task.set(self.due(view).filter(|_| view.leads));
+    }
+
+    fn due(&self, view: &MemberView<'_>) -> Option<DowngradeStep> {
+        let list = view.observed.local_list.as_ref()?;
+        let Some(Workload::Wants(wanted)) = view.observed.hint else {
             return None;
         };
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
-        let facts = WayBackFacts {
-            asked: self.ctx.workload.downgrade(),
-            enabled: self.member.release.goes_back_to.is_some()
-                || last_reports(&self.member.observed).any(|report| report.downgrades),
-            storage: self.member.release.storage,
-            oldest: self
-                .member
-                .release
-                .minor()
-                .into_iter()
-                .chain(self.member.oldest_version)
-                .min(),
+        let facts = DowngradeFacts {
+            asked: self.workload.downgrade(),
+            enabled: view.release.goes_back_to.is_some() || last_reports(view.observed).any(|report| report.downgrades),
+            storage: view.release.storage,
+            oldest: view.release.minor().into_iter().chain(view.oldest_version).min(),
             complete: wanted.seats().all(votes),
             settled: list.members.len() <= wanted.0 as usize,
         };
         // Without an operator, people change versions by hand.
-        let owned = self.ctx.workload.cluster().borrow().is_some();
+        let owned = self.workload.cluster().borrow().is_some();
         next(facts).filter(|step| owned || *step != DowngradeStep::Cancel)
-    }
-
-    /// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
-    pub(crate) fn storage_version(&self) -> Option<MinorVersion> {
-        match self.member.release.minor() {
-            // The version of the cluster follows that of its members, unless it is on its way back.
-            Some(version) => self
-                .member
-                .release
-                .goes_back_to
-                .and(self.member.release.storage)
-                .or(Some(version)),
-            None => self
-                .member
-                .volume
-                .as_ref()?
-                .identity()
-                .storage_version
-                .as_ref()?
-                .parse()
-                .ok(),
-        }
-    }
-
-    /// Notes on the volume which etcd can start with its data: one that does not start says nothing.
-    pub(crate) fn note_storage_version(&mut self) {
-        let says = self.member.release.storage.or(self.member.release.minor());
-        let Some(says) = says.map(|version| version.to_string()) else {
-            return;
-        };
-        let noted = self
-            .member
-            .volume
-            .as_ref()
-            .map(|volume| &volume.identity().storage_version);
-        if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
-            && let Err(error) = self.member.update_volume(|id| id.storage_version = Some(says))
-        {
-            tracing::warn!(%error, "the version of the data could not be noted on the volume");
-        }
     }
 }
 
-fn next(facts: WayBackFacts) -> Option<DowngradeStep> {
+fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
     match (facts.asked, facts.enabled) {
         (Some(to), false) => {
             (facts.complete && facts.settled && facts.storage > Some(to)).then_some(DowngradeStep::Enable(to))
@@ -169,8 +131,8 @@ mod tests {
     const OLD: MinorVersion = MinorVersion(3, 6);
     const NEW: MinorVersion = MinorVersion(3, 7);
 
-    fn facts(asked: Option<MinorVersion>, enabled: bool) -> WayBackFacts {
-        WayBackFacts {
+    fn facts(asked: Option<MinorVersion>, enabled: bool) -> DowngradeFacts {
+        DowngradeFacts {
             asked,
             enabled,
             storage: Some(NEW),
@@ -185,17 +147,17 @@ mod tests {
         let asked = facts(Some(OLD), false);
         assert_eq!(next(asked), Some(DowngradeStep::Enable(OLD)));
         assert_eq!(
-            next(WayBackFacts {
+            next(DowngradeFacts {
                 complete: false,
                 ..asked
             }),
             None
         );
         let settled = false;
-        assert_eq!(next(WayBackFacts { settled, ..asked }), None);
+        assert_eq!(next(DowngradeFacts { settled, ..asked }), None);
         // The data is ready: the first members of the new version have changed nothing yet, or it is done.
         let storage = Some(OLD);
-        assert_eq!(next(WayBackFacts { storage, ..asked }), None);
+        assert_eq!(next(DowngradeFacts { storage, ..asked }), None);
         assert_eq!(next(facts(None, false)), None);
     }
 
@@ -204,17 +166,17 @@ mod tests {
         assert_eq!(next(facts(None, true)), Some(DowngradeStep::Cancel));
         let back = facts(Some(OLD), true);
         assert_eq!(next(back), None);
-        let joins = WayBackFacts {
+        let joins = DowngradeFacts {
             complete: false,
             ..back
         };
         // The cluster's version would rise again, and pods of the earlier one could not start.
         assert_eq!(next(joins), None);
         let oldest = Some(OLD);
-        assert_eq!(next(WayBackFacts { oldest, ..joins }), Some(DowngradeStep::Cancel));
+        assert_eq!(next(DowngradeFacts { oldest, ..joins }), Some(DowngradeStep::Cancel));
         // One that leaves holds nothing up.
         let settled = false;
-        let leaves = WayBackFacts {
+        let leaves = DowngradeFacts {
             oldest,
             settled,
             ..back

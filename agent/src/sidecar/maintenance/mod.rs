@@ -5,7 +5,7 @@
 
 mod auth;
 pub(crate) mod defrag;
-pub(crate) mod downgrade;
+mod downgrade;
 pub(crate) mod hash_check;
 pub(crate) mod quota_alarm;
 mod task;
@@ -15,6 +15,7 @@ use muster_api::auth::AuthStatus;
 use tokio::sync::watch;
 
 use self::auth::Auth;
+use self::downgrade::Downgrade;
 use super::context::Context;
 use super::member::MemberView;
 
@@ -22,6 +23,7 @@ use super::member::MemberView;
 #[derive(Debug)]
 pub(crate) struct Maintenance {
     auth: Auth,
+    downgrade: Downgrade,
 }
 
 impl Maintenance {
@@ -32,11 +34,13 @@ impl Maintenance {
     pub(crate) fn start(ctx: &Context, auth_status: watch::Sender<Option<AuthStatus>>) -> anyhow::Result<Self> {
         Ok(Self {
             auth: Auth::start(ctx, auth_status),
+            downgrade: Downgrade::start(ctx),
         })
     }
 
     /// Updates the input of every task.
     pub(crate) fn update(&mut self, view: &MemberView<'_>) {
+        self.downgrade.update(view);
         self.auth.update(view);
     }
 }

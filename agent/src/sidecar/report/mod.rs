@@ -10,6 +10,7 @@ use std::path::Path;
 use muster_api::HexId;
 use muster_api::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::status_report::StatusReport;
+use muster_api::version::MinorVersion;
 use muster_membership::{
     ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time,
     Workload, timing,
@@ -166,6 +167,28 @@ impl Agent {
             settled_voters: self.settled_voters(),
             defragmentation: self.defragmentation.borrow().clone(),
             data_hashes: self.data.borrow().hashes.clone(),
+        }
+    }
+
+    /// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
+    fn storage_version(&self) -> Option<MinorVersion> {
+        match self.member.release.minor() {
+            // The version of the cluster follows that of its members, unless it is on its way back.
+            Some(version) => self
+                .member
+                .release
+                .goes_back_to
+                .and(self.member.release.storage)
+                .or(Some(version)),
+            None => self
+                .member
+                .volume
+                .as_ref()?
+                .identity()
+                .storage_version
+                .as_ref()?
+                .parse()
+                .ok(),
         }
     }
 
