@@ -39,8 +39,6 @@ pub(crate) struct Agent {
     pub(crate) asked_in: Option<LaunchId>,
     /// True once the EndpointSlices said that this pod is being terminated: it never lives on.
     pub(crate) pod_ends: bool,
-    /// True if there is little left.
-    pub(crate) room_is_scarce: bool,
     /// Sentence about the defragmentation that this agent does or waits for; empty if there is none.
     pub(crate) defragmentation: watch::Sender<String>,
     /// The hashes of the local member's data, and what came of their comparison.
@@ -87,7 +85,6 @@ impl Agent {
             state: None,
             asked_in: None,
             pod_ends: false,
-            room_is_scarce: false,
             defragmentation: watch::Sender::default(),
             data: watch::Sender::default(),
             voters_told: 0,

@@ -7,7 +7,7 @@ mod auth;
 pub(crate) mod defrag;
 mod downgrade;
 pub(crate) mod hash_check;
-pub(crate) mod quota_alarm;
+mod quota_alarm;
 mod task;
 pub(crate) mod wal_upgrade;
 
@@ -16,6 +16,7 @@ use tokio::sync::watch;
 
 use self::auth::Auth;
 use self::downgrade::Downgrade;
+use self::quota_alarm::QuotaAlarm;
 use super::context::Context;
 use super::member::MemberView;
 
@@ -24,6 +25,7 @@ use super::member::MemberView;
 pub(crate) struct Maintenance {
     auth: Auth,
     downgrade: Downgrade,
+    quota_alarm: QuotaAlarm,
 }
 
 impl Maintenance {
@@ -35,12 +37,19 @@ impl Maintenance {
         Ok(Self {
             auth: Auth::start(ctx, auth_status),
             downgrade: Downgrade::start(ctx),
+            quota_alarm: QuotaAlarm::start(ctx)?,
         })
     }
 
     /// Updates the input of every task.
     pub(crate) fn update(&mut self, view: &MemberView<'_>) {
         self.downgrade.update(view);
+        self.quota_alarm.update(view);
         self.auth.update(view);
+    }
+
+    /// Whether the local database is close to its quota.
+    pub(crate) fn database_is_nearly_full(&self) -> bool {
+        self.quota_alarm.is_nearly_full()
     }
 }

@@ -8,40 +8,55 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::task::Task;
 use crate::etcd::{DatabaseRoom, Etcd, Failure};
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(5);
 /// Time for the Status of a member.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
-impl Agent {
-    /// Starts the task that ends the alarm once there is room, while the channel says that there is an alarm.
-    pub(crate) fn keep_room(&self) -> anyhow::Result<watch::Sender<bool>> {
-        let (sender, full) = watch::channel(false);
-        let options = self.ctx.config.options()?;
-        tokio::spawn(end_alarm(self.ctx.etcd.clone(), self.ctx.local_url(), options, full));
-        Ok(sender)
+/// Tracks how full the local database is, and disarms `NOSPACE` once every member has space.
+#[derive(Debug)]
+pub(super) struct QuotaAlarm {
+    /// The etcd options, which hold the quota if etcd does not report it.
+    options: Vec<String>,
+    etcd: Etcd,
+    nearly_full: bool,
+    /// Whether there is an alarm that this agent may disarm.
+    task: Task<bool>,
+}
+
+impl QuotaAlarm {
+    /// Starts the task.
+    ///
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(super) fn start(ctx: &Context) -> anyhow::Result<Self> {
+        let options = ctx.config.options()?;
+        Ok(Self {
+            task: Task::spawn(|full| end_alarm(ctx.etcd.clone(), ctx.local_url(), options.clone(), full)),
+            options,
+            etcd: ctx.etcd.clone(),
+            nearly_full: false,
+        })
     }
 
-    /// Notes the room in the local database; returns true if this agent may end the alarm for want of it. etcd 3.5 would lift the
-    /// block for corrupt data, too, and what members elsewhere have room for is not known here.
-    pub(crate) fn note_room(&mut self) -> bool {
-        let options = self.ctx.config.options().unwrap_or_default();
-        let scarce = self.member.room.with_options(&options).is_scarce(self.room_is_scarce);
-        self.room_is_scarce = scarce;
-        self.member.room.full && !self.member.room.corrupt && self.ctx.etcd.elsewhere().is_empty()
+    /// Tracks the database size, and activates the task if this agent may disarm the alarm.
+    ///
+    /// It may not while `CORRUPT` is raised, because etcd 3.5 would lift that block too, or during a migration, because the
+    /// quota of the external members is unknown.
+    pub(super) fn update(&mut self, view: &MemberView<'_>) {
+        self.nearly_full = view.room.with_options(&self.options).is_scarce(self.nearly_full);
+        let may_disarm = view.room.full && !view.room.corrupt && self.etcd.elsewhere().is_empty();
+        self.task.set(may_disarm && view.leads);
     }
 
-    /// The alarms of etcd, in its own words.
-    pub(crate) fn alarms(&self) -> Vec<String> {
-        let raised = [
-            ("NOSPACE", self.member.room.full),
-            ("CORRUPT", self.member.room.corrupt),
-        ];
-        let raised = raised.into_iter().filter(|(_, raised)| *raised);
-        raised.map(|(alarm, _)| alarm.to_owned()).collect()
+    /// Whether the local database is close to its quota.
+    pub(super) fn is_nearly_full(&self) -> bool {
+        self.nearly_full
     }
 }
 

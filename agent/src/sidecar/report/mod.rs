@@ -100,7 +100,7 @@ impl Agent {
             agent_version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             clock_ahead_seconds: self.ctx.api.clock.ahead(),
             alarms: self.alarms(),
-            database_is_nearly_full: self.room_is_scarce,
+            database_is_nearly_full: self.maintenance.database_is_nearly_full(),
             differs_at: self.data.borrow().differs_at,
             old_members_live: self.old_members_live(),
             outage: self
@@ -190,6 +190,16 @@ impl Agent {
                 .parse()
                 .ok(),
         }
+    }
+
+    /// The alarms of etcd, in its own words.
+    fn alarms(&self) -> Vec<String> {
+        let raised = [
+            ("NOSPACE", self.member.room.full),
+            ("CORRUPT", self.member.room.corrupt),
+        ];
+        let raised = raised.into_iter().filter(|(_, raised)| *raised);
+        raised.map(|(alarm, _)| alarm.to_owned()).collect()
     }
 
     /// The voters that were judged, if none of them is new.
