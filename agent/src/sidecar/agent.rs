@@ -39,8 +39,6 @@ pub(crate) struct Agent {
     pub(crate) asked_in: Option<LaunchId>,
     /// True once the EndpointSlices said that this pod is being terminated: it never lives on.
     pub(crate) pod_ends: bool,
-    /// Sentence about the defragmentation that this agent does or waits for; empty if there is none.
-    pub(crate) defragmentation: watch::Sender<String>,
     /// The hashes of the local member's data, and what came of their comparison.
     pub(crate) data: watch::Sender<ComparedData>,
     /// Number of voters in the member list that was read last.
@@ -85,7 +83,6 @@ impl Agent {
             state: None,
             asked_in: None,
             pod_ends: false,
-            defragmentation: watch::Sender::default(),
             data: watch::Sender::default(),
             voters_told: 0,
             started_places: None,

@@ -55,7 +55,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     count_requests(&mut registry, &api_requests, &agent.ctx.etcd);
     http::serve(SocketAddr::new(any, AGENT_PORT), report, Arc::new(registry)).await?;
     let renewal = agent.renew_log();
-    let duty = agent.keep_databases_small()?;
     agent.compare_data();
     let mut needs = BTreeSet::new();
     loop {
@@ -72,7 +71,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.note_storage_version();
         agent.note_full_disk();
         let publishes = publisher.leader.borrow().is_some();
-        hand_to(&duty, agent.defragmentation_duty(publishes));
         agent.maintenance.update(&agent.member.view(publishes));
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);

@@ -4,7 +4,7 @@
 //! task's input from a [`MemberView`].
 
 mod auth;
-pub(crate) mod defrag;
+mod defrag;
 mod downgrade;
 pub(crate) mod hash_check;
 mod quota_alarm;
@@ -15,6 +15,7 @@ use muster_api::auth::AuthStatus;
 use tokio::sync::watch;
 
 use self::auth::Auth;
+use self::defrag::Defrag;
 use self::downgrade::Downgrade;
 use self::quota_alarm::QuotaAlarm;
 use super::context::Context;
@@ -26,6 +27,7 @@ pub(crate) struct Maintenance {
     auth: Auth,
     downgrade: Downgrade,
     quota_alarm: QuotaAlarm,
+    defrag: Defrag,
 }
 
 impl Maintenance {
@@ -38,6 +40,7 @@ impl Maintenance {
             auth: Auth::start(ctx, auth_status),
             downgrade: Downgrade::start(ctx),
             quota_alarm: QuotaAlarm::start(ctx)?,
+            defrag: Defrag::start(ctx)?,
         })
     }
 
@@ -45,11 +48,17 @@ impl Maintenance {
     pub(crate) fn update(&mut self, view: &MemberView<'_>) {
         self.downgrade.update(view);
         self.quota_alarm.update(view);
+        self.defrag.update(view);
         self.auth.update(view);
     }
 
     /// Whether the local database is close to its quota.
     pub(crate) fn database_is_nearly_full(&self) -> bool {
         self.quota_alarm.is_nearly_full()
+    }
+
+    /// Describes the running or pending defragmentation; empty if there is none.
+    pub(crate) fn defrag_message(&self) -> String {
+        self.defrag.message()
     }
 }

@@ -165,7 +165,7 @@ impl Agent {
             beyond_3_5: facts.status.is_some() && self.member.release.beyond_3_5(),
             downgrades: facts.status.is_some() && self.member.release.goes_back_to.is_some(),
             settled_voters: self.settled_voters(),
-            defragmentation: self.defragmentation.borrow().clone(),
+            defragmentation: self.maintenance.defrag_message(),
             data_hashes: self.data.borrow().hashes.clone(),
         }
     }

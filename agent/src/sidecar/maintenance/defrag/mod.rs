@@ -22,6 +22,7 @@ mod figures;
 mod turn;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
@@ -35,9 +36,12 @@ use tokio::time::timeout;
 
 use self::figures::figures;
 use self::turn::{Occupation, Roommate, Turn, cramped, next, untimely, waits};
+use super::task::Task;
 use crate::etcd::{DatabaseOwner, Etcd, Failure, StatusAnswer};
+use crate::kubernetes::WorkloadReader;
 use crate::pod_metrics::MetricsPage;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
 
 /// Pause after the member of this agent has begun to lead.
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
@@ -56,47 +60,73 @@ const FAILURE_PAUSE: Duration = Duration::from_secs(3_600);
 /// The cluster's occupation and its window, for the agent beside the leader; none for others, and where people defragment themselves.
 type MaintenanceDuty = Option<(Occupation, Option<MaintenanceWindow>)>;
 
-impl Agent {
-    /// Starts the task that defragments while the channel says that it is this agent's duty.
-    pub(crate) fn keep_databases_small(&self) -> anyhow::Result<watch::Sender<MaintenanceDuty>> {
-        let (sender, duty) = watch::channel(None);
-        let caretaker = Caretaker {
-            etcd: self.ctx.etcd.clone(),
-            url: self.ctx.local_url(),
-            options: self.ctx.config.options()?,
+/// Defragments the members, one at a time.
+#[derive(Debug)]
+pub(super) struct Defrag {
+    etcd: Etcd,
+    workload: Arc<WorkloadReader>,
+    message: watch::Receiver<String>,
+    task: Task<MaintenanceDuty>,
+}
+
+impl Defrag {
+    /// Starts the task.
+    ///
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(super) fn start(ctx: &Context) -> anyhow::Result<Self> {
+        let options = ctx.config.options()?;
+        let (said, message) = watch::channel(String::new());
+        let worker = |duty| DefragWorker {
+            etcd: ctx.etcd.clone(),
+            url: ctx.local_url(),
+            options,
             duty,
-            said: self.defragmentation.clone(),
+            said,
             turns: BTreeMap::new(),
             forgotten: BTreeMap::new(),
             last: None,
         };
-        tokio::spawn(caretaker.work());
-        Ok(sender)
+        Ok(Self {
+            etcd: ctx.etcd.clone(),
+            workload: ctx.workload.clone(),
+            message,
+            task: Task::spawn(|duty| worker(duty).work()),
+        })
     }
 
-    /// The duty of this agent; `leads` is true beside the leader.
-    pub(crate) fn defragmentation_duty(&self, leads: bool) -> MaintenanceDuty {
-        let list = self.member.observed.local_list.as_ref()?;
+    /// Activates the task in the leader's agent, and passes on what the cluster is busy with.
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        self.task.set(self.duty(view));
+    }
+
+    /// Describes the running or pending defragmentation; empty if there is none.
+    pub(super) fn message(&self) -> String {
+        self.message.borrow().clone()
+    }
+
+    fn duty(&self, view: &MemberView<'_>) -> MaintenanceDuty {
+        let list = view.observed.local_list.as_ref()?;
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
-        let complete = match self.member.observed.hint {
+        let complete = match view.observed.hint {
             Some(Workload::Wants(wanted)) => wanted.seats().all(votes) && list.members.len() == wanted.0 as usize,
             _ => false,
         };
-        let goes_back = self.member.release.goes_back_to.is_some() || self.ctx.workload.downgrade().is_some();
+        let goes_back = view.release.goes_back_to.is_some() || self.workload.downgrade().is_some();
         let occupation = Occupation {
-            elsewhere: !self.ctx.etcd.elsewhere().is_empty(),
+            elsewhere: !self.etcd.elsewhere().is_empty(),
             resizes: !complete,
-            rolls: self.ctx.workload.rolls(),
+            rolls: self.workload.rolls(),
             downgrades: goes_back,
-            corrupt: self.member.room.corrupt,
+            corrupt: view.room.corrupt,
         };
-        let settings = self.ctx.workload.defragmentation();
-        (leads && settings.mode == DefragmentationMode::Automatic).then_some((occupation, settings.window))
+        let settings = self.workload.defragmentation();
+        (view.leads && settings.mode == DefragmentationMode::Automatic).then_some((occupation, settings.window))
     }
 }
 
 /// The task that looks after the databases.
-struct Caretaker {
+struct DefragWorker {
     etcd: Etcd,
     /// The local etcd's client URL.
     url: String,
@@ -113,7 +143,7 @@ struct Caretaker {
     last: Option<(Instant, Duration)>,
 }
 
-impl Caretaker {
+impl DefragWorker {
     async fn work(mut self) {
         while self.duty.wait_for(Option::is_some).await.is_ok() {
             let mut pause = FIRST_PAUSE;

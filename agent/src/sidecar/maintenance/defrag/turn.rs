@@ -45,7 +45,7 @@ pub(super) struct Roommate {
 
 /// Changes that the cluster is in the middle of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct Occupation {
+pub(super) struct Occupation {
     /// True if members belong to no seat of this cluster, and are not known well.
     pub(super) elsewhere: bool,
     /// True if a wanted seat has no vote, or another one is still listed.
