@@ -10,7 +10,6 @@ use super::act::learner_slots::StartedPlaces;
 use super::act::snapshot_upload::SnapshotIntake;
 use super::context::Context;
 use super::maintenance::Maintenance;
-use super::maintenance::hash_check::ComparedData;
 use super::member::LocalMember;
 use super::observe::old_limits::OldLimits;
 use super::report::state::SeatState;
@@ -39,8 +38,6 @@ pub(crate) struct Agent {
     pub(crate) asked_in: Option<LaunchId>,
     /// True once the EndpointSlices said that this pod is being terminated: it never lives on.
     pub(crate) pod_ends: bool,
-    /// The hashes of the local member's data, and what came of their comparison.
-    pub(crate) data: watch::Sender<ComparedData>,
     /// Number of voters in the member list that was read last.
     pub(crate) voters_told: usize,
     /// The places for learners that etcd was started with by this agent.
@@ -83,7 +80,6 @@ impl Agent {
             state: None,
             asked_in: None,
             pod_ends: false,
-            data: watch::Sender::default(),
             voters_told: 0,
             started_places: None,
             exits_seen: 0,

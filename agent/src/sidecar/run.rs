@@ -55,7 +55,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     count_requests(&mut registry, &api_requests, &agent.ctx.etcd);
     http::serve(SocketAddr::new(any, AGENT_PORT), report, Arc::new(registry)).await?;
     let renewal = agent.renew_log();
-    agent.compare_data();
     let mut needs = BTreeSet::new();
     loop {
         agent.observe(&needs).await;

@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::etcd::{DatabaseOwner, Etcd, StatusAnswer};
 use crate::pod_metrics::{LastCompaction, MetricsPage};
 use crate::secure_get::KeptConnections;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
 use crate::sidecar::observe::read_report;
 
 /// Pause between two looks.
@@ -32,27 +32,47 @@ const KEPT: usize = 3;
 
 /// The hashes of the local member's data, and what came of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct ComparedData {
+struct ComparedData {
     /// The last ones, newest last.
-    pub(crate) hashes: Vec<DataHash>,
+    hashes: Vec<DataHash>,
     /// The revision up to which the data are not those of most members.
-    pub(crate) differs_at: Option<i64>,
+    differs_at: Option<i64>,
 }
 
-impl Agent {
-    /// Starts the task that compares the data of the local member with those of the others.
-    pub(crate) fn compare_data(&self) {
+/// Compares the local member's data hashes with those of the other voters.
+///
+/// The task runs on its own timer in every agent and takes no input from the loop, so it has no `update`.
+#[derive(Debug)]
+pub(super) struct HashCheck {
+    result: watch::Receiver<ComparedData>,
+}
+
+impl HashCheck {
+    /// Starts the task.
+    pub(super) fn start(ctx: &Context) -> Self {
+        let (data, result) = watch::channel(ComparedData::default());
         let comparison = Comparison {
-            etcd: self.ctx.etcd.clone(),
-            url: self.ctx.local_url(),
-            config: self.ctx.config.clone(),
+            etcd: ctx.etcd.clone(),
+            url: ctx.local_url(),
+            config: ctx.config.clone(),
             member: None,
             before: None,
             asked: None,
             judged: None,
-            data: self.data.clone(),
+            data,
         };
         tokio::spawn(comparison.work());
+        Self { result }
+    }
+
+    /// The most recent hashes of the local member, newest last.
+    pub(super) fn hashes(&self) -> Vec<DataHash> {
+        self.result.borrow().hashes.clone()
+    }
+
+    /// The revision at which the local data differs from that of the majority, if it does.
+    pub(super) fn differs_at(&self) -> Option<i64> {
+        self.result.borrow().differs_at
     }
 }
 

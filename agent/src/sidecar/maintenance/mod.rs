@@ -6,17 +6,19 @@
 mod auth;
 mod defrag;
 mod downgrade;
-pub(crate) mod hash_check;
+mod hash_check;
 mod quota_alarm;
 mod task;
 pub(crate) mod wal_upgrade;
 
 use muster_api::auth::AuthStatus;
+use muster_api::status_report::DataHash;
 use tokio::sync::watch;
 
 use self::auth::Auth;
 use self::defrag::Defrag;
 use self::downgrade::Downgrade;
+use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
 use super::context::Context;
 use super::member::MemberView;
@@ -28,6 +30,7 @@ pub(crate) struct Maintenance {
     downgrade: Downgrade,
     quota_alarm: QuotaAlarm,
     defrag: Defrag,
+    hash_check: HashCheck,
 }
 
 impl Maintenance {
@@ -41,6 +44,7 @@ impl Maintenance {
             downgrade: Downgrade::start(ctx),
             quota_alarm: QuotaAlarm::start(ctx)?,
             defrag: Defrag::start(ctx)?,
+            hash_check: HashCheck::start(ctx),
         })
     }
 
@@ -60,5 +64,15 @@ impl Maintenance {
     /// Describes the running or pending defragmentation; empty if there is none.
     pub(crate) fn defrag_message(&self) -> String {
         self.defrag.message()
+    }
+
+    /// The most recent data hashes of the local member, newest last.
+    pub(crate) fn data_hashes(&self) -> Vec<DataHash> {
+        self.hash_check.hashes()
+    }
+
+    /// The revision at which the local data differs from that of the majority, if it does.
+    pub(crate) fn data_differs_at(&self) -> Option<i64> {
+        self.hash_check.differs_at()
     }
 }

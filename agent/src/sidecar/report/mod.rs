@@ -61,7 +61,7 @@ impl Agent {
         metrics.show_voters(self.voters_told);
         metrics.show_alarm("NOSPACE", self.member.room.full);
         metrics.show_alarm("CORRUPT", self.member.room.corrupt);
-        metrics.show_difference(self.data.borrow().differs_at.is_some());
+        metrics.show_difference(self.maintenance.data_differs_at().is_some());
         let seat = Some(self.seat_status(&facts));
         publisher.seat.send_if_modified(|entry| replace(entry, seat));
         let view = self.leader_view(&facts);
@@ -101,7 +101,7 @@ impl Agent {
             clock_ahead_seconds: self.ctx.api.clock.ahead(),
             alarms: self.alarms(),
             database_is_nearly_full: self.maintenance.database_is_nearly_full(),
-            differs_at: self.data.borrow().differs_at,
+            differs_at: self.maintenance.data_differs_at(),
             old_members_live: self.old_members_live(),
             outage: self
                 .member
@@ -166,7 +166,7 @@ impl Agent {
             downgrades: facts.status.is_some() && self.member.release.goes_back_to.is_some(),
             settled_voters: self.settled_voters(),
             defragmentation: self.maintenance.defrag_message(),
-            data_hashes: self.data.borrow().hashes.clone(),
+            data_hashes: self.maintenance.data_hashes(),
         }
     }
 
