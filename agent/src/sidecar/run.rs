@@ -54,7 +54,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
     };
     count_requests(&mut registry, &api_requests, &agent.ctx.etcd);
     http::serve(SocketAddr::new(any, AGENT_PORT), report, Arc::new(registry)).await?;
-    let renewal = agent.renew_log();
     let mut needs = BTreeSet::new();
     loop {
         agent.observe(&needs).await;
@@ -66,11 +65,12 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         agent.note_good_start(now);
         agent.note_home(now);
         agent.note_learner_places();
-        hand_to(&renewal, agent.note_log());
+        let publishes = publisher.leader.borrow().is_some();
+        if let Some(marker) = agent.maintenance.update(&agent.member.view(publishes)) {
+            agent.note_wal_marker(marker);
+        }
         agent.note_storage_version();
         agent.note_full_disk();
-        let publishes = publisher.leader.borrow().is_some();
-        agent.maintenance.update(&agent.member.view(publishes));
         agent.confirm_members(publishes).await;
         agent.publish(&decision, &publisher, &mut metrics, now);
         agent.send_events(&decision, now);
@@ -89,11 +89,6 @@ pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
         let wait = with_jitter(agent.ctx.until(next));
         wake_ups.wait(wait, &mut socket.leaves, &mut agent.member.hooks).await;
     }
-}
-
-/// Tells a task what it is to do; only a change wakes it.
-fn hand_to<T: PartialEq>(task: &watch::Sender<T>, duty: T) {
-    task.send_if_modified(|known| std::mem::replace(known, duty) != *known);
 }
 
 /// A pause, and if it has grown long a random part of it more: the agents of many clusters wait for one API server.

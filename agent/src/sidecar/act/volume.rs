@@ -4,6 +4,7 @@ use muster_membership::{ArchiveReason, Time};
 
 use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
+use crate::sidecar::maintenance::wal_upgrade::WalMarker;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
 use crate::volume::{self, Archiving, MinFree, Tombstone, Volume};
@@ -146,6 +147,13 @@ impl Agent {
             && let Err(error) = self.member.update_volume(|id| id.storage_version = Some(says))
         {
             tracing::warn!(%error, "the version of the data could not be noted on the volume");
+        }
+    }
+
+    /// Records the index from which the WAL is free of etcd 3.5 entries.
+    pub(crate) fn note_wal_marker(&mut self, WalMarker(from): WalMarker) {
+        if let Err(error) = self.member.update_volume(|id| id.log_without_3_5_from = from) {
+            tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
         }
     }
 

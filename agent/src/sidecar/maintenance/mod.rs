@@ -20,6 +20,7 @@ use self::defrag::Defrag;
 use self::downgrade::Downgrade;
 use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
+use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
 use super::member::MemberView;
 
@@ -31,6 +32,7 @@ pub(crate) struct Maintenance {
     quota_alarm: QuotaAlarm,
     defrag: Defrag,
     hash_check: HashCheck,
+    wal_upgrade: WalUpgrade,
 }
 
 impl Maintenance {
@@ -45,15 +47,18 @@ impl Maintenance {
             quota_alarm: QuotaAlarm::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             hash_check: HashCheck::start(ctx),
+            wal_upgrade: WalUpgrade::start(ctx),
         })
     }
 
-    /// Updates the input of every task.
-    pub(crate) fn update(&mut self, view: &MemberView<'_>) {
+    /// Updates the input of every task. The view is read-only, so a changed WAL marker is returned for the caller to record.
+    pub(crate) fn update(&mut self, view: &MemberView<'_>) -> Option<WalMarker> {
+        let marker = self.wal_upgrade.update(view);
         self.downgrade.update(view);
         self.quota_alarm.update(view);
         self.defrag.update(view);
         self.auth.update(view);
+        marker
     }
 
     /// Whether the local database is close to its quota.

@@ -14,8 +14,10 @@ use muster_api::version::MinorVersion;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::task::Task;
 use crate::etcd::{Etcd, EtcdRelease};
-use crate::sidecar::agent::Agent;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
 
 /// The index from which on a log has nothing of etcd 3.5, if that is true of all that a member reads.
 pub(crate) const ALL: u64 = 0;
@@ -24,40 +26,35 @@ const PAUSE: Duration = Duration::from_millis(10);
 /// Pause after one that failed.
 const RETRY: Duration = Duration::from_secs(5);
 
-impl Agent {
-    /// Starts the task that adds entries while the channel says so.
-    pub(crate) fn renew_log(&self) -> watch::Sender<bool> {
-        let (sender, wish) = watch::channel(false);
-        tokio::spawn(add_entries(self.ctx.etcd.clone(), self.ctx.local_url(), wish));
-        sender
+/// A new value for `log_without_3_5_from` in the identity file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct WalMarker(pub(crate) Option<u64>);
+
+/// Appends no-op entries until the member's WAL is free of etcd 3.5 entries.
+#[derive(Debug)]
+pub(super) struct WalUpgrade {
+    /// Whether entries are needed.
+    task: Task<bool>,
+}
+
+impl WalUpgrade {
+    /// Starts the task.
+    pub(super) fn start(ctx: &Context) -> Self {
+        Self {
+            task: Task::spawn(|needed| add_entries(ctx.etcd.clone(), ctx.local_url(), needed)),
+        }
     }
 
-    /// Notes from which index on the log has nothing of etcd 3.5, and returns true while the log has to be renewed.
-    pub(crate) fn note_log(&mut self) -> bool {
-        let status = self.member.observed.local.fresh(self.ctx.now());
-        let Some((applied, learner)) = status.map(|status| (status.applied, status.learner)) else {
-            return false;
-        };
-        let Some(volume) = &self.member.volume else {
-            return false;
+    /// Activates the task while a voter's WAL needs entries. Returns the marker to record on the volume, if it has changed.
+    pub(super) fn update(&self, view: &MemberView<'_>) -> Option<WalMarker> {
+        let (Some(status), Some(volume)) = (view.observed.local.fresh(view.now), view.volume) else {
+            self.task.set(false);
+            return None;
         };
         let noted = volume.identity().log_without_3_5_from;
-        let from = next(&self.member.release, noted, applied, || volume.newest_snapshot());
-        if from != noted
-            && let Err(error) = self.member.update_volume(|id| id.log_without_3_5_from = from)
-        {
-            tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
-        }
-        from.is_some_and(|from| from != ALL) && !learner
-    }
-
-    /// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
-    /// that is not known.
-    pub(crate) fn log_version(&self) -> Option<&'static str> {
-        match self.member.volume.as_ref()?.identity().log_without_3_5_from {
-            Some(ALL) => Some("3.6"),
-            _ => (!self.member.release.version.is_empty()).then_some("3.5"),
-        }
+        let from = next(view.release, noted, status.applied, || volume.newest_snapshot());
+        self.task.set(from.is_some_and(|from| from != ALL) && !status.learner);
+        (from != noted).then_some(WalMarker(from))
     }
 }
 

@@ -18,6 +18,7 @@ use muster_membership::{
 
 use self::state::SeatState;
 use self::transfer::bytes_in;
+use super::maintenance::wal_upgrade::ALL;
 use crate::kubernetes::{LeaderView, Publisher};
 use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
@@ -200,6 +201,15 @@ impl Agent {
         ];
         let raised = raised.into_iter().filter(|(_, raised)| *raised);
         raised.map(|(alarm, _)| alarm.to_owned()).collect()
+    }
+
+    /// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
+    /// that is not known.
+    fn log_version(&self) -> Option<&'static str> {
+        match self.member.volume.as_ref()?.identity().log_without_3_5_from {
+            Some(ALL) => Some("3.6"),
+            _ => (!self.member.release.version.is_empty()).then_some("3.5"),
+        }
     }
 
     /// The voters that were judged, if none of them is new.
