@@ -1,6 +1,6 @@
 //! Settings of the agent, from its container's environment.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
 use muster_api::names::{Names, search_domain};
@@ -69,6 +69,16 @@ impl Config {
         all
     }
 
+    /// The wildcard address for listening on `port`. An IPv6 listener accepts both families, as etcd's do, but a kernel without
+    /// IPv6 cannot create one.
+    pub(crate) fn listen_address(&self, port: u16) -> SocketAddr {
+        if self.addresses().iter().any(IpAddr::is_ipv6) {
+            (Ipv6Addr::UNSPECIFIED, port).into()
+        } else {
+            (Ipv4Addr::UNSPECIFIED, port).into()
+        }
+    }
+
     /// The place of the cluster, as a volume notes it.
     pub(crate) fn home(&self) -> Home {
         Home {
@@ -115,7 +125,24 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
+    use tokio::net::{TcpListener, TcpStream};
+
     use super::*;
+    use crate::kubernetes::mock_api::config;
+
+    #[tokio::test]
+    async fn a_pod_with_an_address_of_ipv6_is_reached_by_both_families() {
+        let dual = Config {
+            pod_ips: "127.0.0.1,::1".into(),
+            ..config()
+        };
+        let listener = TcpListener::bind(dual.listen_address(0)).await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        for host in ["127.0.0.1", "::1"] {
+            TcpStream::connect((host, port)).await.unwrap();
+        }
+        assert_eq!(config().listen_address(0).ip(), Ipv4Addr::UNSPECIFIED);
+    }
 
     #[test]
     fn a_pod_may_have_addresses_of_two_families_or_only_the_first_is_known() {

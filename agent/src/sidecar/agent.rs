@@ -1,96 +1,113 @@
-//! The agent's state between two looks.
+//! The stages of the loop, each with its own state, and what passes between them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
-use muster_api::status_report::StatusReport;
-use muster_membership::{Time, Workload};
+use muster_membership::{Decision, Need, Time, Workload, decide};
 use tokio::sync::{Notify, watch};
 
-use super::act::learner_slots::StartedPlaces;
-use super::act::snapshot_upload::SnapshotIntake;
+use super::act::{self, Executor};
 use super::context::Context;
 use super::maintenance::Maintenance;
 use super::member::LocalMember;
-use super::observe::old_limits::OldLimits;
-use super::report::state::SeatState;
-use super::report::transfer::DatabaseTransfer;
-use crate::kubernetes::EventWriter;
-use crate::kubernetes::events::log::EventLog;
-use crate::secure_get::KeptConnections;
-use crate::socket::protocol::LaunchId;
+use super::metrics::AgentMetrics;
+use super::observe::Observer;
+use super::report::Reporter;
+use crate::socket::server::LeaveRequest;
 
 /// The agent of one seat.
 #[derive(Debug)]
-pub(crate) struct Agent {
-    pub(crate) ctx: Arc<Context>,
-    pub(crate) member: LocalMember,
-    pub(crate) maintenance: Maintenance,
-    pub(crate) hint: watch::Receiver<Option<Workload>>,
-    /// The connections to other agents.
-    pub(crate) report_connections: KeptConnections,
-    pub(crate) events: EventWriter,
-    pub(crate) event_log: EventLog,
-    /// The answer to `/status`.
-    pub(crate) report: watch::Sender<Option<StatusReport>>,
-    /// The state that was published last.
-    pub(crate) state: Option<SeatState>,
-    /// The run of the launcher in which a hook asked: the next one is of a new container.
-    pub(crate) asked_in: Option<LaunchId>,
-    /// True once the EndpointSlices said that this pod is being terminated: it never lives on.
-    pub(crate) pod_ends: bool,
-    /// Number of voters in the member list that was read last.
-    pub(crate) voters_told: usize,
-    /// The places for learners that etcd was started with by this agent.
-    pub(crate) started_places: Option<StartedPlaces>,
-    /// Ends of etcd that were looked at.
-    pub(crate) exits_seen: u64,
-    pub(crate) next_plan: u64,
-    /// The time since which the leader has refused removals because it counts a member as not connected that follows it.
-    pub(crate) mistrusted_since: Option<Time>,
-    /// True if the local etcd was told to end, as its member is about to be removed.
-    pub(crate) is_ending_etcd: bool,
-    /// The way of a snapshot into a cluster that is to begin with it, while the founder waits for one.
-    pub(crate) intake: Option<SnapshotIntake>,
-    /// The request limits of a cluster that the seats are to join.
-    pub(crate) old_limits: OldLimits,
-    /// Notified when it has come.
-    pub(crate) snapshot_come: Arc<Notify>,
-    /// The progress of the local member while it receives the database.
-    pub(crate) transfer: DatabaseTransfer,
+pub(super) struct Agent {
+    ctx: Arc<Context>,
+    member: LocalMember,
+    observer: Observer,
+    maintenance: Maintenance,
+    reporter: Reporter,
+    executor: Executor,
+    metrics: AgentMetrics,
 }
 
 impl Agent {
-    /// An agent that has seen nothing yet.
-    pub(crate) fn new(
+    /// Creates an agent that has observed nothing yet. `hint` is the output of the StatefulSet's watch, and `snapshot` is
+    /// notified when a snapshot has been uploaded.
+    pub(super) fn new(
         ctx: Arc<Context>,
         maintenance: Maintenance,
+        reporter: Reporter,
+        metrics: AgentMetrics,
         hint: watch::Receiver<Option<Workload>>,
-        events: EventWriter,
-        report: watch::Sender<Option<StatusReport>>,
+        snapshot: Arc<Notify>,
     ) -> Self {
         Self {
             member: LocalMember::new(&ctx),
+            observer: Observer::new(ctx.clone(), hint),
+            executor: Executor::new(ctx.clone(), snapshot),
             ctx,
             maintenance,
-            hint,
-            report_connections: KeptConnections::default(),
-            events,
-            event_log: EventLog::default(),
-            report,
-            state: None,
-            asked_in: None,
-            pod_ends: false,
-            voters_told: 0,
-            started_places: None,
-            exits_seen: 0,
-            // A launcher that outlives an agent reports old plans: numbers are never used again.
-            next_plan: rand::random::<u32>().into(),
-            mistrusted_since: None,
-            is_ending_etcd: false,
-            intake: None,
-            old_limits: OldLimits::default(),
-            snapshot_come: Arc::default(),
-            transfer: DatabaseTransfer::default(),
+            reporter,
+            metrics,
         }
+    }
+
+    /// Reads the local state, and whatever else the last decision `needs`.
+    pub(super) async fn observe(&mut self, needs: &BTreeSet<Need>) {
+        self.observer.observe(&mut self.member, needs).await;
+    }
+
+    /// Asks the membership core. Returns the decision and its time.
+    pub(super) fn decide(&mut self) -> (Decision, Time) {
+        let now = self.ctx.now();
+        let mut decision = decide(&self.member.observed, &self.member.memory, now);
+        self.reporter.tell_transfer(&self.member, &mut decision, now);
+        self.member.memory = decision.memory.clone();
+        self.metrics.count(&decision);
+        tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?self.member.observed.hint, "turn");
+        (decision, now)
+    }
+
+    /// Records on the volume what was observed, and updates the maintenance tasks.
+    pub(super) fn maintain(&mut self, now: Time) {
+        self.executor.record_membership(&mut self.member, now);
+        let marker = self.maintenance.update(&self.member.view(self.reporter.leads()));
+        act::record_storage(&mut self.member, marker);
+    }
+
+    /// Publishes the seat's state, and in the leader's agent the members.
+    pub(super) async fn publish(&mut self, decision: &Decision, now: Time) {
+        self.observer
+            .confirm_members(&mut self.member, self.reporter.leads())
+            .await;
+        let (member, slots) = (&self.member, self.executor.learner_places(&self.member));
+        self.reporter
+            .publish(member, decision, &self.maintenance, slots, &mut self.metrics, now);
+        self.reporter.send_events(member, decision, now);
+    }
+
+    /// Carries out the decision that was made at `now`.
+    pub(super) async fn act(&mut self, decision: &Decision, now: Time) {
+        let (executor, member) = (&mut self.executor, &mut self.member);
+        executor.tell_readiness(member, decision, now);
+        executor.await_snapshot(member, decision).await;
+        executor
+            .carry_out(member, decision, &mut self.reporter, &mut self.metrics, now)
+            .await;
+        executor.restart_unpublished(member).await;
+    }
+
+    /// The time until the next iteration: as the core asks, or until the pod's drain completes if that is sooner.
+    pub(super) fn interval(&self, decision: &Decision, now: Time) -> Duration {
+        let drained = self
+            .member
+            .drain
+            .done_at()
+            .filter(|done| decision.drains && *done > now);
+        self.ctx
+            .until(drained.map_or(decision.next_check, |done| done.min(decision.next_check)))
+    }
+
+    /// Registers a preStop hook that waits for a response.
+    pub(super) fn add_hook(&mut self, hook: LeaveRequest) {
+        self.member.hooks.push(hook);
     }
 }

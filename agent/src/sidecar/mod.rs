@@ -1,24 +1,21 @@
-//! The agent beside etcd: `muster-agent serve`.
+//! The agent next to etcd: `muster-agent serve`.
+//!
+//! [`supervise`] keeps [`run`] running, whose loop observes, decides, publishes and acts. [`install`] copies the launcher to
+//! where etcd's container can run it. A module imports only from modules to its right:
 //!
 //! ```text
-//!   supervise ── keeps running ── run
-//!                                  │
-//!          ┌────────── observe ▶ decide ▶ act ──────────┐
-//!          └──────────── report, Events ◀───────────────┘
+//!   run > agent > act > report > maintenance > observe > member > context, metrics, clock
 //! ```
-//!
-//! [`run`] is the loop and [`agent`] the state between two turns of it; [`http`] is the port where others read
-//! [`report`] and [`metrics`]. [`install`] puts the executable where etcd's container can run it.
 
-pub(crate) mod act;
-pub(crate) mod agent;
-pub(crate) mod clock;
+mod act;
+mod agent;
+mod clock;
 mod context;
 pub(crate) mod install;
-pub(crate) mod maintenance;
+mod maintenance;
 mod member;
-pub(crate) mod metrics;
-pub(crate) mod observe;
-pub(crate) mod report;
+mod metrics;
+mod observe;
+mod report;
 pub(crate) mod run;
 pub(crate) mod supervise;

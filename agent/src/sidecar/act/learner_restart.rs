@@ -14,18 +14,19 @@ use muster_api::names::METRICS_PORT;
 use muster_membership::timing::FRESHNESS;
 use tokio::time::sleep;
 
+use super::Executor;
 use crate::pod_metrics::MetricsPage;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 
 /// Time that such an etcd gets for each answer. One that comes later counts at the next look.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
 /// The same for its metrics.
 pub(crate) const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
 
-impl Agent {
+impl Executor {
     /// Ends such an etcd if it has applied the leader's snapshot and stays silent; the core then resumes from its data.
-    pub(crate) async fn restart_unpublished(&mut self) {
-        if !self.member.has_just_joined() || self.member.observed.disk.wal.is_none() {
+    pub(crate) async fn restart_unpublished(&self, member: &mut LocalMember) {
+        if !member.has_just_joined() || member.observed.disk.wal.is_none() {
             return;
         }
         let url = self.ctx.local_url();
@@ -37,12 +38,12 @@ impl Agent {
                 .status(&url, FRESHNESS, sleep(ANSWER_TIMEOUT))
                 .await
                 .is_err()
-            && self.member.has_just_joined()
+            && member.has_just_joined()
         {
             tracing::info!(
                 "etcd has the leader's snapshot, and would wait seven seconds for its own name: it starts again"
             );
-            self.member.joined_at = None;
+            member.joined_at = None;
             // Without a launcher etcd goes on by itself.
             if self.ctx.launcher.send_end().is_ok() {
                 // A last answer must not earn it a vote.

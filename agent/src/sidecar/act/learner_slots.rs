@@ -10,8 +10,9 @@
 
 use muster_membership::{LEARNER_PLACES, Launcher, StartPlan};
 
-use crate::sidecar::agent::Agent;
+use super::Executor;
 use crate::sidecar::maintenance::wal_upgrade::ALL;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::last_reports;
 use crate::volume::VolumeIdentity;
 
@@ -20,31 +21,30 @@ const UNDECIDED: u32 = 0;
 
 /// The number that the seat's etcd was started with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct StartedPlaces {
+pub(super) struct StartedPlaces {
     places: u32,
     /// True if it has begun its log with this start.
     founds: bool,
 }
 
-impl Agent {
+impl Executor {
     /// The number that etcd is to be started with. It is durable before, unless there is data: that start waits for nothing.
-    pub(crate) fn places_for(&mut self, plan: &StartPlan) -> anyhow::Result<u32> {
-        let identity = self.member.volume.as_ref().map(|volume| volume.identity());
+    pub(super) fn places_for(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<u32> {
+        let identity = member.volume.as_ref().map(|volume| volume.identity());
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
         let (places, log) = match plan {
             StartPlan::New { .. } => (UNDECIDED, None),
             // What it will read is what the others have.
-            StartPlan::Existing { learner_places, .. } => (*learner_places, self.member.renewed_logs.then_some(ALL)),
-            StartPlan::Resume => (of_data(identity, self.places_elsewhere()), noted_log),
+            StartPlan::Existing { learner_places, .. } => (*learner_places, member.renewed_logs.then_some(ALL)),
+            StartPlan::Resume => (of_data(identity, places_elsewhere(member)), noted_log),
         };
         self.started_places = Some(StartedPlaces {
             places,
             founds: matches!(plan, StartPlan::New { .. }),
         });
         if noted != Some(places)
-            && let Err(error) = self
-                .member
-                .update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(places), log))
+            && let Err(error) =
+                member.update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(places), log))
         {
             anyhow::ensure!(*plan == StartPlan::Resume, error);
             tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
@@ -53,46 +53,46 @@ impl Agent {
     }
 
     /// Notes the number, once it is known which release runs.
-    pub(crate) fn note_learner_places(&mut self) {
-        let answers = self.member.observed.launcher == Launcher::Running
-            && self.member.observed.local.fresh(self.ctx.now()).is_some();
-        let (noted, places) = (self.noted_places(), self.learner_places());
+    pub(super) fn note_learner_places(&self, member: &mut LocalMember) {
+        let answers =
+            member.observed.launcher == Launcher::Running && member.observed.local.fresh(self.ctx.now()).is_some();
+        let (noted, places) = (noted_places(member), self.learner_places(member));
         if !answers || places == UNDECIDED || noted == Some(places) {
             return;
         }
-        let founds = self.started_places.is_some_and(|started| started.founds) && self.member.release.is_since_3_6();
+        let founds = self.started_places.is_some_and(|started| started.founds) && member.release.is_since_3_6();
         let note = |id: &mut VolumeIdentity| {
             id.learner_places = Some(places);
             if founds {
                 id.log_without_3_5_from = Some(ALL);
             }
         };
-        if let Err(error) = self.member.update_volume(note) {
+        if let Err(error) = member.update_volume(note) {
             tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
         }
     }
 
     /// The number for the agents of other seats; 0 as long as it is not known.
-    pub(crate) fn learner_places(&self) -> u32 {
+    pub(crate) fn learner_places(&self, member: &LocalMember) -> u32 {
         let started = self.started_places.map(|started| started.places);
-        match started.or(self.noted_places()) {
+        match started.or(noted_places(member)) {
             None => UNDECIDED,
-            Some(UNDECIDED) if self.member.release.version.is_empty() => UNDECIDED,
-            Some(UNDECIDED) if !self.member.release.is_since_3_6() => 1,
+            Some(UNDECIDED) if member.release.version.is_empty() => UNDECIDED,
+            Some(UNDECIDED) if !member.release.is_since_3_6() => 1,
             Some(places) => started_with(places),
         }
     }
+}
 
-    /// The number on the volume. One of an earlier build has none.
-    fn noted_places(&self) -> Option<u32> {
-        self.member.volume.as_ref()?.identity().learner_places
-    }
+/// The number on the volume. One of an earlier build has none.
+fn noted_places(member: &LocalMember) -> Option<u32> {
+    member.volume.as_ref()?.identity().learner_places
+}
 
-    /// The most places that another seat's agent tells of.
-    fn places_elsewhere(&self) -> Option<u32> {
-        let places = last_reports(&self.member.observed).map(|report| report.learner_places);
-        places.max().filter(|places| *places > UNDECIDED)
-    }
+/// The most places that another seat's agent tells of.
+fn places_elsewhere(member: &LocalMember) -> Option<u32> {
+    let places = last_reports(&member.observed).map(|report| report.learner_places);
+    places.max().filter(|places| *places > UNDECIDED)
 }
 
 /// The number for an etcd that has data already.

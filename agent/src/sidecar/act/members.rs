@@ -7,10 +7,11 @@ use futures::future::try_join_all;
 use muster_membership::{ClusterId, Identity, MemberId, Reading};
 use tokio::time::timeout;
 
+use super::Executor;
 use crate::certificates::Certificates;
 use crate::etcd::Failure;
 use crate::secure_get::secure_get;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
 use crate::socket::server::LauncherPhase;
 use crate::volume::JoinRecord;
@@ -29,55 +30,58 @@ const TIME_TO_CONNECT: Duration = Duration::from_millis(1_000);
 /// connection.
 const TIME_TO_COUNT_AS_CONNECTED: Duration = Duration::from_secs(15);
 
-impl Agent {
+impl Executor {
     /// Adds this seat as a learner, and notes the member on the volume.
-    pub(super) async fn add_learner(&mut self) -> anyhow::Result<()> {
-        let (cluster, leader) = self.change_endpoint()?;
+    pub(super) async fn add_learner(&self, member: &mut LocalMember) -> anyhow::Result<()> {
+        let (cluster, leader) = self.change_endpoint(member)?;
         // A member that cannot be noted would be taken for another volume's, and removed again.
-        if let Err(error) = opened(&mut self.member.volume)?.rewrite() {
-            return self.record_outcome(Err(Failure::Refused(format!("the volume cannot be written: {error}"))));
+        if let Err(error) = opened(&mut member.volume)?.rewrite() {
+            return record_outcome(
+                member,
+                Err(Failure::Refused(format!("the volume cannot be written: {error}"))),
+            );
         }
-        let me = &self.member.observed.me;
-        let peer_url = self.member.observed.listed_at.as_ref().unwrap_or(&me.peer_url).clone();
-        let mut urls = self.voters_urls(cluster);
+        let me = &member.observed.me;
+        let peer_url = member.observed.listed_at.as_ref().unwrap_or(&me.peer_url).clone();
+        let mut urls = voters_urls(member, cluster);
         urls.retain(|url| *url != leader);
         urls.insert(0, leader);
-        self.member.forget_list();
+        member.forget_list();
         let added = self.ctx.etcd.add_learner(&urls, cluster, &peer_url).await;
-        let member = self.record_outcome(added)?;
+        let added = record_outcome(member, added)?;
         let join = JoinRecord {
-            member_id: member.0,
+            member_id: added.0,
             cluster_id: cluster.0,
         };
-        self.member.update_volume(|id| {
+        member.update_volume(|id| {
             (id.join, id.learner) = (Some(join), true);
             id.join_attempts = id.join_attempts.saturating_add(1);
         })
     }
 
     /// Has the others reach the local etcd at `peer_url`.
-    pub(super) async fn change_peer_url(&mut self, peer_url: &str) -> anyhow::Result<()> {
-        let (cluster, url) = self.change_endpoint()?;
-        let own = self.member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
-        let member = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not said which member it is"))?;
-        if let Err(error) = self.others_listen_as(peer_url).await {
-            return self.record_outcome(Err(Failure::Refused(format!("{error:#}"))));
+    pub(super) async fn change_peer_url(&self, member: &mut LocalMember, peer_url: &str) -> anyhow::Result<()> {
+        let (cluster, url) = self.change_endpoint(member)?;
+        let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        let id = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not said which member it is"))?;
+        if let Err(error) = self.others_listen_as(member, peer_url).await {
+            return record_outcome(member, Err(Failure::Refused(format!("{error:#}"))));
         }
-        self.member.forget_list();
-        let changed = self.ctx.etcd.change_peer_url(&url, cluster, member, peer_url).await;
-        self.record_outcome(changed)
+        member.forget_list();
+        let changed = self.ctx.etcd.change_peer_url(&url, cluster, id, peer_url).await;
+        record_outcome(member, changed)
     }
 
     /// Makes sure that members can be reached as `peer_url` says, by the example of all others: the connections that they have
     /// would hide that a NetworkPolicy closes the port, or that a certificate is not accepted.
-    async fn others_listen_as(&self, peer_url: &str) -> anyhow::Result<()> {
+    async fn others_listen_as(&self, member: &LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let port = peer_url.rsplit(':').next().unwrap_or_default();
         let certificates = match peer_url.starts_with("https") {
             true => self.ctx.config.certificates.clone(),
             false => Certificates::default(),
         };
         let certificates = &certificates;
-        let asked = self.member.known_addresses().into_values().map(async |address| {
+        let asked = member.known_addresses().into_values().map(async |address| {
             let host = format!("{}:{port}", address.host);
             let answer = secure_get(certificates, &host, "/members", TIME_TO_CONNECT).await;
             let answer =
@@ -88,31 +92,31 @@ impl Agent {
         try_join_all(asked).await.map(drop)
     }
 
-    pub(super) async fn promote(&mut self, member: MemberId) -> anyhow::Result<()> {
-        let (cluster, url) = self.change_endpoint()?;
-        self.member.forget_list();
-        let promoted = self.ctx.etcd.promote(&url, cluster, member).await;
-        self.record_outcome(promoted)
+    pub(super) async fn promote(&self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
+        let (cluster, url) = self.change_endpoint(member)?;
+        member.forget_list();
+        let promoted = self.ctx.etcd.promote(&url, cluster, id).await;
+        record_outcome(member, promoted)
     }
 
-    pub(super) async fn remove(&mut self, member: MemberId) -> anyhow::Result<()> {
-        let (cluster, url) = self.change_endpoint()?;
-        let next_leader = self.next_leader(cluster, member);
-        self.member.forget_list();
-        let own = self.member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
-        if own == Some(member) {
+    pub(super) async fn remove(&mut self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
+        let (cluster, url) = self.change_endpoint(member)?;
+        let next_leader = self.next_leader(member, cluster, id);
+        member.forget_list();
+        let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        if own == Some(id) {
             // Removal ends etcd; without a launcher that listens, its container restarts once more.
             _ = self.ctx.launcher.send_leaving();
         }
-        let mut removed = self.ctx.etcd.remove(&url, cluster, member).await;
+        let mut removed = self.ctx.etcd.remove(&url, cluster, id).await;
         let is_ending = std::mem::take(&mut self.is_ending_etcd);
         if is_ending && removed.as_ref().is_err_and(Failure::is_of_connections) && self.ends_within(TIME_TO_END).await {
             // The leader lets a connected member go only if the others have been connected for five seconds. One that has ended
             // may go at once.
-            removed = self.ctx.etcd.remove(&url, cluster, member).await;
+            removed = self.ctx.etcd.remove(&url, cluster, id).await;
         }
         self.mistrust(&removed, cluster, &url, next_leader).await;
-        self.record_outcome(removed)
+        record_outcome(member, removed)
     }
 
     /// Has another leader decide where this one refuses removals for long because it counts a member as not connected. All
@@ -140,41 +144,23 @@ impl Agent {
 
     /// A voter that could lead while `leaving` is removed, if every voter answers and follows one leader: one of a wanted
     /// seat if there is one.
-    fn next_leader(&self, cluster: ClusterId, leaving: MemberId) -> Option<MemberId> {
-        let (_, list) = self.member.observed.list.seen.as_ref()?;
-        let live = self.member.observed.live(cluster, self.ctx.now());
+    fn next_leader(&self, member: &LocalMember, cluster: ClusterId, leaving: MemberId) -> Option<MemberId> {
+        let (_, list) = member.observed.list.seen.as_ref()?;
+        let live = member.observed.live(cluster, self.ctx.now());
         if !list.voters().all(|(id, _)| live.following_one_leader.contains(id)) {
             return None;
         }
-        let leader = self.member.observed.leader_of(cluster, self.ctx.now());
+        let leader = member.observed.leader_of(cluster, self.ctx.now());
         let others = list.voters().filter(|(id, _)| **id != leaving && Some(**id) != leader);
-        let by_seat = others.filter_map(|(id, member)| Some((member.seat?, *id)));
+        let by_seat = others.filter_map(|(id, voter)| Some((voter.seat?, *id)));
         by_seat.min().map(|(_, id)| id)
-    }
-
-    /// The client URLs of the voters that answer.
-    fn voters_urls(&self, cluster: ClusterId) -> Vec<String> {
-        let list = self
-            .member
-            .observed
-            .list
-            .seen
-            .iter()
-            .flat_map(|(_, list)| list.voters());
-        list.filter_map(|(member, _)| {
-            self.member.url_of(Identity {
-                member: *member,
-                cluster,
-            })
-        })
-        .collect()
     }
 
     /// Ends the local etcd, and waits until it has answered what it was asked. Its watchers keep it longer: they go on
     /// elsewhere when it is gone.
-    pub(super) async fn end_etcd(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn end_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
         // It is ended only if its removal can be asked for.
-        let (_, url) = self.change_endpoint()?;
+        let (_, url) = self.change_endpoint(member)?;
         anyhow::ensure!(
             url != self.ctx.local_url(),
             "the local etcd leads, and its removal is asked of the leader"
@@ -186,55 +172,62 @@ impl Agent {
     }
 
     /// Waits for the end of the local etcd; true if it has come.
-    pub(in crate::sidecar) async fn ends_within(&self, time: Duration) -> bool {
+    pub(super) async fn ends_within(&self, time: Duration) -> bool {
         let mut launcher = self.ctx.launcher.watch();
         let ended = launcher.wait_for(|state| !matches!(state.phase, LauncherPhase::Running { .. }));
         timeout(time, ended).await.is_ok_and(|ended| ended.is_ok())
     }
 
-    pub(super) async fn move_leader(&mut self, to: MemberId) -> anyhow::Result<()> {
-        let Some((_, own)) = &self.member.observed.local.seen else {
+    pub(super) async fn move_leader(&self, member: &mut LocalMember, to: MemberId) -> anyhow::Result<()> {
+        let Some((_, own)) = &member.observed.local.seen else {
             anyhow::bail!("the local etcd is not known any more");
         };
         let cluster = own.identity.cluster;
         // Only the leader hands leadership on: one elsewhere is asked for it.
-        let leader = own.leader.map(|member| Identity { member, cluster });
-        let url = leader.and_then(|leader| self.member.url_of(leader));
+        let leader = own.leader.map(|id| Identity { member: id, cluster });
+        let url = leader.and_then(|leader| member.url_of(leader));
         let url = url.unwrap_or_else(|| self.ctx.local_url());
         // Answers on their way name the leader of before.
         self.ctx.requests.forget_statuses();
         let moved = self.ctx.etcd.move_leader(&url, cluster, to).await;
-        self.record_outcome(moved)
-    }
-
-    /// Notes a refusal, for the sentence that people read.
-    fn record_outcome<T>(&mut self, outcome: Result<T, Failure>) -> anyhow::Result<T> {
-        // etcd's word for it alarms people, and is most often about a member that has just come.
-        let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
-            true => Failure::Refused(format!(
-                "{failure} (it wants its voters connected for five seconds first)"
-            )),
-            false => failure,
-        });
-        self.member.observed.refusal = match &outcome {
-            Ok(_) => None,
-            Err(Failure::Refused(why) | Failure::Unknown(why)) => Some(why.clone()),
-        };
-        Ok(outcome?)
+        record_outcome(member, moved)
     }
 
     /// The cluster, and the client URL of its leader, which decides changes of membership and answers at once.
-    fn change_endpoint(&mut self) -> anyhow::Result<(ClusterId, String)> {
-        let cluster = match &self.member.observed.list.seen {
+    fn change_endpoint(&self, member: &mut LocalMember) -> anyhow::Result<(ClusterId, String)> {
+        let cluster = match &member.observed.list.seen {
             Some((_, list)) => list.cluster,
             None => anyhow::bail!("the members are not known"),
         };
-        let leader = self.member.observed.leader_of(cluster, self.ctx.now());
-        let Some(url) = leader.and_then(|member| self.member.url_of(Identity { member, cluster })) else {
+        let leader = member.observed.leader_of(cluster, self.ctx.now());
+        let Some(url) = leader.and_then(|id| member.url_of(Identity { member: id, cluster })) else {
             // The next look asks the peers for the leader; this step is not tried again before that.
-            self.member.observed.peers = Reading::default();
-            return self.record_outcome(Err(Failure::Refused("the leader does not answer".into())));
+            member.observed.peers = Reading::default();
+            return record_outcome(member, Err(Failure::Refused("the leader does not answer".into())));
         };
         Ok((cluster, url))
     }
+}
+
+/// The client URLs of the voters that answer.
+fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
+    let list = member.observed.list.seen.iter().flat_map(|(_, list)| list.voters());
+    list.filter_map(|(id, _)| member.url_of(Identity { member: *id, cluster }))
+        .collect()
+}
+
+/// Notes a refusal, for the sentence that people read.
+fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
+    // etcd's word for it alarms people, and is most often about a member that has just come.
+    let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
+        true => Failure::Refused(format!(
+            "{failure} (it wants its voters connected for five seconds first)"
+        )),
+        false => failure,
+    });
+    member.observed.refusal = match &outcome {
+        Ok(_) => None,
+        Err(Failure::Refused(why) | Failure::Unknown(why)) => Some(why.clone()),
+    };
+    Ok(outcome?)
 }

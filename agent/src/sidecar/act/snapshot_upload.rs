@@ -5,7 +5,7 @@
 //! to etcd as well. Pods need no credentials of the store from which the snapshot comes.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,8 +29,9 @@ use tokio::sync::{Mutex, Notify, Semaphore};
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
+use super::Executor;
 use crate::certificates::Certificates;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::source_file;
 
@@ -240,23 +241,26 @@ async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expecte
     Ok(bytes)
 }
 
-impl Agent {
+impl Executor {
     /// Lets somebody hand in a snapshot while the founder waits for one.
-    pub(crate) async fn await_snapshot(&mut self, decision: &Decision, any: IpAddr) {
-        let file = self.member.awaited();
+    pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision) {
+        let file = member.awaited();
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
-        let come = starts || self.member.observed.disk.snapshot.is_some();
+        let come = starts || member.observed.disk.snapshot.is_some();
         self.intake
             .take_if(|intake| come || Some(&intake.file) != file.as_ref());
         let waits = decision.reason == Some(Reason::WaitingForSnapshot) && self.intake.is_none();
-        let (Some(file), Some(volume)) = (file.filter(|_| waits), &self.member.volume) else {
+        let (Some(file), Some(volume)) = (file.filter(|_| waits), &member.volume) else {
             return;
         };
         // Those of other foundings take the room for this one.
         if let Err(error) = volume.forget_snapshots() {
             tracing::warn!(%error, "an older snapshot could not be deleted");
         }
-        let (address, come) = (SocketAddr::new(any, SNAPSHOT_PORT), self.snapshot_come.clone());
+        let (address, come) = (
+            self.ctx.config.listen_address(SNAPSHOT_PORT),
+            self.snapshot_come.clone(),
+        );
         let etcd = TargetEtcd {
             image: self.ctx.config.etcd_image.clone(),
             quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),

@@ -6,10 +6,13 @@ use muster_api::HexId;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, StartPlan, founding_cluster_id};
 
+use super::Executor;
+use super::volume::archives_are_in_the_way;
+use super::volume::prune_archives;
 use crate::flags::{SeatFlags, restore_args, start_flags};
 use crate::revision;
-use crate::sidecar::agent::Agent;
 use crate::sidecar::clock::wall_clock;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::database;
@@ -22,9 +25,9 @@ const CERTIFICATES_PATIENCE: Duration = Duration::from_secs(20);
 /// two minutes.
 const TIME_TO_BEGIN: Duration = Duration::from_secs(40);
 
-impl Agent {
+impl Executor {
     /// Has the launcher start etcd.
-    pub(super) fn start(&mut self, plan: &StartPlan) -> anyhow::Result<()> {
+    pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
         // Not for long: certificates that somebody has changed since are no reason to keep data from serving.
         anyhow::ensure!(
             self.ctx.age() > CERTIFICATES_PATIENCE || !self.ctx.config.certificates.are_outdated(),
@@ -34,25 +37,25 @@ impl Agent {
             // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
             let claim = FoundingClaim {
                 token: token.clone(),
-                cluster_id: founding_cluster_id(&self.member.observed.me.peer_url, token).0,
+                cluster_id: founding_cluster_id(&member.observed.me.peer_url, token).0,
             };
-            self.member.update_volume(|id| id.claim = Some(claim))?;
-            self.set_unborn_aside()?;
-            let source = from_snapshot.then(|| self.snapshot_source()).transpose()?;
-            self.member.update_volume(|id| id.restored_from = source)?;
+            member.update_volume(|id| id.claim = Some(claim))?;
+            set_unborn_aside(member)?;
+            let source = from_snapshot.then(|| snapshot_source(member)).transpose()?;
+            member.update_volume(|id| id.restored_from = source)?;
         }
         if let StartPlan::Existing { .. } = plan {
-            for archive in opened(&mut self.member.volume)?.make_room(self.member.observed.database)? {
+            for archive in opened(&mut member.volume)?.make_room(member.observed.database)? {
                 tracing::info!(%archive, "an older archive is deleted: the database to come has no room beside it");
             }
         }
-        if *plan == StartPlan::Resume && self.ctx.ended_for_lack_of_room() && self.archives_are_in_the_way() {
+        if *plan == StartPlan::Resume && self.ctx.ended_for_lack_of_room() && archives_are_in_the_way(member) {
             // An etcd that cannot write ends before it could be seen to vote. Its start waits for nothing.
-            if let Err(error) = self.prune_archives() {
+            if let Err(error) = prune_archives(member) {
                 tracing::warn!(%error, "archives are in etcd's way, and could not be deleted");
             }
         }
-        let beside_others = self.is_beside_others(plan)?;
+        let beside_others = is_beside_others(member, plan)?;
         let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
         let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
         let seat = SeatFlags {
@@ -61,20 +64,20 @@ impl Agent {
             migrating: beside_others,
             name: &self.ctx.config.pod,
             data_dir: &data_dir,
-            peer_url: &self.member.observed.me.peer_url,
+            peer_url: &member.observed.me.peer_url,
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &options,
         };
         let args = start_flags(seat, plan);
         let restore = match plan {
-            StartPlan::New { token, from_snapshot } if *from_snapshot => Some(self.restore_order(seat, token)?),
+            StartPlan::New { token, from_snapshot } if *from_snapshot => Some(self.restore_order(member, seat, token)?),
             _ => None,
         };
-        let learner_places = self.places_for(plan)?;
-        self.member.voters.note_start(matches!(plan, StartPlan::New { .. }));
+        let learner_places = self.places_for(member, plan)?;
+        member.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
         let joins = matches!(plan, StartPlan::Existing { .. });
-        self.member.joined_at = joins.then(|| self.ctx.now());
+        member.joined_at = joins.then(|| self.ctx.now());
         let log_within = joins.then_some(TIME_TO_BEGIN);
         Ok(self.ctx.launcher.send_start(StartOrder {
             plan: self.next_plan,
@@ -86,26 +89,9 @@ impl Agent {
         })?)
     }
 
-    /// True if members that run elsewhere are there: their certificates have names of their own. A member that starts again without
-    /// an answer of the API server has to know them as before, so it is noted on the volume.
-    fn is_beside_others(&mut self, plan: &StartPlan) -> anyhow::Result<bool> {
-        let noted = opened(&mut self.member.volume)?.identity().beside_others;
-        // Those belong to the cluster before, if another one begins.
-        let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
-        let known = self.member.observed.known_record().map(beside);
-        let there = known.unwrap_or(noted);
-        if there != noted
-            && let Err(error) = self.member.update_volume(|id| id.beside_others = there)
-        {
-            anyhow::ensure!(*plan == StartPlan::Resume, error);
-            tracing::warn!(%error, "the volume does not note whether members elsewhere are there");
-        }
-        Ok(there)
-    }
-
     /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
-    fn restore_order(&self, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
-        let (Some(volume), Some(snapshot)) = (&self.member.volume, self.member.awaited()) else {
+    fn restore_order(&self, member: &LocalMember, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
+        let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited()) else {
             anyhow::bail!("the snapshot is not known any more");
         };
         let made = volume.restored();
@@ -117,49 +103,66 @@ impl Agent {
             made,
         })
     }
+}
 
-    /// Describes the snapshot that is here: by what its sender said, and by the database itself.
-    fn snapshot_source(&self) -> anyhow::Result<SnapshotSource> {
-        let (Some(record), Some(file)) = (self.member.observed.known_record(), self.member.awaited()) else {
-            anyhow::bail!("the snapshot is not known any more");
-        };
-        let sent = crate::volume::source_of(&file);
-        let revision = database::revisions(&file).and_then(|revisions| revisions.current.try_into().ok());
-        Ok(SnapshotSource {
-            source: record.snapshot.clone().unwrap_or_default(),
-            revision: revision.or(sent.revision),
-            cluster_id: record.predecessors.last().map(|id| HexId(id.0)).or(sent.cluster_id),
-            ..sent
-        })
+/// True if members that run elsewhere are there: their certificates have names of their own. A member that starts again without
+/// an answer of the API server has to know them as before, so it is noted on the volume.
+fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<bool> {
+    let noted = opened(&mut member.volume)?.identity().beside_others;
+    // Those belong to the cluster before, if another one begins.
+    let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
+    let known = member.observed.known_record().map(beside);
+    let there = known.unwrap_or(noted);
+    if there != noted
+        && let Err(error) = member.update_volume(|id| id.beside_others = there)
+    {
+        anyhow::ensure!(*plan == StartPlan::Resume, error);
+        tracing::warn!(%error, "the volume does not note whether members elsewhere are there");
     }
+    Ok(there)
+}
 
-    /// Archives a log without a single commit: etcd would resume from it, and wait for a leader for ever.
-    fn set_unborn_aside(&mut self) -> anyhow::Result<()> {
-        let volume = opened(&mut self.member.volume)?;
-        if !volume.is_unborn()? {
-            return Ok(());
-        }
-        let found = volume.wal_metadata()?;
-        let archiving = Archiving {
-            reason: "unborn".into(),
-            why: "etcd was ended before it had written anything: the founding begins again".into(),
-            at: wall_clock(),
-            member_id: found.map(|m| m.node_id),
-            cluster_id: found.map(|m| m.cluster_id),
-            random: rand::random(),
-            discarded_corrupt: self.member.observed.disk.corrupt_before,
-        };
-        match volume.archive_unborn(archiving) {
-            Ok(_) => tracing::info!("a log without a single commit is set aside"),
-            Err(error) => {
-                // Opening it again finishes what was begun.
-                self.member.volume = None;
-                return Err(error.into());
-            }
-        }
-        if let Err(error) = volume.prune_unborn() {
-            tracing::warn!(%error, "older logs without a commit could not be deleted");
-        }
-        Ok(())
+/// Describes the snapshot that is here: by what its sender said, and by the database itself.
+fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
+    let (Some(record), Some(file)) = (member.observed.known_record(), member.awaited()) else {
+        anyhow::bail!("the snapshot is not known any more");
+    };
+    let sent = crate::volume::source_of(&file);
+    let revision = database::revisions(&file).and_then(|revisions| revisions.current.try_into().ok());
+    Ok(SnapshotSource {
+        source: record.snapshot.clone().unwrap_or_default(),
+        revision: revision.or(sent.revision),
+        cluster_id: record.predecessors.last().map(|id| HexId(id.0)).or(sent.cluster_id),
+        ..sent
+    })
+}
+
+/// Archives a log without a single commit: etcd would resume from it, and wait for a leader for ever.
+fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
+    let volume = opened(&mut member.volume)?;
+    if !volume.is_unborn()? {
+        return Ok(());
     }
+    let found = volume.wal_metadata()?;
+    let archiving = Archiving {
+        reason: "unborn".into(),
+        why: "etcd was ended before it had written anything: the founding begins again".into(),
+        at: wall_clock(),
+        member_id: found.map(|m| m.node_id),
+        cluster_id: found.map(|m| m.cluster_id),
+        random: rand::random(),
+        discarded_corrupt: member.observed.disk.corrupt_before,
+    };
+    match volume.archive_unborn(archiving) {
+        Ok(_) => tracing::info!("a log without a single commit is set aside"),
+        Err(error) => {
+            // Opening it again finishes what was begun.
+            member.volume = None;
+            return Err(error.into());
+        }
+    }
+    if let Err(error) = volume.prune_unborn() {
+        tracing::warn!(%error, "older logs without a commit could not be deleted");
+    }
+    Ok(())
 }

@@ -2,9 +2,10 @@
 
 use muster_membership::{ArchiveReason, Time};
 
-use crate::sidecar::agent::Agent;
+use super::Executor;
 use crate::sidecar::clock::wall_clock;
 use crate::sidecar::maintenance::wal_upgrade::WalMarker;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
 use crate::volume::{self, Archiving, MinFree, Tombstone, Volume};
@@ -18,183 +19,177 @@ const MIN_FREE: MinFree = MinFree {
     bytes: 1 << 30,
 };
 
-impl Agent {
-    /// Notes on the volume that its member was removed.
-    pub(super) fn note_tombstone(&mut self) -> anyhow::Result<()> {
-        let wal = self.member.observed.disk.wal;
-        self.member.update_volume(|id| {
-            id.tombstone = wal.map(|w| Tombstone {
-                member_id: w.member.0,
-                cluster_id: w.cluster.0,
-            });
-        })
-    }
-
-    /// Sets the volume's data aside.
-    pub(super) fn archive(&mut self, reason: ArchiveReason, why: &str) -> anyhow::Result<()> {
-        let volume = opened(&mut self.member.volume)?;
-        let never_voted = reason == ArchiveReason::Removed && volume.identity().learner;
-        let name = if never_voted {
-            LEARNER.to_owned()
-        } else {
-            reason.to_string()
-        };
-        let corrupt = reason == ArchiveReason::Corrupt;
-        self.set_aside(name, why, corrupt, |volume, archiving| {
-            volume.archive(archiving).map(drop)
-        })
-    }
-
-    /// Sets the volume's data aside, and keeps its database for the cluster that this volume has claimed to found.
-    pub(super) fn keep_database(&mut self, why: &str) -> anyhow::Result<()> {
-        let file = self
-            .member
-            .awaited()
-            .ok_or_else(|| anyhow::anyhow!("the claim is not known any more"))?;
-        self.set_aside("recovered".to_owned(), why, false, |volume, archiving| {
-            volume.keep_database(&file, archiving)
-        })
-    }
-
-    fn set_aside(
-        &mut self,
-        reason: String,
-        why: &str,
-        corrupt: bool,
-        how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<()>,
-    ) -> anyhow::Result<()> {
-        let data = self.member.observed.disk.wal.or(self.member.observed.disk.join);
-        let archiving = Archiving {
-            reason,
-            why: why.to_owned(),
-            at: wall_clock(),
-            member_id: data.map(|data| data.member.0),
-            cluster_id: data.map(|data| data.cluster.0),
-            random: rand::random(),
-            discarded_corrupt: self.member.observed.disk.corrupt_before || corrupt,
-        };
-        let result = how(opened(&mut self.member.volume)?, archiving);
-        if result.is_err() {
-            // Opening it again finishes what was begun.
-            self.member.volume = None;
-        }
-        Ok(result?)
-    }
-
-    pub(super) fn prune_archives(&mut self) -> anyhow::Result<()> {
-        let volume = opened(&mut self.member.volume)?;
-        volume.prune(KEEP, MIN_FREE)?;
-        volume.forget_snapshots()?;
-        self.member.memory.pruned = true;
-        Ok(())
-    }
-
-    /// True if archives take the last room of a member's disk. What a learner received is nobody's only copy, and gives
-    /// way in other places.
-    pub(super) fn archives_are_in_the_way(&self) -> bool {
-        let volume = self.member.volume.as_ref().filter(|volume| !volume.identity().learner);
-        volume.is_some_and(|volume| volume.has_archives_in_the_way(MIN_FREE).unwrap_or(false))
-    }
-
-    /// Has the archives looked at again when the disk has filled since.
-    pub(crate) fn note_full_disk(&mut self) {
-        if self.member.memory.pruned && self.archives_are_in_the_way() {
-            self.member.memory.pruned = false;
-        }
+impl Executor {
+    /// Records in the identity file what the running etcd has shown about its membership.
+    pub(crate) fn record_membership(&self, member: &mut LocalMember, now: Time) {
+        self.note_good_start(member, now);
+        self.note_home(member, now);
+        self.note_learner_places(member);
     }
 
     /// Notes on a volume of an earlier build which cluster it belongs to: the one that lists its member under this
     /// seat's own URL, which names the namespace.
-    pub(crate) fn note_home(&mut self, now: Time) {
-        let noted = self
-            .member
+    fn note_home(&self, member: &mut LocalMember, now: Time) {
+        let noted = member
             .volume
             .as_ref()
             .is_none_or(|volume| volume.identity().home.is_some());
-        let (false, Some(list), Some(status)) = (
-            noted,
-            &self.member.observed.local_list,
-            self.member.observed.local.fresh(now),
-        ) else {
+        let (false, Some(list), Some(status)) = (noted, &member.observed.local_list, member.observed.local.fresh(now))
+        else {
             return;
         };
         let listed = list.members.get(&status.identity.member);
-        let here = listed.is_some_and(|member| {
-            let mut urls = member.peer_urls.iter();
-            urls.any(|url| self.member.observed.me.is_reached_at(url))
+        let here = listed.is_some_and(|listed| {
+            let mut urls = listed.peer_urls.iter();
+            urls.any(|url| member.observed.me.is_reached_at(url))
         });
         if !here || list.cluster != status.identity.cluster || status.leader.is_none() {
             return;
         }
         let home = self.ctx.config.home();
-        if let Err(error) = self.member.update_volume(|id| id.home = Some(home)) {
+        if let Err(error) = member.update_volume(|id| id.home = Some(home)) {
             tracing::warn!(%error, "the cluster of this volume could not be noted on it");
         }
     }
 
-    /// Notes on the volume which etcd can start with its data: one that does not start says nothing.
-    pub(crate) fn note_storage_version(&mut self) {
-        let says = self.member.release.storage.or(self.member.release.minor());
-        let Some(says) = says.map(|version| version.to_string()) else {
-            return;
-        };
-        let noted = self
-            .member
-            .volume
-            .as_ref()
-            .map(|volume| &volume.identity().storage_version);
-        if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
-            && let Err(error) = self.member.update_volume(|id| id.storage_version = Some(says))
-        {
-            tracing::warn!(%error, "the version of the data could not be noted on the volume");
-        }
-    }
-
-    /// Records the index from which the WAL is free of etcd 3.5 entries.
-    pub(crate) fn note_wal_marker(&mut self, WalMarker(from): WalMarker) {
-        if let Err(error) = self.member.update_volume(|id| id.log_without_3_5_from = from) {
-            tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
-        }
-    }
-
     /// Notes that the member votes, and the image and settings of an etcd that serves: they can open this data.
-    pub(crate) fn note_good_start(&mut self, now: Time) {
-        let votes = self
-            .member
-            .observed
-            .local
-            .fresh(now)
-            .is_some_and(|status| !status.learner);
-        let known = self
-            .member
-            .volume
-            .as_ref()
-            .is_none_or(|volume| !volume.identity().learner);
+    fn note_good_start(&self, member: &mut LocalMember, now: Time) {
+        let votes = member.observed.local.fresh(now).is_some_and(|status| !status.learner);
+        let known = member.volume.as_ref().is_none_or(|volume| !volume.identity().learner);
         if votes
             && !known
-            && let Err(error) = self
-                .member
-                .update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
+            && let Err(error) = member.update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
         {
             tracing::warn!(%error, "that the member votes could not be noted on the volume");
         }
-        let serves = self
-            .member
+        let serves = member
             .observed
             .local
             .fresh(now)
             .is_some_and(|status| status.leader.is_some());
         let settings = self.ctx.settings();
-        let known = self
-            .member
+        let known = member
             .volume
             .as_ref()
             .is_some_and(|v| v.identity().last_good.as_ref() == Some(&settings));
         if serves
             && !known
-            && let Err(error) = self.member.update_volume(|id| id.last_good = Some(settings))
+            && let Err(error) = member.update_volume(|id| id.last_good = Some(settings))
         {
             tracing::warn!(%error, "the settings that serve could not be noted on the volume");
         }
+    }
+}
+
+/// Records in the identity file which etcd versions can read the data, and checks the free space again.
+pub(crate) fn record_storage(member: &mut LocalMember, marker: Option<WalMarker>) {
+    if let Some(marker) = marker {
+        note_wal_marker(member, marker);
+    }
+    note_storage_version(member);
+    note_full_disk(member);
+}
+
+/// Notes on the volume that its member was removed.
+pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
+    let wal = member.observed.disk.wal;
+    member.update_volume(|id| {
+        id.tombstone = wal.map(|w| Tombstone {
+            member_id: w.member.0,
+            cluster_id: w.cluster.0,
+        });
+    })
+}
+
+/// Sets the volume's data aside.
+pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str) -> anyhow::Result<()> {
+    let volume = opened(&mut member.volume)?;
+    let never_voted = reason == ArchiveReason::Removed && volume.identity().learner;
+    let name = if never_voted {
+        LEARNER.to_owned()
+    } else {
+        reason.to_string()
+    };
+    let corrupt = reason == ArchiveReason::Corrupt;
+    set_aside(member, name, why, corrupt, |volume, archiving| {
+        volume.archive(archiving).map(drop)
+    })
+}
+
+/// Sets the volume's data aside, and keeps its database for the cluster that this volume has claimed to found.
+pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
+    let file = member
+        .awaited()
+        .ok_or_else(|| anyhow::anyhow!("the claim is not known any more"))?;
+    set_aside(member, "recovered".to_owned(), why, false, |volume, archiving| {
+        volume.keep_database(&file, archiving)
+    })
+}
+
+fn set_aside(
+    member: &mut LocalMember,
+    reason: String,
+    why: &str,
+    corrupt: bool,
+    how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<()>,
+) -> anyhow::Result<()> {
+    let data = member.observed.disk.wal.or(member.observed.disk.join);
+    let archiving = Archiving {
+        reason,
+        why: why.to_owned(),
+        at: wall_clock(),
+        member_id: data.map(|data| data.member.0),
+        cluster_id: data.map(|data| data.cluster.0),
+        random: rand::random(),
+        discarded_corrupt: member.observed.disk.corrupt_before || corrupt,
+    };
+    let result = how(opened(&mut member.volume)?, archiving);
+    if result.is_err() {
+        // Opening it again finishes what was begun.
+        member.volume = None;
+    }
+    Ok(result?)
+}
+
+pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
+    let volume = opened(&mut member.volume)?;
+    volume.prune(KEEP, MIN_FREE)?;
+    volume.forget_snapshots()?;
+    member.memory.pruned = true;
+    Ok(())
+}
+
+/// True if archives take the last room of a member's disk. What a learner received is nobody's only copy, and gives
+/// way in other places.
+pub(super) fn archives_are_in_the_way(member: &LocalMember) -> bool {
+    let volume = member.volume.as_ref().filter(|volume| !volume.identity().learner);
+    volume.is_some_and(|volume| volume.has_archives_in_the_way(MIN_FREE).unwrap_or(false))
+}
+
+/// Has the archives looked at again when the disk has filled since.
+fn note_full_disk(member: &mut LocalMember) {
+    if member.memory.pruned && archives_are_in_the_way(member) {
+        member.memory.pruned = false;
+    }
+}
+
+/// Notes on the volume which etcd can start with its data: one that does not start says nothing.
+fn note_storage_version(member: &mut LocalMember) {
+    let says = member.release.storage.or(member.release.minor());
+    let Some(says) = says.map(|version| version.to_string()) else {
+        return;
+    };
+    let noted = member.volume.as_ref().map(|volume| &volume.identity().storage_version);
+    if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
+        && let Err(error) = member.update_volume(|id| id.storage_version = Some(says))
+    {
+        tracing::warn!(%error, "the version of the data could not be noted on the volume");
+    }
+}
+
+/// Records the index from which the WAL is free of etcd 3.5 entries.
+fn note_wal_marker(member: &mut LocalMember, WalMarker(from): WalMarker) {
+    if let Err(error) = member.update_volume(|id| id.log_without_3_5_from = from) {
+        tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
     }
 }

@@ -5,17 +5,18 @@
 //! etcd's own. So the answer needs a fenced list, read after the question was seen. Later lists of the same etcd are
 //! newer still, and keep the answer.
 
-use crate::sidecar::agent::Agent;
+use super::Observer;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::observe::FENCE_TIMEOUT;
 
-impl Agent {
+impl Observer {
     /// Reads a fenced list if the operator asks for one and this agent `publishes` the members. A read that fails is
     /// repeated at the next turn.
-    pub(crate) async fn confirm_members(&mut self, publishes: bool) {
+    pub(crate) async fn confirm_members(&self, member: &mut LocalMember, publishes: bool) {
         let Some(question) = self.ctx.workload.question().filter(|_| publishes) else {
             return;
         };
-        if self.member.confirmed.as_ref() == Some(&question) {
+        if member.confirmed.as_ref() == Some(&question) {
             return;
         }
         // Not one of the pending requests: an answer to an earlier request may be older than the question.
@@ -26,8 +27,8 @@ impl Agent {
             .await
         {
             Ok(list) => {
-                self.member.observed.local_list = Some(list);
-                self.member.confirmed = Some(question);
+                member.observed.local_list = Some(list);
+                member.confirmed = Some(question);
             }
             Err(error) => tracing::debug!(%error, "the members could not be confirmed; it is tried again"),
         }

@@ -8,11 +8,12 @@ use muster_api::version::{MINIMUM, MinorVersion, Version};
 use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
 
+use super::Observer;
 use super::PEER_TIMEOUT;
 use super::old_limits::quota_gap;
 use super::unread::Cause;
 use crate::etcd::DatabaseRoom;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 
 /// Answers of those that were asked.
 #[derive(Default)]
@@ -25,7 +26,7 @@ pub(super) struct ElsewhereAnswers {
     rooms: Vec<DatabaseRoom>,
 }
 
-impl Agent {
+impl Observer {
     /// Asks each for its Status, if that is `needed`.
     pub(super) async fn ask_elsewhere(&self, at: Time, needed: bool) -> ElsewhereAnswers {
         let asked = self
@@ -63,12 +64,12 @@ impl Agent {
 
     /// Notes a limit of the seats that is too low for the old cluster. Request limits are probed only before anybody joins.
     /// A member whose probe is inconclusive counts as not answering, so nobody joins yet.
-    pub(super) async fn compare_limits(&mut self, old: &mut ElsewhereAnswers) {
+    pub(super) async fn compare_limits(&mut self, member: &mut LocalMember, old: &mut ElsewhereAnswers) {
         let options = self.ctx.config.options().unwrap_or_default();
-        let record = self.member.observed.known_record();
+        let record = member.observed.known_record();
         let probes =
             record.is_some_and(|record| record.phase == BirthPhase::Unclaimed) && old.rooms.len() == old.statuses.len();
-        self.member.observed.limit_gap = match quota_gap(&old.rooms, &options) {
+        member.observed.limit_gap = match quota_gap(&old.rooms, &options) {
             None if probes => {
                 let probed = self
                     .old_limits
@@ -84,31 +85,6 @@ impl Agent {
             }
             gap => gap,
         };
-    }
-
-    /// The number of old members that answer and have a leader; none if there are no old members.
-    pub(crate) fn old_members_live(&self) -> Option<i32> {
-        let list = self
-            .member
-            .observed
-            .local_list
-            .as_ref()
-            .filter(|_| self.member.has_old_members())?;
-        let answers = self
-            .member
-            .observed
-            .elsewhere
-            .values()
-            .filter_map(|status| status.fresh(self.ctx.now()));
-        let live: Vec<_> = answers
-            .filter(|status| status.identity.cluster == list.cluster && status.leader.is_some())
-            .map(|status| status.identity.member)
-            .collect();
-        let old = list
-            .members
-            .iter()
-            .filter(|(id, member)| member.seat.is_none() && live.contains(id));
-        i32::try_from(old.count()).ok()
     }
 }
 

@@ -9,13 +9,15 @@ use muster_api::names::{METRICS_PORT, Names, PEER_PORT};
 use muster_membership::{ClusterId, EtcdStatus, Launcher, MemberList, Reading, Seat, Time, Unread};
 use tokio::time::sleep;
 
+use super::Observer;
+use super::peers::note_others;
 use super::read::{read_if, timed};
 use super::unread::Cause;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, note_view, view};
 use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::act::learner_restart;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 
 /// The local etcd's answers.
@@ -44,58 +46,63 @@ struct Stored {
     list: Option<MemberList>,
 }
 
-impl Agent {
+impl Observer {
     /// Asks the etcds, and notes the answers. `list` asks for a fenced list, preferably of the cluster in it.
-    pub(super) async fn look_at_etcd(&mut self, at: Time, peers: bool, list: Option<Option<ClusterId>>) {
-        let addresses = self.member.known_addresses();
+    pub(super) async fn look_at_etcd(
+        &mut self,
+        member: &mut LocalMember,
+        at: Time,
+        peers: bool,
+        list: Option<Option<ClusterId>>,
+    ) {
+        let addresses = member.known_addresses();
         let (local, mut elsewhere, others, members) = tokio::join!(
-            self.ask_local(),
+            self.ask_local(member),
             timed(
                 "members elsewhere",
-                self.ask_elsewhere(at, peers || self.member.has_old_members())
+                self.ask_elsewhere(at, peers || member.has_old_members())
             ),
             timed("the other seats", self.ask_peers(at, &addresses, peers)),
-            timed("member list", self.ask_members(&addresses, list)),
+            timed("member list", self.ask_members(member, &addresses, list)),
         );
         if !elsewhere.statuses.is_empty() {
-            self.member.observed.version_gap = elsewhere.gap(&self.ctx.config.etcd_image);
-            self.compare_limits(&mut elsewhere).await;
+            member.observed.version_gap = elsewhere.gap(&self.ctx.config.etcd_image);
+            self.compare_limits(member, &mut elsewhere).await;
         }
-        self.member.observed.elsewhere.extend(elsewhere.statuses);
-        let before = view(&self.member.observed);
-        let no_leader = self.note_local(at, local);
-        note_view(&mut self.member.observed, &before, at);
+        member.observed.elsewhere.extend(elsewhere.statuses);
+        let before = view(&member.observed);
+        let no_leader = self.note_local(member, at, local);
+        note_view(&mut member.observed, &before, at);
         // Without the EndpointSlices the pods are not known: answers by name say nothing about the seats.
-        if let Some(found) = others.filter(|_| self.member.addresses.is_some()) {
-            self.note_others(at, found.values());
+        if let Some(found) = others.filter(|_| member.addresses.is_some()) {
+            note_others(member, at, found.values());
             let peers = found.into_iter().map(|(seat, other)| (seat, other.peer)).collect();
-            self.member.observed.peers = Reading::saw(at, peers);
+            member.observed.peers = Reading::saw(at, peers);
         }
         match members {
             Some(Ok((sent, found))) => {
                 let sent = self.ctx.time(sent);
                 // A late answer may be older than one of another endpoint.
-                if self
-                    .member
+                if member
                     .observed
                     .list
                     .seen
                     .as_ref()
                     .is_none_or(|(known, _)| sent > *known)
                 {
-                    self.member.observed.list = Reading::saw(sent, found);
+                    member.observed.list = Reading::saw(sent, found);
                 }
             }
-            Some(Err(cause)) => self.member.observed.list.fail(at, cause),
+            Some(Err(cause)) => member.observed.list.fail(at, cause),
             None => {}
         }
-        self.note_leaderless(at, no_leader);
+        self.note_leaderless(member, at, no_leader);
     }
 
-    async fn ask_local(&self) -> LocalEtcd {
-        let running = self.member.observed.launcher == Launcher::Running;
+    async fn ask_local(&self, member: &LocalMember) -> LocalEtcd {
+        let running = member.observed.launcher == Launcher::Running;
         let url = self.ctx.local_url();
-        let enough = if self.member.has_just_joined() {
+        let enough = if member.has_just_joined() {
             learner_restart::ANSWER_TIMEOUT
         } else {
             ETCD_TIMEOUT
@@ -118,21 +125,21 @@ impl Agent {
         });
         match status.await {
             // Its other ports are slow to answer, too, and a joiner has no outage to tell of.
-            Some(Err(cause)) if !self.member.has_just_joined() => LocalEtcd {
+            Some(Err(cause)) if !member.has_just_joined() => LocalEtcd {
                 status: Some(Err(cause)),
-                stored: Some(self.ask_stored().await),
+                stored: Some(self.ask_stored(member).await),
             },
             status => LocalEtcd { status, stored: None },
         }
     }
 
-    async fn ask_stored(&self) -> Stored {
+    async fn ask_stored(&self, member: &LocalMember) -> Stored {
         let (metrics, peer) = (self.ctx.local_host(METRICS_PORT), self.ctx.local_host(PEER_PORT));
         let no_leader = has_no_leader(&metrics, STORED_TIMEOUT).await;
         let no_leader = no_leader
             .inspect_err(|error| tracing::trace!(%error, "whether etcd knows a leader is not known"))
             .ok();
-        if !no_leader.unwrap_or(self.member.observed.leaderless_since.is_some()) {
+        if !no_leader.unwrap_or(member.observed.leaderless_since.is_some()) {
             return Stored { no_leader, list: None };
         }
         let list = stored_list(&self.ctx.config.certificates, &peer, &self.ctx.names, STORED_TIMEOUT).await;
@@ -142,12 +149,13 @@ impl Agent {
 
     async fn ask_members(
         &self,
+        member: &LocalMember,
         addresses: &BTreeMap<Seat, PeerAddress>,
         list: Option<Option<ClusterId>>,
     ) -> Option<Result<(Instant, MemberList), Unread>> {
         let expected = list?;
         let mut urls: Vec<String> = addresses.values().map(|address| self.ctx.client_url(address)).collect();
-        if self.member.observed.launcher == Launcher::Running {
+        if member.observed.launcher == Launcher::Running {
             urls.push(self.ctx.local_url());
         }
         urls.extend(self.ctx.etcd.elsewhere());
@@ -160,56 +168,51 @@ impl Agent {
     }
 
     /// Notes the local etcd's answers; returns whether it knows no leader, if it did not answer as a client sees it.
-    fn note_local(&mut self, at: Time, local: LocalEtcd) -> Option<bool> {
+    fn note_local(&self, member: &mut LocalMember, at: Time, local: LocalEtcd) -> Option<bool> {
         match local.status {
             Some(Ok(seen)) => {
-                self.member.release = seen.release;
-                self.member.room = seen.room;
+                member.release = seen.release;
+                member.room = seen.room;
                 if let (Some(_), Some(list)) = (seen.status.leader, &seen.members) {
-                    let since = if self.member.voters.note(list, at) {
+                    let since = if member.voters.note(list, at) {
                         at
                     } else {
-                        self.member.observed.voters_since.unwrap_or(settled_since(at))
+                        member.observed.voters_since.unwrap_or(settled_since(at))
                     };
-                    self.member.observed.voters_since = Some(since);
+                    member.observed.voters_since = Some(since);
                 }
-                self.member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
+                member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
                 if seen.members.is_some() {
-                    self.member.observed.local_list = seen.members;
+                    member.observed.local_list = seen.members;
                 }
             }
-            Some(Err(cause)) => self.member.observed.local.fail(at, cause),
+            Some(Err(cause)) => member.observed.local.fail(at, cause),
             None => {}
         }
         let stored = local.stored?;
         if stored.list.is_some() {
-            self.member.observed.local_list = stored.list;
+            member.observed.local_list = stored.list;
         }
         stored.no_leader
     }
 
-    fn note_leaderless(&mut self, at: Time, no_leader: Option<bool>) {
-        let status = self.member.observed.local.fresh(self.ctx.now());
-        self.member.observed.leaderless_since = match status.map(|status| status.leader.is_none()).or(no_leader) {
-            Some(true) => self.member.observed.leaderless_since.or(Some(at)),
+    fn note_leaderless(&self, member: &mut LocalMember, at: Time, no_leader: Option<bool>) {
+        let status = member.observed.local.fresh(self.ctx.now());
+        member.observed.leaderless_since = match status.map(|status| status.leader.is_none()).or(no_leader) {
+            Some(true) => member.observed.leaderless_since.or(Some(at)),
             Some(false) => None,
-            None => self.member.observed.leaderless_since,
+            None => member.observed.leaderless_since,
         };
         // A learner may have received next to nothing.
-        let learns = self
-            .member
-            .volume
-            .as_ref()
-            .is_none_or(|volume| volume.identity().learner);
-        match self.member.observed.leaderless_since.filter(|_| !learns) {
+        let learns = member.volume.as_ref().is_none_or(|volume| volume.identity().learner);
+        match member.observed.leaderless_since.filter(|_| !learns) {
             Some(_) => {
-                _ = self
-                    .member
+                _ = member
                     .observed
                     .outage
                     .get_or_insert_with(|| outage(&self.ctx.config.pod))
             }
-            None => self.member.observed.outage = None,
+            None => member.observed.outage = None,
         }
     }
 }

@@ -3,33 +3,34 @@
 use muster_membership::{FailedStarts, Time};
 use rustix::process::Signal;
 
+use super::Observer;
 use crate::etcd::last_words;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::Exit;
 use crate::socket::server::LauncherState;
 
-impl Agent {
+impl Observer {
     /// Counts the run of etcd that ended since the last look, unless it served or was meant to end.
-    pub(super) fn count_failed_start(&mut self, state: &LauncherState) {
+    pub(super) fn count_failed_start(&mut self, member: &mut LocalMember, state: &LauncherState) {
         let known = std::mem::replace(&mut self.exits_seen, state.exits);
         let Some(exit) = state.last_exit.as_ref().filter(|_| state.exits != known) else {
             return;
         };
-        self.drop_useless_snapshot(exit);
-        let served = self.member.observed.local.seen.is_some();
-        let meant = self.member.observed.container_ends || self.member.observed.hook_waits;
-        self.member.observed.failed_starts = if served || meant {
+        self.drop_useless_snapshot(member, exit);
+        let served = member.observed.local.seen.is_some();
+        let meant = member.observed.container_ends || member.observed.hook_waits;
+        member.observed.failed_starts = if served || meant {
             None
         } else {
-            after(self.member.observed.failed_starts.take(), exit, self.ctx.now())
+            after(member.observed.failed_starts.take(), exit, self.ctx.now())
         };
     }
+}
 
-    /// Forgets failed starts once etcd has answered.
-    pub(super) fn forget_failed_starts(&mut self) {
-        if self.member.observed.local.seen.is_some() {
-            self.member.observed.failed_starts = None;
-        }
+/// Forgets failed starts once etcd has answered.
+pub(super) fn forget_failed_starts(member: &mut LocalMember) {
+    if member.observed.local.seen.is_some() {
+        member.observed.failed_starts = None;
     }
 }
 

@@ -2,49 +2,50 @@
 
 use muster_membership::{Launcher, Reading};
 
+use super::Observer;
 use crate::etcd::corruption::tells_of_corruption;
 use crate::etcd::is_disk_full;
 use crate::one_line::one_line;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::{Exit, Lock};
 use crate::socket::server::{LauncherPhase, LauncherState};
 
-impl Agent {
+impl Observer {
     /// Notes the launcher's state, and whether etcd's container ends: a hook has asked in this run of the launcher. With
     /// the end of etcd, what was read from it is forgotten.
-    pub(super) fn look_at_launcher(&mut self) {
+    pub(super) fn look_at_launcher(&mut self, member: &mut LocalMember) {
         let state = self.ctx.launcher.state();
-        let next = launcher(&state, |exit| self.says_corrupt(exit));
-        let before = std::mem::replace(&mut self.member.observed.launcher, next);
-        self.count_failed_start(&state);
+        let next = launcher(&state, |exit| self.says_corrupt(member, exit));
+        let before = std::mem::replace(&mut member.observed.launcher, next);
+        self.count_failed_start(member, &state);
         // An agent that was restarted does not know that it had begun to leave.
-        self.member.memory.ended_to_leave |= state.ended;
-        if before == Launcher::Blocked && matches!(self.member.observed.launcher, Launcher::AwaitingPlan { .. }) {
+        member.memory.ended_to_leave |= state.ended;
+        if before == Launcher::Blocked && matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
             // Another pod had the volume, and may have changed what is noted on it.
-            self.member.volume = None;
+            member.volume = None;
         }
-        if before == Launcher::Running && self.member.observed.launcher != Launcher::Running {
+        if before == Launcher::Running && member.observed.launcher != Launcher::Running {
             // What was read from the etcd that ended says nothing about the one to come.
-            self.member.observed.local = Reading::default();
-            self.member.observed.local_list = None;
-            self.member.confirmed = None;
-            self.member.observed.leaderless_since = None;
-            self.member.observed.outage = None;
+            member.observed.local = Reading::default();
+            member.observed.local_list = None;
+            member.confirmed = None;
+            member.observed.leaderless_since = None;
+            member.observed.outage = None;
             self.ctx.requests.forget_status(&self.ctx.local_url());
-            self.member.forget_list();
+            member.forget_list();
         }
         let run = state.launch_id;
-        if self.member.observed.hook_waits {
+        if member.observed.hook_waits {
             self.asked_in = run;
         }
         let asked = run.is_some() && self.asked_in == run;
-        self.member.observed.container_ends = self.member.observed.hook_waits || asked || self.pod_ends;
+        member.observed.container_ends = member.observed.hook_waits || asked || self.pod_ends;
     }
 
     /// True if etcd could not open data that it opened before, with the same image and settings.
-    fn says_corrupt(&self, exit: &Exit) -> bool {
+    fn says_corrupt(&self, member: &LocalMember, exit: &Exit) -> bool {
         let known = exit.stderr.iter().any(|line| tells_of_corruption(line));
-        let good = self.member.volume.as_ref().and_then(|v| v.identity().last_good.clone());
+        let good = member.volume.as_ref().and_then(|v| v.identity().last_good.clone());
         known && !is_disk_full(&exit.stderr) && exit.signal.is_none() && good == Some(self.ctx.settings())
     }
 }

@@ -5,7 +5,7 @@ mod elsewhere;
 mod etcd;
 mod failed_starts;
 mod launcher;
-pub(super) mod old_limits;
+mod old_limits;
 mod peers;
 mod read;
 mod snapshot;
@@ -13,17 +13,24 @@ mod unread;
 mod volume;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use muster_membership::timing::{FRESHNESS, READ_TIMEOUT};
 use muster_membership::{MemberId, MemberList, Need, Observed, Reading, Time, Unread, Workload};
+use tokio::sync::watch;
 
+use self::failed_starts::forget_failed_starts;
+use self::old_limits::OldLimits;
 pub(super) use self::peers::read_report;
 use self::read::{merge_reading, read_if};
 pub(super) use self::unread::refusal;
-use super::agent::Agent;
+use super::context::Context;
+use super::member::LocalMember;
 use crate::etcd::LIST_TIMEOUT;
 use crate::kubernetes::Slices;
+use crate::secure_get::KeptConnections;
+use crate::socket::protocol::LaunchId;
 
 /// Time that one etcd or agent gets to answer. An etcd's answer may come later: it counts at the next look.
 const PEER_TIMEOUT: Duration = Duration::from_millis(1_000);
@@ -44,57 +51,87 @@ const _: () = assert!(FENCE_TIMEOUT.as_millis() <= ETCD_TIMEOUT.as_millis());
 
 type View = (Option<MemberId>, Option<MemberList>);
 
-impl Agent {
+/// Reads the volume, the launcher, the API server and etcd into a [`LocalMember`].
+#[derive(Debug)]
+pub(crate) struct Observer {
+    ctx: Arc<Context>,
+    /// The StatefulSet, as the watch last reported it.
+    hint: watch::Receiver<Option<Workload>>,
+    /// The connections to other agents.
+    report_connections: KeptConnections,
+    /// The launcher process during which a preStop hook called. The next process belongs to a new container.
+    asked_in: Option<LaunchId>,
+    /// Whether the EndpointSlices have shown this pod as terminating, which is final.
+    pod_ends: bool,
+    /// The number of etcd exits that were processed.
+    exits_seen: u64,
+    /// The request limits of the cluster that is being migrated.
+    old_limits: OldLimits,
+}
+
+impl Observer {
+    /// Creates an observer. `hint` is the output of the StatefulSet's watch.
+    pub(crate) fn new(ctx: Arc<Context>, hint: watch::Receiver<Option<Workload>>) -> Self {
+        Self {
+            ctx,
+            hint,
+            report_connections: KeptConnections::default(),
+            asked_in: None,
+            pod_ends: false,
+            exits_seen: 0,
+            old_limits: OldLimits::default(),
+        }
+    }
+
     /// Looks at everything near, and at what `needs` names.
-    pub(crate) async fn observe(&mut self, needs: &BTreeSet<Need>) {
-        self.note_own_url();
-        self.look_at_volume();
-        self.member.hooks.retain(|hook| !hook.is_gone());
-        self.member.observed.hook_waits = !self.member.hooks.is_empty();
-        self.look_at_launcher();
+    pub(crate) async fn observe(&mut self, member: &mut LocalMember, needs: &BTreeSet<Need>) {
+        self.note_own_url(member);
+        self.look_at_volume(member);
+        member.hooks.retain(|hook| !hook.is_gone());
+        member.observed.hook_waits = !member.hooks.is_empty();
+        self.look_at_launcher(member);
         // Two changes at once may look like none.
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();
-        note_hint(&mut self.member.observed, hint, changed);
-        self.member.observed.replicas = self.ctx.workload.replicas();
+        note_hint(&mut member.observed, hint, changed);
+        member.observed.replicas = self.ctx.workload.replicas();
         let at = self.ctx.now();
         let list = needs.iter().find_map(|need| match need {
             Need::List(cluster) => Some(*cluster),
             _ => None,
         });
         let peers = needs.contains(&Need::Peers);
-        self.look_at_api_server(at, needs, list.is_some()).await;
-        if self.awaits_adoption() {
+        self.look_at_api_server(member, at, needs, list.is_some()).await;
+        if self.awaits_adoption(member) {
             // At once, now that the record is known: the core would refuse the volume meanwhile.
-            self.look_at_volume();
+            self.look_at_volume(member);
         }
-        self.member.observed.retires = self.ctx.workload.retires();
-        self.look_at_etcd(at, peers, list).await;
-        self.forget_failed_starts();
-        self.look_for_snapshot();
+        member.observed.retires = self.ctx.workload.retires();
+        self.look_at_etcd(member, at, peers, list).await;
+        forget_failed_starts(member);
+        self.look_for_snapshot(member);
         let now = self.ctx.now();
-        self.member.observed.drained = self.member.drain.done_at().is_some_and(|done| done <= now);
+        member.observed.drained = member.drain.done_at().is_some_and(|done| done <= now);
     }
 
     /// Notes at which of its listeners the operator wants this member to be reached.
-    fn note_own_url(&mut self) {
+    fn note_own_url(&self, member: &mut LocalMember) {
         let listeners = self.ctx.config.certificates.transport().listeners();
         let named = self.ctx.workload.peer_listener();
         let named = named.filter(|listener| listeners.contains(listener));
-        self.member.observed.listed_at = named.map(|listener| self.ctx.peer_url(listener));
+        member.observed.listed_at = named.map(|listener| self.ctx.peer_url(listener));
     }
 
     /// Reads what `needs` names, all at the same time. For a member list, addresses are read if they are old.
-    async fn look_at_api_server(&mut self, at: Time, needs: &BTreeSet<Need>, list: bool) {
-        let stale = self
-            .member
+    async fn look_at_api_server(&mut self, member: &mut LocalMember, at: Time, needs: &BTreeSet<Need>, list: bool) {
+        let stale = member
             .addresses
             .as_ref()
             .is_none_or(|(read, _)| at.since(*read) > FRESHNESS);
         let wants = |need| needs.contains(&need);
         let addresses = wants(Need::Peers) || (list && stale);
         // It names the members that run elsewhere, whom nothing else does.
-        let birth = wants(Need::Birth) || (addresses && self.member.observed.birth.seen.is_none());
+        let birth = wants(Need::Birth) || (addresses && member.observed.birth.seen.is_none());
         let (workload, birth, status, published, slices) = tokio::join!(
             read_if(
                 wants(Need::Workload),
@@ -114,39 +151,37 @@ impl Agent {
             }),
             read_if(addresses, "EndpointSlices", API_TIMEOUT, self.ctx.api.read_slices()),
         );
-        merge_reading(&mut self.member.observed.workload, at, workload);
-        merge_reading(&mut self.member.observed.birth, at, birth);
-        if let Some(record) = self.member.observed.known_record() {
+        merge_reading(&mut member.observed.workload, at, workload);
+        merge_reading(&mut member.observed.birth, at, birth);
+        if let Some(record) = member.observed.known_record() {
             // They stay known when the record is lost.
             self.ctx.etcd.know_elsewhere(&record.joins);
         }
-        merge_reading(&mut self.member.observed.status_cluster, at, status);
-        merge_reading(&mut self.member.observed.published, at, published);
+        merge_reading(&mut member.observed.status_cluster, at, status);
+        merge_reading(&mut member.observed.published, at, published);
         if let Some(slices) = slices {
-            self.note_slices(at, slices);
+            self.note_slices(member, at, slices);
         }
     }
 
-    fn note_slices(&mut self, at: Time, slices: Result<Slices, Unread>) {
+    fn note_slices(&mut self, member: &mut LocalMember, at: Time, slices: Result<Slices, Unread>) {
         match slices {
             Ok(slices) => {
-                self.member.observed.endpoint = Reading::saw(at, slices.own);
-                self.member
-                    .drain
-                    .note_slices(slices.own_serves, slices.higher_serving, at);
+                member.observed.endpoint = Reading::saw(at, slices.own);
+                member.drain.note_slices(slices.own_serves, slices.higher_serving, at);
                 // An agent that was restarted after its hook had its answer does not know of the hook.
                 self.pod_ends |= slices.own_ends;
-                self.member.observed.container_ends |= self.pod_ends;
+                member.observed.container_ends |= self.pod_ends;
                 let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
                 let known = peers.chain([self.ctx.local_url()]).chain(self.ctx.etcd.elsewhere());
                 let known: BTreeSet<_> = known.collect();
                 self.ctx.requests.retain(|url| known.contains(url));
-                self.member.addresses = Some((at, slices.peers));
+                member.addresses = Some((at, slices.peers));
             }
             Err(cause) => {
-                self.member.observed.endpoint.fail(at, cause.clone());
-                self.member.observed.peers.fail(at, cause);
-                self.member.addresses = None;
+                member.observed.endpoint.fail(at, cause.clone());
+                member.observed.peers.fail(at, cause);
+                member.addresses = None;
             }
         }
     }

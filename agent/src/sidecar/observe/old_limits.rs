@@ -16,7 +16,7 @@ const KEPT: Duration = Duration::from_secs(30);
 
 /// The result of the last probes for request limits.
 #[derive(Debug, Default)]
-pub(crate) struct OldLimits(Option<(Instant, Option<LimitGap>)>);
+pub(super) struct OldLimits(Option<(Instant, Option<LimitGap>)>);
 
 impl OldLimits {
     /// Returns a request limit that is higher at one of `urls` than with `options`.

@@ -12,6 +12,7 @@ use muster_api::version::MinorVersion;
 use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Seat, Time};
 use tokio::sync::Notify;
 
+use super::Observer;
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
@@ -20,7 +21,7 @@ use crate::etcd::{Failure, StatusAnswer};
 use crate::http_get::http_get;
 use crate::kubernetes::PeerAddress;
 use crate::secure_get::KeptConnections;
-use crate::sidecar::agent::Agent;
+use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 
 /// Time that an etcd gets to answer after its agent has said that it is starting.
@@ -40,26 +41,7 @@ pub(super) struct OtherSeat {
     settled: Option<(ClusterId, BTreeSet<MemberId>)>,
 }
 
-impl Agent {
-    /// Notes what the other seats tell beside their state.
-    pub(super) fn note_others<'a>(&mut self, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
-        self.member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
-        let mut logs = others.clone().filter_map(|other| other.renewed_log).peekable();
-        self.member.renewed_logs = logs.peek().is_some() && logs.all(|renewed| renewed);
-        self.member.oldest_version = others.clone().filter_map(|other| other.version).min();
-        // An agent has not watched the others for long when its own member gets its vote.
-        let Some(list) = &self.member.observed.local_list else {
-            return;
-        };
-        let shown = (list.cluster, self.member.voters.voters().clone());
-        let since = settled_since(at);
-        if others.into_iter().any(|other| other.settled.as_ref() == Some(&shown))
-            && self.member.observed.voters_since.is_some_and(|known| known > since)
-        {
-            self.member.observed.voters_since = Some(since);
-        }
-    }
-
+impl Observer {
     /// Asks the etcds and agents of the other seats, all at the same time.
     pub(super) async fn ask_peers(
         &self,
@@ -143,6 +125,25 @@ impl Agent {
             timed("a peer's etcd", self.ctx.requests.status(url, PEER_TIMEOUT, enough)),
             timed("a peer's agent", report)
         )
+    }
+}
+
+/// Notes what the other seats tell beside their state.
+pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
+    member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
+    let mut logs = others.clone().filter_map(|other| other.renewed_log).peekable();
+    member.renewed_logs = logs.peek().is_some() && logs.all(|renewed| renewed);
+    member.oldest_version = others.clone().filter_map(|other| other.version).min();
+    // An agent has not watched the others for long when its own member gets its vote.
+    let Some(list) = &member.observed.local_list else {
+        return;
+    };
+    let shown = (list.cluster, member.voters.voters().clone());
+    let since = settled_since(at);
+    if others.into_iter().any(|other| other.settled.as_ref() == Some(&shown))
+        && member.observed.voters_since.is_some_and(|known| known > since)
+    {
+        member.observed.voters_since = Some(since);
     }
 }
 

@@ -2,36 +2,36 @@
 
 use muster_membership::Launcher;
 
-use crate::sidecar::agent::Agent;
+use super::Observer;
+use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::Exit;
 
 /// The operating system's words for a disk that is at fault, and not what is on it.
 const DISK: [&str; 3] = ["disk quota exceeded", "input/output error", "read-only file system"];
 
-impl Agent {
+impl Observer {
     /// Notes if the snapshot is here that the cluster is to begin with. While data is made from it, a pod that ends stops that:
     /// its claim can only be given back before there is data, and the next pod may have another volume.
-    pub(super) fn look_for_snapshot(&mut self) {
-        let here = self.member.observed.disk.wal.is_none() && self.member.awaited().is_some_and(|file| file.exists());
-        let founder = self
-            .member
+    pub(super) fn look_for_snapshot(&self, member: &mut LocalMember) {
+        let here = member.observed.disk.wal.is_none() && member.awaited().is_some_and(|file| file.exists());
+        let founder = member
             .observed
             .known_record()
             .and_then(|record| record.founder.as_ref());
-        self.member.observed.disk.snapshot = founder.filter(|_| here).map(|(token, ..)| token.clone());
-        if here && self.member.observed.hook_waits && self.member.observed.launcher == Launcher::Running {
+        member.observed.disk.snapshot = founder.filter(|_| here).map(|(token, ..)| token.clone());
+        if here && member.observed.hook_waits && member.observed.launcher == Launcher::Running {
             _ = self.ctx.launcher.send_end();
         }
     }
 
     /// Deletes a snapshot that `etcdutl` could not use, so that another one can be handed in.
-    pub(super) fn drop_useless_snapshot(&mut self, exit: &Exit) {
+    pub(super) fn drop_useless_snapshot(&self, member: &mut LocalMember, exit: &Exit) {
         let of_disk = |line: &String| DISK.iter().any(|words| line.contains(words));
         let failed = exit.code.is_some_and(|code| code != 0) && !exit.had_wal && !exit.stderr.iter().any(of_disk);
         if failed
-            && self.member.awaited().is_some_and(|file| file.exists())
+            && member.awaited().is_some_and(|file| file.exists())
             && !self.ctx.ended_for_lack_of_room()
-            && let Some(volume) = &self.member.volume
+            && let Some(volume) = &member.volume
             && let Err(error) = volume.forget_snapshots()
         {
             tracing::warn!(%error, "a snapshot that cannot be used could not be deleted");

@@ -2,32 +2,30 @@
 
 use muster_membership::{ClusterId, Disk, Identity, MemberId, founding_cluster_id, founding_member_id, founding_urls};
 
-use crate::sidecar::agent::Agent;
+use super::Observer;
+use crate::sidecar::member::LocalMember;
 use crate::volume::database;
 use crate::volume::{Volume, VolumeError};
 
-impl Agent {
+impl Observer {
     /// Opens the volume if it is not open, and notes what is on it.
-    pub(super) fn look_at_volume(&mut self) {
-        if let Err(error) = self.open_volume() {
-            self.member.observed.disk = Disk {
+    pub(super) fn look_at_volume(&self, member: &mut LocalMember) {
+        if let Err(error) = self.open_volume(member) {
+            member.observed.disk = Disk {
                 of_another: is_of_another(&error),
                 unreadable: Some(error.to_string()),
                 ..Disk::default()
             };
             return;
         }
-        let Some(volume) = &self.member.volume else { return };
-        self.member.observed.me.volume.clone_from(&volume.identity().volume);
-        self.member.observed.disk = disk(volume, &self.member.observed.me.peer_url);
+        let Some(volume) = &member.volume else { return };
+        member.observed.me.volume.clone_from(&volume.identity().volume);
+        member.observed.disk = disk(volume, &member.observed.me.peer_url);
     }
-}
 
-impl Agent {
     /// True if the birth record asks for the data of volumes that came from elsewhere.
-    fn adopts(&self) -> bool {
-        let record = self
-            .member
+    fn adopts(&self, member: &LocalMember) -> bool {
+        let record = member
             .observed
             .birth
             .fresh(self.ctx.now())
@@ -36,22 +34,22 @@ impl Agent {
     }
 
     /// True if the volume is to be adopted, and was not yet.
-    pub(super) fn awaits_adoption(&self) -> bool {
-        (self.member.observed.disk.nameless || self.member.observed.disk.of_another) && self.adopts()
+    pub(super) fn awaits_adoption(&self, member: &LocalMember) -> bool {
+        (member.observed.disk.nameless || member.observed.disk.of_another) && self.adopts(member)
     }
 
     /// Opens the volume, and adopts it if it came from another cluster or tool and the birth record asks for that. etcd is never
     /// started on adopted data as it is.
-    fn open_volume(&mut self) -> Result<(), VolumeError> {
+    fn open_volume(&self, member: &mut LocalMember) -> Result<(), VolumeError> {
         let (root, pod, home) = (&self.ctx.config.volume, &self.ctx.config.pod, self.ctx.config.home());
-        let opened = match self.member.volume.take() {
+        let opened = match member.volume.take() {
             Some(volume) => Ok(volume),
             None => Volume::open(root, pod, &home, rand::random()),
         };
         let from_elsewhere = opened
             .as_ref()
             .map_or_else(is_of_another, |volume| volume.identity().home.is_none());
-        self.member.volume = Some(match from_elsewhere && self.adopts() {
+        member.volume = Some(match from_elsewhere && self.adopts(member) {
             true => Volume::adopt(root, pod, home, rand::random())?,
             false => opened?,
         });

@@ -2,27 +2,34 @@
 //! leader, the members.
 
 pub(crate) mod http;
-pub(crate) mod state;
-pub(crate) mod transfer;
+mod state;
+mod transfer;
 
 use std::path::Path;
+use std::sync::Arc;
 
 use muster_api::HexId;
 use muster_api::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::status_report::StatusReport;
 use muster_api::version::MinorVersion;
+use muster_membership::Action;
 use muster_membership::{
     ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time,
     Workload, timing,
 };
+use tokio::sync::watch;
 
 use self::state::SeatState;
-use self::transfer::bytes_in;
+use self::transfer::{DatabaseTransfer, bytes_in};
+use super::clock::wall_clock;
+use super::context::Context;
+use super::maintenance::Maintenance;
 use super::maintenance::wal_upgrade::ALL;
-use crate::kubernetes::{LeaderView, Publisher};
-use crate::sidecar::agent::Agent;
-use crate::sidecar::clock::wall_clock;
-use crate::sidecar::metrics::AgentMetrics;
+use super::member::LocalMember;
+use super::metrics::AgentMetrics;
+use crate::kubernetes::events::SeatEvent;
+use crate::kubernetes::events::log::EventLog;
+use crate::kubernetes::{EventWriter, LeaderView, Publisher};
 
 /// The facts that all reports share.
 struct Facts<'a> {
@@ -32,22 +39,61 @@ struct Facts<'a> {
     list: Option<&'a MemberList>,
     quorum: Quorum,
     voters: usize,
+    maintenance: &'a Maintenance,
+    learner_slots: u32,
 }
 
-impl Agent {
+/// Publishes the seat's state.
+#[derive(Debug)]
+pub(crate) struct Reporter {
+    ctx: Arc<Context>,
+    publisher: Publisher,
+    events: EventWriter,
+    event_log: EventLog,
+    /// The response to `/status`.
+    report: watch::Sender<Option<StatusReport>>,
+    /// The state that was published last.
+    state: Option<SeatState>,
+    /// The number of voters in the member list that was read last.
+    voters_told: usize,
+    transfer: DatabaseTransfer,
+}
+
+impl Reporter {
+    /// Creates a reporter that has published nothing yet.
+    pub(crate) fn new(
+        ctx: Arc<Context>,
+        publisher: Publisher,
+        events: EventWriter,
+        report: watch::Sender<Option<StatusReport>>,
+    ) -> Self {
+        Self {
+            ctx,
+            publisher,
+            events,
+            event_log: EventLog::default(),
+            report,
+            state: None,
+            voters_told: 0,
+            transfer: DatabaseTransfer::default(),
+        }
+    }
+
     /// Notes the state that `decision` names, and brings every report up to date.
     pub(crate) fn publish(
         &mut self,
+        member: &LocalMember,
         decision: &Decision,
-        publisher: &Publisher,
+        maintenance: &Maintenance,
+        learner_slots: u32,
         metrics: &mut AgentMetrics,
         now: Time,
     ) {
-        self.note_state(decision);
+        self.note_state(member, decision);
         let Some(state) = &self.state else { return };
-        let status = self.member.observed.local.fresh(now);
-        let list = self.member.observed.local_list.as_ref();
-        let disk = &self.member.observed.disk;
+        let status = member.observed.local.fresh(now);
+        let list = member.observed.local_list.as_ref();
+        let disk = &member.observed.disk;
         let identity = status.map(|s| s.identity).or(disk.wal).or(disk.join);
         self.voters_told = voters(self.voters_told, identity, list);
         let facts = Facts {
@@ -55,38 +101,40 @@ impl Agent {
             status,
             identity,
             list,
-            quorum: self.quorum(now),
+            quorum: quorum(member, now),
             voters: self.voters_told,
+            maintenance,
+            learner_slots,
         };
         metrics.show_seat(seat_phase(state.phase), state.reason, now);
         metrics.show_voters(self.voters_told);
-        metrics.show_alarm("NOSPACE", self.member.room.full);
-        metrics.show_alarm("CORRUPT", self.member.room.corrupt);
-        metrics.show_difference(self.maintenance.data_differs_at().is_some());
-        let seat = Some(self.seat_status(&facts));
-        publisher.seat.send_if_modified(|entry| replace(entry, seat));
-        let view = self.leader_view(&facts);
-        metrics.note_members(self.member.observed.hint, list, view.is_some(), now);
-        publisher.leader.send_if_modified(|entry| replace(entry, view));
-        self.report.send_replace(Some(self.status_report(&facts)));
+        metrics.show_alarm("NOSPACE", member.room.full);
+        metrics.show_alarm("CORRUPT", member.room.corrupt);
+        metrics.show_difference(maintenance.data_differs_at().is_some());
+        let seat = Some(self.seat_status(member, &facts));
+        self.publisher.seat.send_if_modified(|entry| replace(entry, seat));
+        let view = self.leader_view(member, &facts);
+        metrics.note_members(member.observed.hint, list, view.is_some(), now);
+        self.publisher.leader.send_if_modified(|entry| replace(entry, view));
+        self.report.send_replace(Some(self.status_report(member, &facts)));
     }
 
     /// Takes phase, reason and sentence over; a change goes to the log and to the waiting hooks.
-    fn note_state(&mut self, decision: &Decision) {
+    fn note_state(&mut self, member: &LocalMember, decision: &Decision) {
         let Some(next) = SeatState::after(self.state.as_ref(), decision, wall_clock) else {
             return;
         };
         if self.state.as_ref().is_none_or(|state| !state.reads_like(&next)) {
             let (phase, reason) = (next.phase, next.reason.map(Reason::name));
             tracing::info!(?phase, reason, "{}", next.why);
-            for hook in &self.member.hooks {
+            for hook in &member.hooks {
                 hook.progress(next.why.clone());
             }
         }
         self.state = Some(next);
     }
 
-    fn seat_status(&self, facts: &Facts<'_>) -> SeatStatus {
+    fn seat_status(&self, member: &LocalMember, facts: &Facts<'_>) -> SeatStatus {
         SeatStatus {
             name: self.ctx.config.pod.clone(),
             phase: seat_phase(facts.state.phase),
@@ -95,45 +143,40 @@ impl Agent {
             member_id: facts.identity.map(|id| HexId(id.member.0)),
             quorum: facts.quorum,
             voters: i32::try_from(facts.voters).unwrap_or(i32::MAX),
-            version: Some(self.member.release.version.clone()).filter(|version| !version.is_empty()),
-            log_version: self.log_version().map(str::to_owned),
-            storage_version: self.storage_version().map(|version| version.to_string()),
+            version: Some(member.release.version.clone()).filter(|version| !version.is_empty()),
+            log_version: log_version(member).map(str::to_owned),
+            storage_version: storage_version(member).map(|version| version.to_string()),
             agent_version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             clock_ahead_seconds: self.ctx.api.clock.ahead(),
-            alarms: self.alarms(),
-            database_is_nearly_full: self.maintenance.database_is_nearly_full(),
-            differs_at: self.maintenance.data_differs_at(),
-            old_members_live: self.old_members_live(),
-            outage: self
-                .member
-                .observed
-                .outage
-                .clone()
-                .filter(|_| facts.quorum == Quorum::Lost),
+            alarms: alarms(member),
+            database_is_nearly_full: facts.maintenance.database_is_nearly_full(),
+            differs_at: facts.maintenance.data_differs_at(),
+            old_members_live: self.old_members_live(member),
+            outage: member.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
         }
     }
 
     /// The members, if the local etcd leads.
-    fn leader_view(&self, facts: &Facts<'_>) -> Option<LeaderView> {
+    fn leader_view(&self, member: &LocalMember, facts: &Facts<'_>) -> Option<LeaderView> {
         let leader = facts.status.filter(|s| s.leader == Some(s.identity.member))?;
         let list = facts.list.filter(|list| list.cluster == leader.identity.cluster)?;
         Some(LeaderView {
-            confirmed: self.member.confirmed.clone(),
+            confirmed: member.confirmed.clone(),
             ..LeaderView::new(list, self.ctx.config.pod.clone())
         })
     }
 
-    fn status_report(&self, facts: &Facts<'_>) -> StatusReport {
-        let disk = &self.member.observed.disk;
+    fn status_report(&self, member: &LocalMember, facts: &Facts<'_>) -> StatusReport {
+        let disk = &member.observed.disk;
         StatusReport {
             cluster: self.ctx.config.cluster.clone(),
             namespace: Some(self.ctx.config.namespace.clone()),
-            seat: self.member.observed.me.seat.0,
+            seat: member.observed.me.seat.0,
             pod: self.ctx.config.pod.clone(),
             pod_uid: self.ctx.config.pod_uid.clone(),
-            volume: self.member.observed.me.volume.clone(),
+            volume: member.observed.me.volume.clone(),
             // A volume that cannot be read is not known to be empty.
-            has_data: disk.wal.is_some() || self.has_claimed() || disk.unreadable.is_some(),
+            has_data: disk.wal.is_some() || has_claimed(member) || disk.unreadable.is_some(),
             member_id: facts.identity.map(|id| HexId(id.member.0)),
             cluster_id: facts.identity.map(|id| HexId(id.cluster.0)),
             phase: seat_phase(facts.state.phase),
@@ -143,107 +186,146 @@ impl Agent {
             quorum: facts.quorum,
             voters: u32::try_from(facts.voters).unwrap_or(u32::MAX),
             leader: facts.status.and_then(|s| s.leader).map(|id| HexId(id.0)),
-            wanted_seats: match self.member.observed.hint {
+            wanted_seats: match member.observed.hint {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
             },
-            terminating: self.member.observed.container_ends,
-            version: self.member.release.version.clone(),
-            log_version: self.log_version().map(str::to_owned),
+            terminating: member.observed.container_ends,
+            version: member.release.version.clone(),
+            log_version: log_version(member).map(str::to_owned),
             snapshot_bytes: bytes_received(
-                self.member.observed.local.seen.as_ref().map(|(_, last)| last),
+                member.observed.local.seen.as_ref().map(|(_, last)| last),
                 &self.ctx.config.data_dir(),
             ),
-            join_attempts: self
-                .member
+            join_attempts: member
                 .volume
                 .as_ref()
                 .map_or(0, |volume| volume.identity().join_attempts),
             adoptable_revision: disk.foreign.then_some(disk.foreign_revision),
-            cut_off: is_cut_off(&self.member.observed, self.ctx.now()),
-            learner_places: self.learner_places(),
+            cut_off: is_cut_off(&member.observed, self.ctx.now()),
+            learner_places: facts.learner_slots,
             // Of an etcd that does not answer, this may have changed.
-            beyond_3_5: facts.status.is_some() && self.member.release.beyond_3_5(),
-            downgrades: facts.status.is_some() && self.member.release.goes_back_to.is_some(),
-            settled_voters: self.settled_voters(),
-            defragmentation: self.maintenance.defrag_message(),
-            data_hashes: self.maintenance.data_hashes(),
+            beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
+            downgrades: facts.status.is_some() && member.release.goes_back_to.is_some(),
+            settled_voters: self.settled_voters(member),
+            defragmentation: facts.maintenance.defrag_message(),
+            data_hashes: facts.maintenance.data_hashes(),
         }
     }
 
-    /// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
-    fn storage_version(&self) -> Option<MinorVersion> {
-        match self.member.release.minor() {
-            // The version of the cluster follows that of its members, unless it is on its way back.
-            Some(version) => self
-                .member
-                .release
-                .goes_back_to
-                .and(self.member.release.storage)
-                .or(Some(version)),
-            None => self
-                .member
-                .volume
-                .as_ref()?
-                .identity()
-                .storage_version
-                .as_ref()?
-                .parse()
-                .ok(),
+    /// The number of old members that answer and have a leader; none if there are no old members.
+    fn old_members_live(&self, member: &LocalMember) -> Option<i32> {
+        let list = member
+            .observed
+            .local_list
+            .as_ref()
+            .filter(|_| member.has_old_members())?;
+        let answers = member
+            .observed
+            .elsewhere
+            .values()
+            .filter_map(|status| status.fresh(self.ctx.now()));
+        let live: Vec<_> = answers
+            .filter(|status| status.identity.cluster == list.cluster && status.leader.is_some())
+            .map(|status| status.identity.member)
+            .collect();
+        let old = list
+            .members
+            .iter()
+            .filter(|(id, old)| old.seat.is_none() && live.contains(id));
+        i32::try_from(old.count()).ok()
+    }
+
+    /// Sends the Events that follow from the seat's state.
+    pub(crate) fn send_events(&mut self, member: &LocalMember, decision: &Decision, now: Time) {
+        let Some(phase) = decision.phase else { return };
+        let (quorum, seat) = (quorum(member, now), member.observed.me.seat);
+        for event in self.event_log.state_seen(phase, quorum, &decision.why, seat, now) {
+            self.events.send(event);
         }
     }
 
-    /// The alarms of etcd, in its own words.
-    fn alarms(&self) -> Vec<String> {
-        let raised = [
-            ("NOSPACE", self.member.room.full),
-            ("CORRUPT", self.member.room.corrupt),
-        ];
-        let raised = raised.into_iter().filter(|(_, raised)| *raised);
-        raised.map(|(alarm, _)| alarm.to_owned()).collect()
+    /// Whether the local etcd led at the last publication. The leader's agent publishes the members and does the maintenance.
+    pub(crate) fn leads(&self) -> bool {
+        self.publisher.leader.borrow().is_some()
     }
 
-    /// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
-    /// that is not known.
-    fn log_version(&self) -> Option<&'static str> {
-        match self.member.volume.as_ref()?.identity().log_without_3_5_from {
-            Some(ALL) => Some("3.6"),
-            _ => (!self.member.release.version.is_empty()).then_some("3.5"),
+    /// Makes `/status` report data on this volume at once.
+    pub(crate) fn report_data(&self) {
+        self.report
+            .send_modify(|report| report.iter_mut().for_each(|report| report.has_data = true));
+    }
+
+    /// Sends the Event of a completed action, unless it was sent recently.
+    pub(crate) fn action_done(&mut self, action: &Action, event: Option<SeatEvent>) {
+        if let Some(event) = self.event_log.step_done(action, event, self.ctx.now()) {
+            self.events.send(event);
         }
     }
 
     /// The voters that were judged, if none of them is new.
-    fn settled_voters(&self) -> Vec<HexId> {
-        let (now, since) = (self.ctx.now(), self.member.observed.voters_since);
+    fn settled_voters(&self, member: &LocalMember) -> Vec<HexId> {
+        let (now, since) = (self.ctx.now(), member.observed.voters_since);
         let settled = since.is_some_and(|since| now.since(since) >= timing::TIME_TO_SETTLE);
-        let voters = self.member.voters.voters().iter().filter(|_| settled);
+        let voters = member.voters.voters().iter().filter(|_| settled);
         voters.map(|id| HexId(id.0)).collect()
     }
+}
 
-    /// True if the volume has claimed to found the cluster: then no other seat may take the cluster for lost.
-    fn has_claimed(&self) -> bool {
-        let given_up = self.member.observed.known_record().and_then(|record| record.abandoned);
-        let claim = self
-            .member
+/// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
+fn storage_version(member: &LocalMember) -> Option<MinorVersion> {
+    match member.release.minor() {
+        // The version of the cluster follows that of its members, unless it is on its way back.
+        Some(version) => member
+            .release
+            .goes_back_to
+            .and(member.release.storage)
+            .or(Some(version)),
+        None => member
             .volume
-            .as_ref()
-            .and_then(|volume| volume.identity().claim.as_ref());
-        claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id)) != given_up)
+            .as_ref()?
+            .identity()
+            .storage_version
+            .as_ref()?
+            .parse()
+            .ok(),
     }
+}
 
-    /// The quorum as the local etcd sees it.
-    pub(crate) fn quorum(&self, now: Time) -> Quorum {
-        let status = self.member.observed.local.fresh(now);
-        match (
-            &self.member.observed.launcher,
-            status,
-            self.member.observed.leaderless_since,
-        ) {
-            (Launcher::Running, Some(s), _) if s.leader.is_some() => Quorum::Ok,
-            // Without an answer, too: an etcd that has found no leader since it started serves no clients.
-            (Launcher::Running, _, Some(since)) if now.since(since) >= timing::ELECTION_TIME => Quorum::Lost,
-            _ => Quorum::Unknown,
-        }
+/// The alarms of etcd, in its own words.
+fn alarms(member: &LocalMember) -> Vec<String> {
+    let raised = [("NOSPACE", member.room.full), ("CORRUPT", member.room.corrupt)];
+    let raised = raised.into_iter().filter(|(_, raised)| *raised);
+    raised.map(|(alarm, _)| alarm.to_owned()).collect()
+}
+
+/// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
+/// that is not known.
+fn log_version(member: &LocalMember) -> Option<&'static str> {
+    match member.volume.as_ref()?.identity().log_without_3_5_from {
+        Some(ALL) => Some("3.6"),
+        _ => (!member.release.version.is_empty()).then_some("3.5"),
+    }
+}
+
+/// True if the volume has claimed to found the cluster: then no other seat may take the cluster for lost.
+fn has_claimed(member: &LocalMember) -> bool {
+    let given_up = member.observed.known_record().and_then(|record| record.abandoned);
+    let claim = member
+        .volume
+        .as_ref()
+        .and_then(|volume| volume.identity().claim.as_ref());
+    claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id)) != given_up)
+}
+
+/// The quorum as the local etcd sees it.
+fn quorum(member: &LocalMember, now: Time) -> Quorum {
+    let status = member.observed.local.fresh(now);
+    match (&member.observed.launcher, status, member.observed.leaderless_since) {
+        (Launcher::Running, Some(s), _) if s.leader.is_some() => Quorum::Ok,
+        // Without an answer, too: an etcd that has found no leader since it started serves no clients.
+        (Launcher::Running, _, Some(since)) if now.since(since) >= timing::ELECTION_TIME => Quorum::Lost,
+        _ => Quorum::Unknown,
     }
 }
 

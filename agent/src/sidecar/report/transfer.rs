@@ -1,11 +1,12 @@
 //! The progress of a member that receives the database, for people. etcd answers nobody meanwhile, for minutes if it is large.
 
+use super::Reporter;
+use crate::sidecar::member::LocalMember;
+
 use std::path::Path;
 use std::time::Duration;
 
 use muster_membership::{Decision, Reason, Time};
-
-use crate::sidecar::agent::Agent;
 
 /// Time between two measurements: each new sentence is a write at the API server.
 const INTERVAL: Duration = Duration::from_secs(5);
@@ -39,20 +40,16 @@ impl DatabaseTransfer {
     }
 }
 
-impl Agent {
+impl Reporter {
     /// Adds the progress to the sentence of a learner that does not answer yet.
-    pub(crate) fn tell_transfer(&mut self, decision: &mut Decision, now: Time) {
-        let learns = self
-            .member
-            .volume
-            .as_ref()
-            .is_some_and(|volume| volume.identity().learner);
+    pub(crate) fn tell_transfer(&mut self, member: &LocalMember, decision: &mut Decision, now: Time) {
+        let learns = member.volume.as_ref().is_some_and(|volume| volume.identity().learner);
         if !learns || decision.reason != Some(Reason::EtcdStarting) {
             self.transfer = DatabaseTransfer::default();
             return;
         }
         let bytes = bytes_in(&self.ctx.config.data_dir(), "snap");
-        if let Some(clause) = self.transfer.note(now, bytes, self.member.observed.database) {
+        if let Some(clause) = self.transfer.note(now, bytes, member.observed.database) {
             decision.why = format!("{}: {clause}", decision.why);
         }
     }
