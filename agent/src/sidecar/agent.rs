@@ -58,8 +58,7 @@ impl Agent {
     /// Asks the membership core. Returns the decision and its time.
     pub(super) fn decide(&mut self) -> (Decision, Time) {
         let now = self.ctx.now();
-        let mut decision = decide(&self.member.observed, &self.member.memory, now);
-        self.reporter.tell_transfer(&self.member, &mut decision, now);
+        let decision = decide(&self.member.observed, &self.member.memory, now);
         self.member.memory = decision.memory.clone();
         self.metrics.count(&decision);
         tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?self.member.observed.hint, "turn");
@@ -81,7 +80,6 @@ impl Agent {
         let (member, slots) = (&self.member, self.executor.learner_places(&self.member));
         self.reporter
             .publish(member, decision, &self.maintenance, slots, &mut self.metrics, now);
-        self.reporter.send_events(member, decision, now);
     }
 
     /// Carries out the decision that was made at `now`.

@@ -89,7 +89,10 @@ impl Reporter {
         metrics: &mut AgentMetrics,
         now: Time,
     ) {
-        self.note_state(member, decision);
+        let why = self
+            .transfer
+            .message(member, &self.ctx.config.data_dir(), decision, now);
+        self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);
         let list = member.observed.local_list.as_ref();
@@ -117,11 +120,19 @@ impl Reporter {
         metrics.note_members(member.observed.hint, list, view.is_some(), now);
         self.publisher.leader.send_if_modified(|entry| replace(entry, view));
         self.report.send_replace(Some(self.status_report(member, &facts)));
+        if let Some(phase) = decision.phase {
+            for event in self
+                .event_log
+                .state_seen(phase, quorum(member, now), &why, self.ctx.seat, now)
+            {
+                self.events.send(event);
+            }
+        }
     }
 
     /// Takes phase, reason and sentence over; a change goes to the log and to the waiting hooks.
-    fn note_state(&mut self, member: &LocalMember, decision: &Decision) {
-        let Some(next) = SeatState::after(self.state.as_ref(), decision, wall_clock) else {
+    fn note_state(&mut self, member: &LocalMember, decision: &Decision, why: &str) {
+        let Some(next) = SeatState::after(self.state.as_ref(), decision, why, wall_clock) else {
             return;
         };
         if self.state.as_ref().is_none_or(|state| !state.reads_like(&next)) {
@@ -234,15 +245,6 @@ impl Reporter {
             .iter()
             .filter(|(id, old)| old.seat.is_none() && live.contains(id));
         i32::try_from(old.count()).ok()
-    }
-
-    /// Sends the Events that follow from the seat's state.
-    pub(crate) fn send_events(&mut self, member: &LocalMember, decision: &Decision, now: Time) {
-        let Some(phase) = decision.phase else { return };
-        let (quorum, seat) = (quorum(member, now), member.observed.me.seat);
-        for event in self.event_log.state_seen(phase, quorum, &decision.why, seat, now) {
-            self.events.send(event);
-        }
     }
 
     /// Whether the local etcd led at the last publication. The leader's agent publishes the members and does the maintenance.

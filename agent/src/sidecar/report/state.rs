@@ -15,11 +15,16 @@ pub(crate) struct SeatState {
 
 impl SeatState {
     /// The state after `decision`; none if that is an intermediate look, which leaves the state as it is.
-    pub(crate) fn after(before: Option<&Self>, decision: &Decision, clock: impl FnOnce() -> String) -> Option<Self> {
+    pub(crate) fn after(
+        before: Option<&Self>,
+        decision: &Decision,
+        why: &str,
+        clock: impl FnOnce() -> String,
+    ) -> Option<Self> {
         let mut next = Self {
             phase: decision.phase?,
             reason: decision.reason,
-            why: decision.why.clone(),
+            why: why.to_owned(),
             since: String::new(),
         };
         let same = before.filter(|state| state.reads_like(&next));
@@ -59,32 +64,33 @@ mod tests {
         }
     }
 
+    fn after(before: Option<&SeatState>, decision: &Decision, clock: impl FnOnce() -> String) -> Option<SeatState> {
+        SeatState::after(before, decision, &decision.why, clock)
+    }
+
     #[test]
     fn an_intermediate_look_leaves_phase_reason_and_sentence() {
         let serving = decision(Some(Phase::Voter), Some(Reason::Serving), "serves");
-        let state = SeatState::after(None, &serving, || "noon".into()).unwrap();
+        let state = after(None, &serving, || "noon".into()).unwrap();
         assert_eq!(
             (state.reason_name().as_str(), state.since.as_str()),
             ("Serving", "noon")
         );
-        assert_eq!(
-            SeatState::after(Some(&state), &decision(None, None, ""), String::new),
-            None
-        );
+        assert_eq!(after(Some(&state), &decision(None, None, ""), String::new), None);
     }
 
     #[test]
     fn the_time_of_a_state_is_that_of_its_sentence() {
         let silent = decision(Some(Phase::Joining), Some(Reason::ApiServerSilent), "waits");
-        let state = SeatState::after(None, &silent, || "noon".into()).unwrap();
+        let state = after(None, &silent, || "noon".into()).unwrap();
         let refused = decision(Some(Phase::Joining), Some(Reason::ApiServerRefused), "waits");
-        let same = SeatState::after(Some(&state), &refused, || "one".into()).unwrap();
+        let same = after(Some(&state), &refused, || "one".into()).unwrap();
         assert_eq!(
             (same.reason, same.since.as_str()),
             (Some(Reason::ApiServerRefused), "noon")
         );
         let other = decision(Some(Phase::Joining), Some(Reason::ApiServerRefused), "is refused");
-        let next = SeatState::after(Some(&same), &other, || "one".into()).unwrap();
+        let next = after(Some(&same), &other, || "one".into()).unwrap();
         assert_eq!(next.since, "one");
     }
 }

@@ -1,6 +1,5 @@
 //! The progress of a member that receives the database, for people. etcd answers nobody meanwhile, for minutes if it is large.
 
-use super::Reporter;
 use crate::sidecar::member::LocalMember;
 
 use std::path::Path;
@@ -14,13 +13,26 @@ const MEGABYTE: u64 = 1_000_000;
 
 /// The measurements of one transfer.
 #[derive(Debug, Default)]
-pub(crate) struct DatabaseTransfer {
+pub(super) struct DatabaseTransfer {
     /// The time of the last one, and the bytes that were there.
     last: Option<(Time, u64)>,
     clause: Option<String>,
 }
 
 impl DatabaseTransfer {
+    /// Returns the message to publish for `decision`. For a learner that does not respond yet, it includes the progress.
+    pub(super) fn message(&mut self, member: &LocalMember, data: &Path, decision: &Decision, now: Time) -> String {
+        let learns = member.volume.as_ref().is_some_and(|volume| volume.identity().learner);
+        if !learns || decision.reason != Some(Reason::EtcdStarting) {
+            *self = Self::default();
+            return decision.why.clone();
+        }
+        match self.note(now, bytes_in(data, "snap"), member.observed.database) {
+            Some(progress) => format!("{}: {progress}", decision.why),
+            None => decision.why.clone(),
+        }
+    }
+
     /// Notes the bytes that are there at `now`, of a database of `whole`; returns the clause about it, once there is a rate.
     fn note(&mut self, now: Time, bytes: u64, whole: u64) -> Option<&str> {
         let (then, before) = *self.last.get_or_insert((now, bytes));
@@ -37,21 +49,6 @@ impl DatabaseTransfer {
             self.clause = (has > 0).then(|| format!("it has received {has}{of} MB, now at {rate:.1} MB/s"));
         }
         self.clause.as_deref()
-    }
-}
-
-impl Reporter {
-    /// Adds the progress to the sentence of a learner that does not answer yet.
-    pub(crate) fn tell_transfer(&mut self, member: &LocalMember, decision: &mut Decision, now: Time) {
-        let learns = member.volume.as_ref().is_some_and(|volume| volume.identity().learner);
-        if !learns || decision.reason != Some(Reason::EtcdStarting) {
-            self.transfer = DatabaseTransfer::default();
-            return;
-        }
-        let bytes = bytes_in(&self.ctx.config.data_dir(), "snap");
-        if let Some(clause) = self.transfer.note(now, bytes, member.observed.database) {
-            decision.why = format!("{}: {clause}", decision.why);
-        }
     }
 }
 
