@@ -90,7 +90,6 @@ impl Agent {
         executor
             .carry_out(member, decision, &mut self.reporter, &mut self.metrics, now)
             .await;
-        executor.restart_unpublished(member).await;
     }
 
     /// The time until the next iteration: as the core asks, or until the pod's drain completes if that is sooner.

@@ -125,6 +125,9 @@ pub enum Action {
     Start(StartPlan),
     /// Add this seat as a learner and note the member on the volume before anything else.
     AddLearner,
+    /// Stop the local etcd, a new learner that is stalled, so that it is started again from its data. Skip this unless
+    /// [`Observed::is_new_learner`](crate::Observed::is_new_learner) still holds.
+    RestartLearner,
     /// Promote a learner, asked of the leader.
     Promote {
         /// The learner.
@@ -156,6 +159,14 @@ pub enum Action {
         /// This seat has left the cluster.
         left: bool,
     },
+}
+
+impl Action {
+    /// Whether this works around a defect of etcd. Such an action is best effort, and its outcome is not reported.
+    #[must_use]
+    pub fn is_workaround(&self) -> bool {
+        matches!(self, Self::RestartLearner)
+    }
 }
 
 /// The state of a seat.

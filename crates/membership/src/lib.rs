@@ -16,7 +16,7 @@
 //!   decide ─┬─ no WAL ────▶ bootstrap (claim) ──▶ join (line)     etcd does not run yet
 //!           ├─ a WAL ─────▶ resume (origin: whose it is)
 //!           └─ etcd runs ─▶ running ─┬─ leave                     the seat is not wanted
-//!                                    ├─ promote                   a learner
+//!                                    ├─ learner_restart, promote  a learner
 //!                                    ├─ address                   its own URL in the member list
 //!                                    ├─ birth_record, publication,
 //!                                    │  housekeeping (due, deputy)          for the other members
@@ -58,6 +58,7 @@ mod housekeeping;
 mod ids;
 mod join;
 mod join_order;
+mod learner_restart;
 mod leave;
 mod memory;
 mod migration;
@@ -82,6 +83,7 @@ pub use join_order::LEARNER_PLACES;
 pub use memory::{Attempts, LearnerWatch, Line, Memory, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{
-    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, Freshness, Identity, Launcher, LimitGap,
-    Live, Me, Member, MemberList, Observed, Peer, Published, Reading, Unread, VersionGap, Wanted, Workload,
+    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
+    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Peer, Published, Reading, Unread, VersionGap, Wanted,
+    Workload,
 };

@@ -9,7 +9,9 @@ use crate::ids::Time;
 use crate::memory::{Attempts, Memory};
 use crate::observed::{Demand, EtcdStatus, Observed, Workload};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
-use crate::{address, birth_record, housekeeping, leave, migration, outage, promote, publication, recovery};
+use crate::{
+    address, birth_record, housekeeping, learner_restart, leave, migration, outage, promote, publication, recovery,
+};
 
 /// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
 const TIME_TO_END: Duration = Duration::from_secs(15);
@@ -21,6 +23,7 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
         (None, None) => without_answer(observed, memory, now),
         (None, Some(status)) => answering(observed, status, memory, now),
     };
+    draft.actions.extend(learner_restart::restart(observed, now));
     draft.needs.extend(recovery::needs(observed, now));
     let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     memory.ended_for_successor =

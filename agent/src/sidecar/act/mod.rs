@@ -1,11 +1,11 @@
 //! Acting: each step of a decision, in order; the first that does not surely succeed ends the list.
 
-pub(crate) mod learner_restart;
 mod learner_slots;
 mod members;
 mod snapshot_upload;
 mod start;
 mod volume;
+mod workarounds;
 
 use std::sync::Arc;
 
@@ -86,6 +86,9 @@ impl Executor {
             let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
             let change = membership_changes::kind(action, event.as_ref().map(|event| event.reason), own);
             let outcome = self.act(member, action, &decision.why, reporter).await;
+            if action.is_workaround() {
+                continue;
+            }
             metrics.acted(action, change, &outcome);
             match outcome {
                 Ok(()) => {
@@ -144,6 +147,10 @@ impl Executor {
             Action::Start(plan) => self.start(member, plan),
             Action::AddLearner => self.add_learner(member).await,
             Action::Promote { member: id } => self.promote(member, *id).await,
+            Action::RestartLearner => {
+                self.restart_learner(member).await;
+                Ok(())
+            }
             Action::End => self.end_etcd(member).await,
             Action::Remove { member: id } => self.remove(member, *id).await,
             Action::MoveLeader { to } => self.move_leader(member, *to).await,

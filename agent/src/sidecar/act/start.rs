@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use muster_api::HexId;
 use muster_api::snapshot_source::SnapshotSource;
-use muster_membership::{Birth, StartPlan, founding_cluster_id};
+use muster_membership::{Birth, FirstStart, StartPlan, founding_cluster_id};
 
 use super::Executor;
 use super::volume::archives_are_in_the_way;
@@ -77,7 +77,10 @@ impl Executor {
         member.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
         let joins = matches!(plan, StartPlan::Existing { .. });
-        member.joined_at = joins.then(|| self.ctx.now());
+        member.observed.first_start = joins.then(|| FirstStart {
+            at: self.ctx.now(),
+            stalled: false,
+        });
         let log_within = joins.then_some(TIME_TO_BEGIN);
         Ok(self.ctx.launcher.send_start(StartOrder {
             plan: self.next_plan,

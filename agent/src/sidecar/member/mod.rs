@@ -10,14 +10,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use muster_api::version::MinorVersion;
-use muster_membership::timing::TIME_TO_PROMOTE;
-use muster_membership::{
-    AgentReport, EtcdStatus, Identity, Launcher, Me, Memory, Observed, Reading, Seat, Time, Workload,
-};
+use muster_membership::{AgentReport, EtcdStatus, Identity, Me, Memory, Observed, Reading, Seat, Time, Workload};
 
 use self::drain::DrainProgress;
 use self::voters::VoterWatch;
-use super::act::learner_restart::METRICS_TIMEOUT;
 use super::context::Context;
 use crate::etcd::{DatabaseRoom, EtcdRelease};
 use crate::kubernetes::PeerAddress;
@@ -53,8 +49,6 @@ pub(crate) struct LocalMember {
     pub(crate) hooks: Vec<LeaveRequest>,
     pub(crate) voters: VoterWatch,
     pub(crate) drain: DrainProgress,
-    /// When etcd was first started as a learner, while that process runs.
-    pub(crate) joined_at: Option<Time>,
 }
 
 /// A read-only view of what the loop observed, for the maintenance tasks.
@@ -94,7 +88,6 @@ impl LocalMember {
             hooks: Vec::new(),
             voters: VoterWatch::default(),
             drain: DrainProgress::default(),
-            joined_at: None,
         }
     }
 
@@ -183,15 +176,6 @@ impl LocalMember {
         let record = self.observed.known_record()?;
         let (token, ..) = record.founder.as_ref()?;
         Some(self.volume.as_ref()?.snapshot(token, record.snapshot.as_ref()?))
-    }
-
-    /// True while the local etcd runs for the first time, has never answered, and is too young to be promoted by others.
-    pub(crate) fn has_just_joined(&self) -> bool {
-        let young = self
-            .joined_at
-            .is_some_and(|at| self.ctx.now().since(at) + METRICS_TIMEOUT < TIME_TO_PROMOTE);
-        let observed = &self.observed;
-        young && observed.launcher == Launcher::Running && observed.local.seen.is_none() && !observed.container_ends
     }
 }
 

@@ -181,7 +181,8 @@ impl AgentMetrics {
     /// Counts a decision and its steps.
     pub(crate) fn count(&self, decision: &Decision) {
         self.decisions.inc();
-        self.actions.inc_by(decision.actions.len() as u64);
+        let counted = decision.actions.iter().filter(|action| !action.is_workaround());
+        self.actions.inc_by(counted.count() as u64);
     }
 
     /// Notes the outcome of a step; `change` is its kind if it changes the membership.

@@ -13,10 +13,9 @@ use super::Observer;
 use super::peers::note_others;
 use super::read::{read_if, timed};
 use super::unread::Cause;
-use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, note_view, view};
+use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, new_learner, note_view, view};
 use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
-use crate::sidecar::act::learner_restart;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 
@@ -102,8 +101,8 @@ impl Observer {
     async fn ask_local(&self, member: &LocalMember) -> LocalEtcd {
         let running = member.observed.launcher == Launcher::Running;
         let url = self.ctx.local_url();
-        let enough = if member.has_just_joined() {
-            learner_restart::ANSWER_TIMEOUT
+        let enough = if member.observed.is_new_learner(self.ctx.now()) {
+            new_learner::ANSWER_TIMEOUT
         } else {
             ETCD_TIMEOUT
         };
@@ -125,7 +124,7 @@ impl Observer {
         });
         match status.await {
             // Its other ports are slow to answer, too, and a joiner has no outage to tell of.
-            Some(Err(cause)) if !member.has_just_joined() => LocalEtcd {
+            Some(Err(cause)) if !member.observed.is_new_learner(self.ctx.now()) => LocalEtcd {
                 status: Some(Err(cause)),
                 stored: Some(self.ask_stored(member).await),
             },

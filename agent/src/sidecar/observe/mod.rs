@@ -5,6 +5,7 @@ mod elsewhere;
 mod etcd;
 mod failed_starts;
 mod launcher;
+mod new_learner;
 mod old_limits;
 mod peers;
 mod read;
@@ -108,6 +109,7 @@ impl Observer {
         }
         member.observed.retires = self.ctx.workload.retires();
         self.look_at_etcd(member, at, peers, list).await;
+        self.check_new_learner(member).await;
         forget_failed_starts(member);
         self.look_for_snapshot(member);
         let now = self.ctx.now();

@@ -29,7 +29,10 @@ impl State {
     pub fn canonical(&mut self, pools: &mut Pools) {
         let members = pools.configs.mentions(self.config);
         for i in 0..SEATS {
-            let memory = self.seats[i].memory;
+            let seat = &mut self.seats[i];
+            seat.stalled &= seat.running;
+            seat.first_start &= seat.stalled;
+            let memory = seat.memory;
             if pools.memories.mentions(memory) & !members != 0 {
                 self.seats[i].memory = pools.memories.keep(memory, members);
             }

@@ -111,6 +111,7 @@ fn sentence(model: &mut Model, s: &State, m: Move) -> String {
         Move::Elect(id, _) => format!("{id} becomes the leader"),
         Move::StepDown => "the leader notices that it has no quorum".into(),
         Move::Commit => "what the leader had proposed commits after all".into(),
+        Move::Responds(i) => format!("seat {i}'s learner begins to respond"),
         Move::CatchUp(id) => format!("learner {id} has caught up"),
     }
 }

@@ -72,6 +72,7 @@ pub fn hunt(bug: Bug) -> (Model, Found) {
         },
         operator: true,
         stale_reads: false,
+        etcd_defects: false,
         bug: Some(bug),
     });
     let starts = match bug {

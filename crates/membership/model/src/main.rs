@@ -93,6 +93,9 @@ struct World {
     /// An agent may know something older from the API server than from etcd.
     #[arg(long)]
     stale_reads: bool,
+    /// etcd has the defects that the core works around.
+    #[arg(long)]
+    etcd_defects: bool,
 }
 
 impl World {
@@ -106,6 +109,7 @@ impl World {
             places: self.places,
             operator: !self.no_operator,
             stale_reads: self.stale_reads,
+            etcd_defects: self.etcd_defects,
             bug,
         }
     }

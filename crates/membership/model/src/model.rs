@@ -1,5 +1,8 @@
 //! The model: the states where it starts, the moves that are possible in a state, and what each leads to.
 
+use std::collections::HashSet;
+use std::mem::{Discriminant, discriminant};
+
 use muster_membership::Action;
 
 use crate::etcd;
@@ -30,6 +33,8 @@ pub struct Model {
     pub pools: Pools,
     /// The decisions that were made before.
     pub looks: Looks,
+    /// The kinds of workaround that were carried out.
+    pub workarounds: HashSet<Discriminant<Action>>,
 }
 
 impl Model {
@@ -40,6 +45,7 @@ impl Model {
             settings,
             pools: Pools::default(),
             looks: Looks::default(),
+            workarounds: HashSet::new(),
         }
     }
 
@@ -158,6 +164,9 @@ impl Model {
                 moves.extend(Outcome::ALL.map(|outcome| Move::Step(i, outcome)));
             }
         }
+        if seat.stalled {
+            moves.push(Move::Responds(i));
+        }
         if s.faults == 0 {
             return;
         }
@@ -193,6 +202,10 @@ impl Model {
             Move::Step(i, outcome) => {
                 let result = steps::step(&mut next.state, &mut self.pools, &self.settings, i, outcome)?;
                 next.broken = result.err();
+                let done = self
+                    .step_of(s, m)
+                    .filter(|action| action.is_workaround() && outcome == Outcome::Done);
+                self.workarounds.extend(done.map(discriminant));
             }
             Move::Commit => {
                 let pending = s.pending?;
@@ -209,21 +222,7 @@ impl Model {
             {
                 return None;
             }
-            Move::Wait => {
-                let readable = etcd::working_leader(s, &self.pools).is_some();
-                next.state.new_voter = false;
-                next.state.old_learner = etcd::learners(self.pools.configs.get(s.config)) != 0;
-                for seat in &mut next.state.seats {
-                    let mut memory = time::long_after(self.pools.memories.get(seat.memory));
-                    // The agent has noticed that there were no members to be read.
-                    memory.line = memory.line.filter(|_| readable);
-                    seat.memory = self.pools.memories.number(&memory);
-                    // What was decided so long ago is not begun any more.
-                    seat.plan = 0;
-                    seat.step = 0;
-                    seat.read = None;
-                }
-            }
+            Move::Wait => self.wait(&mut next.state),
             _ => self.event(&mut next.state, m)?,
         }
         etcd::spread(&mut next.state, &mut self.pools);
@@ -241,18 +240,40 @@ impl Model {
                 .all(|x| x.pod != Pod::Gone || !x.running && x.plan == 0),
             "{m:?}: {next:?}"
         );
-        if !self.ends_etcd(s, m) {
+        if !matches!(self.step_of(s, m), Some(Action::End | Action::RestartLearner)) {
             next.state.excuse_faults(s, &mut self.pools);
         }
         next.state.canonical(&mut self.pools);
         (next.state != *s || next.broken.is_some()).then_some(next)
     }
 
-    /// True if the move is the step of an agent that ends its etcd.
-    fn ends_etcd(&self, s: &State, m: Move) -> bool {
-        let Move::Step(i, _) = m else { return false };
-        let plan = self.pools.plans.get(s.seats[i].plan);
-        plan.actions.get(usize::from(s.seats[i].step)) == Some(&Action::End)
+    /// The action that a move carries out, if it is a step.
+    fn step_of(&self, s: &State, m: Move) -> Option<&Action> {
+        let Move::Step(i, _) = m else { return None };
+        self.pools
+            .plans
+            .get(s.seats[i].plan)
+            .actions
+            .get(usize::from(s.seats[i].step))
+    }
+
+    /// Lets a long time pass.
+    fn wait(&mut self, s: &mut State) {
+        let readable = etcd::working_leader(s, &self.pools).is_some();
+        s.new_voter = false;
+        s.old_learner = etcd::learners(self.pools.configs.get(s.config)) != 0;
+        for seat in &mut s.seats {
+            let mut memory = time::long_after(self.pools.memories.get(seat.memory));
+            // The agent has noticed that there were no members to be read.
+            memory.line = memory.line.filter(|_| readable);
+            seat.memory = self.pools.memories.number(&memory);
+            // What was decided so long ago is not begun any more.
+            seat.plan = 0;
+            seat.step = 0;
+            seat.read = None;
+            // etcd has published its name again.
+            seat.stalled = false;
+        }
     }
 
     fn look(&mut self, s: &mut State, i: usize) -> Option<String> {
@@ -338,6 +359,7 @@ impl Model {
             Move::Isolate(i) => (0..self.settings.seats)
                 .filter(|j| *j != i)
                 .for_each(|j| s.cut |= link(i, j)),
+            Move::Responds(i) => s.seats[i].stalled = false,
             Move::Heal => s.cut = 0,
             Move::ApiDown => s.api_cut = State::API_DOWN,
             Move::ApiCut(i) => s.api_cut |= 1 << i,

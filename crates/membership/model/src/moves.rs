@@ -17,6 +17,8 @@ pub struct Settings {
     pub operator: bool,
     /// True if an agent may know something older from the API server than from etcd.
     pub stale_reads: bool,
+    /// True if etcd has the defects that the core works around.
+    pub etcd_defects: bool,
     /// The deliberate bug, if any.
     pub bug: Option<Bug>,
 }
@@ -84,6 +86,8 @@ pub enum Move {
     StepDown,
     /// The change that the leader has proposed commits after all.
     Commit,
+    /// A stalled learner begins to respond.
+    Responds(usize),
     /// A learner has caught up.
     CatchUp(Id),
 }

@@ -11,6 +11,7 @@ pub fn action(action: &Action) -> String {
         Action::Promote { member } => format!("promotes {}", id(member.0)),
         Action::Remove { member } => format!("removes {}", id(member.0)),
         Action::MoveLeader { to } => format!("hands leadership to {}", id(to.0)),
+        Action::RestartLearner => "restarts its learner".into(),
         Action::End => "ends its etcd".into(),
         Action::AddLearner => "adds itself as a learner".into(),
         Action::ClaimBirth { .. } => "claims the birth record".into(),

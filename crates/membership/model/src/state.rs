@@ -129,6 +129,10 @@ pub struct Seat {
     pub gave_back: u8,
     /// True if its etcd has places for several learners.
     pub several: bool,
+    /// True if etcd is a new learner that does not respond yet.
+    pub stalled: bool,
+    /// True if, in addition, the agent knows that it has just started that etcd.
+    pub first_start: bool,
     /// The membership that this volume's etcd has applied.
     pub view: u32,
     /// The agent's memory.
@@ -185,6 +189,7 @@ impl Seat {
     #[must_use]
     pub fn with_new_agent(self) -> Self {
         Self {
+            first_start: false,
             memory: 0,
             plan: 0,
             step: 0,

@@ -1,6 +1,6 @@
 //! The steps of a plan, as the agent's shell carries them out, and what may happen to each on the way.
 
-use muster_membership::{Action, ArchiveReason, StartPlan};
+use muster_membership::{Action, ArchiveReason, MemberId, StartPlan};
 
 use crate::bugs::Bug;
 use crate::etcd::{self, Answer};
@@ -32,7 +32,7 @@ pub fn step(
     let result = match change {
         Some(change) => request(s, pools, settings, i, &plan, change, outcome)?,
         None if matches!(action, Action::ReturnClaim { .. }) => return_claim(s, settings, i, &plan, outcome)?,
-        None => alone(s, pools, i, &plan, action, outcome)?,
+        None => alone(s, pools, settings, i, &plan, action, outcome)?,
     };
     // A step that did not surely succeed ends the plan.
     let seat = &mut s.seats[i];
@@ -176,17 +176,13 @@ fn return_claim(
 fn alone(
     s: &mut State,
     pools: &mut Pools,
+    settings: &Settings,
     i: usize,
     plan: &Plan,
     action: &Action,
     outcome: Outcome,
 ) -> Option<Result<(), String>> {
-    let unchanged = s.api_answers(i) && plan.record == (s.record, s.record_rev);
-    let done = match action {
-        Action::ClaimBirth { .. } | Action::MarkFormed | Action::RepublishBirth { .. } => unchanged,
-        Action::MoveLeader { to } => may_hand_over(s, pools, i, Id::from_number(to.0)?),
-        _ => true,
-    };
+    let done = succeeds(s, pools, i, plan, action)?;
     match outcome {
         Outcome::Done if done => {}
         Outcome::Refused if !done => return Some(Ok(())),
@@ -211,10 +207,12 @@ fn alone(
         Action::Tombstone => tombstone(s, pools, i),
         Action::ReleaseHook { left } => release(s, pools, i, *left),
         Action::Archive(reason) => archive(s, pools, i, *reason),
+        Action::RestartLearner => restart_learner(s, pools, i),
         Action::End => end(s, pools, i, plan),
         Action::Start(_) if s.seats[i].running => Ok(()),
         Action::Start(StartPlan::New { token, .. }) => start_new(s, pools, i, token),
         Action::Start(StartPlan::Existing { learner_places, .. }) => {
+            (s.seats[i].stalled, s.seats[i].first_start) = (settings.etcd_defects, settings.etcd_defects);
             start_existing(s, pools, i, plan.list, *learner_places)
         }
         Action::Start(StartPlan::Resume) => {
@@ -236,6 +234,42 @@ fn alone(
         | Action::PruneArchives
         | Action::PublishMembers => Ok(()),
     })
+}
+
+/// True if a step that needs no agreement among etcd's members succeeds now.
+fn succeeds(s: &State, pools: &Pools, i: usize, plan: &Plan, action: &Action) -> Option<bool> {
+    let unchanged = s.api_answers(i) && plan.record == (s.record, s.record_rev);
+    Some(match action {
+        Action::ClaimBirth { .. } | Action::MarkFormed | Action::RepublishBirth { .. } => unchanged,
+        Action::MoveLeader { to } => may_hand_over(s, pools, i, Id::from_number(to.0)?),
+        _ => true,
+    })
+}
+
+/// Invariant 3: a member that is restarted has no vote, and no promotion of it is under way.
+fn restart_learner(s: &mut State, pools: &mut Pools, i: usize) -> Result<(), String> {
+    let Some(id) = s.seats[i].wal.filter(|_| s.seats[i].running) else {
+        return Ok(());
+    };
+    s.seats[i].running = false;
+    // The launcher reports this exit like that of a member that leaves.
+    let mut memory = pools.memories.get(s.seats[i].memory).clone();
+    memory.ended_to_leave = true;
+    s.seats[i].memory = pools.memories.number(&memory);
+    let votes = etcd::entry(pools.configs.get(s.config), id).is_some_and(|e| !e.learner);
+    let promote = Action::Promote {
+        member: MemberId(id.number()),
+    };
+    let planned = s
+        .seats
+        .iter()
+        .any(|seat| pools.plans.get(seat.plan).actions.contains(&promote));
+    if votes || planned || s.pending.is_some_and(|pending| pending.change == Change::Promote(id)) {
+        return Err(format!(
+            "quorum: {id} is restarted, although it votes or is being promoted"
+        ));
+    }
+    Ok(())
 }
 
 fn formed(s: &mut State, founder_known: bool) -> Result<(), String> {

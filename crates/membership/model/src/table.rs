@@ -15,6 +15,7 @@ const PLAIN: Settings = Settings {
     places: Places::One,
     operator: true,
     stale_reads: false,
+    etcd_defects: false,
     bug: None,
 };
 
@@ -59,6 +60,7 @@ impl Line {
             places,
             operator,
             stale_reads,
+            etcd_defects,
             ..
         } = self.settings;
         let mut name = match self.search {
@@ -88,6 +90,9 @@ impl Line {
         if stale_reads {
             name += ", stale reads";
         }
+        if etcd_defects {
+            name += ", etcd defects";
+        }
         name
     }
 }
@@ -114,6 +119,10 @@ fn lines() -> Vec<Line> {
         places: Places::Mixed,
         ..settings
     };
+    let defects = |settings| Settings {
+        etcd_defects: true,
+        ..settings
+    };
     let mut lines = vec![
         Line::exhaustive(seats(1), From::All, 4, 3, 1),
         Line::exhaustive(seats(2), From::All, 2, 1, 10),
@@ -133,6 +142,7 @@ fn lines() -> Vec<Line> {
         Line::exhaustive(several(seats(3)), From::Rest, 1, 1, 10),
         Line::exhaustive(mixed(seats(3)), From::All, 0, 1, 10),
         Line::exhaustive(mixed(seats(3)), From::Rest, 1, 1, 10),
+        Line::exhaustive(defects(seats(2)), From::All, 1, 1, 1),
     ];
     for seed in 1..=3 {
         lines.push(Line::walk(stale(seats(5)), 2_000_000, seed));
@@ -142,6 +152,7 @@ fn lines() -> Vec<Line> {
     lines.push(Line::walk(stale(seats(3)), 2_000_000, 6));
     lines.push(Line::walk(several(stale(seats(5))), 2_000_000, 7));
     lines.push(Line::walk(mixed(seats(5)), 2_000_000, 8));
+    lines.push(Line::walk(defects(seats(5)), 2_000_000, 9));
     lines
 }
 

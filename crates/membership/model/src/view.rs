@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use muster_membership as core;
 use muster_membership::{
-    AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me, Member, MemberId,
-    MemberList, Need, Observed, Peer, Reading, Time, Unread, Wanted, Workload,
+    AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, FirstStart, Identity, Launcher, Me, Member,
+    MemberId, MemberList, Need, Observed, Peer, Reading, Time, Unread, Wanted, Workload,
 };
 
 use crate::etcd;
@@ -39,6 +39,7 @@ pub struct View {
     pub(crate) seat: usize,
     pub(crate) hook_waits: bool,
     pub(crate) running: bool,
+    pub(crate) first_start: bool,
     pub(crate) wal: Option<Id>,
     pub(crate) join: Option<Id>,
     pub(crate) tombstone: Option<Id>,
@@ -66,7 +67,9 @@ pub struct View {
 }
 
 fn status(s: &State, pools: &Pools, working: Option<Id>, seat: usize) -> Option<Status> {
-    let id = s.seats[seat].wal.filter(|_| s.seats[seat].running)?;
+    let id = s.seats[seat]
+        .wal
+        .filter(|_| s.seats[seat].running && !s.seats[seat].stalled)?;
     let entry = etcd::entry(pools.configs.get(s.seats[seat].view), id).copied();
     Some(Status {
         id,
@@ -102,6 +105,7 @@ impl View {
             seat: i,
             hook_waits: me.hook_waits(),
             running: me.running,
+            first_start: me.first_start,
             wal: me.wal,
             join: me.join,
             tombstone: me.tombstone,
@@ -134,12 +138,7 @@ impl View {
     pub(crate) fn observed(&self, pools: &Pools) -> Observed {
         Observed {
             listed_at: None,
-            me: Me {
-                seat: core::Seat(u32::try_from(self.seat).unwrap_or(0)),
-                name: format!("c-{}", self.seat),
-                peer_url: url(self.seat),
-                volume: "mine".into(),
-            },
+            me: self.me(),
             hook_waits: self.hook_waits,
             // Between the hook's answer and the end of the container the model knows no moment.
             container_ends: self.hook_waits,
@@ -187,6 +186,7 @@ impl View {
             refusal: None,
             setback: None,
             failed_starts: None,
+            first_start: self.first_start.then_some(FirstStart { at: NOW, stalled: true }),
             // The model has no clients.
             drained: true,
             token: token(self.claims + 1),
@@ -223,6 +223,15 @@ impl View {
                 Some(list) => o.list = Reading::saw(NOW, self.members(pools.configs.get(list))),
                 None => o.list.fail(NOW, Unread::Silent),
             },
+        }
+    }
+
+    fn me(&self) -> Me {
+        Me {
+            seat: core::Seat(u32::try_from(self.seat).unwrap_or(0)),
+            name: format!("c-{}", self.seat),
+            peer_url: url(self.seat),
+            volume: "mine".into(),
         }
     }
 

@@ -1,14 +1,16 @@
 //! The model, as far as it fits into a test run. More, by choice: `muster-membership-model check --help`.
 
+use std::mem::discriminant;
 use std::time::Instant;
 
 use clap::ValueEnum;
+use muster_membership::Action;
 use muster_membership_model::bugs::Bug;
 use muster_membership_model::etcd::HealthRule;
 use muster_membership_model::model::Model;
 use muster_membership_model::moves::{Move, Settings};
 use muster_membership_model::search::{Bounds, search};
-use muster_membership_model::state::Places;
+use muster_membership_model::state::{Places, State};
 use muster_membership_model::{From, explain, hunt, starts, walk};
 
 const SETTINGS: Settings = Settings {
@@ -17,6 +19,7 @@ const SETTINGS: Settings = Settings {
     places: Places::One,
     operator: true,
     stale_reads: false,
+    etcd_defects: false,
     bug: None,
 };
 
@@ -26,14 +29,18 @@ fn check(settings: Settings, faults: u8, scalings: u8, fair_run_every: usize) {
 }
 
 fn check_from(from: From, settings: Settings, faults: u8, scalings: u8, fair_run_every: usize) {
-    let began = Instant::now();
     let mut model = Model::new(settings);
     let starts = starts(&mut model, from, faults, scalings);
+    check_starts(&mut model, &starts, fair_run_every);
+}
+
+fn check_starts(model: &mut Model, starts: &[State], fair_run_every: usize) {
+    let began = Instant::now();
     let bounds = Bounds {
         states: 12_000_000,
         fair_run_every,
     };
-    let found = search(&mut model, &starts, bounds);
+    let found = search(model, starts, bounds);
     println!(
         "{} states, {} moves, depth {}, {} fair runs, {:.1} s",
         found.states,
@@ -43,7 +50,7 @@ fn check_from(from: From, settings: Settings, faults: u8, scalings: u8, fair_run
         began.elapsed().as_secs_f64(),
     );
     if let Some(trace) = &found.trace {
-        panic!("{}", explain::trace(&mut model, trace));
+        panic!("{}", explain::trace(model, trace));
     }
     assert!(found.complete, "the bounds are too narrow to be complete");
     assert!(found.fair_runs > 1_000, "hardly any fair run was tried");
@@ -117,6 +124,17 @@ fn three_seats_at_rest_with_places_for_several_learners_and_with_mixed_places() 
 }
 
 #[test]
+fn a_stalled_learner_is_restarted_with_a_fault_and_a_scaling() {
+    let mut model = Model::new(Settings {
+        etcd_defects: true,
+        ..SETTINGS
+    });
+    let starts = starts(&mut model, From::All, 1, 1);
+    check_starts(&mut model, &starts, 1);
+    assert!(model.workarounds.contains(&discriminant(&Action::RestartLearner)));
+}
+
+#[test]
 fn five_seats_at_random() {
     let five = Settings {
         seats: 5,
@@ -140,7 +158,11 @@ fn five_seats_at_random() {
         stale_reads: false,
         ..five
     };
-    for (seed, settings) in [(1, five), (2, old), (3, alone), (4, several), (5, mixed)] {
+    let defects = Settings {
+        etcd_defects: true,
+        ..five
+    };
+    for (seed, settings) in [(1, five), (2, old), (3, alone), (4, several), (5, mixed), (6, defects)] {
         let mut model = Model::new(settings);
         let walked = walk::walk(&mut model, 100_000, seed);
         println!("{walked:?}");

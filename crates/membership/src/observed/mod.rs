@@ -241,6 +241,15 @@ pub struct FailedStarts {
     pub last: Time,
 }
 
+/// The first run of the local etcd as a learner.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct FirstStart {
+    /// When this agent started it.
+    pub at: Time,
+    /// Whether its metrics show the leader's snapshot as applied, and a Status request after that got no response.
+    pub stalled: bool,
+}
+
 /// Releases of etcd that cannot be in one cluster, or that nobody should bring into one.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct VersionGap {
@@ -283,6 +292,8 @@ pub struct Observed {
     pub drained: bool,
     /// The starts of etcd that failed, if the last one did, until etcd serves.
     pub failed_starts: Option<FailedStarts>,
+    /// The last start of etcd, if this agent started it as a new learner and has not restarted it.
+    pub first_start: Option<FirstStart>,
     /// The StatefulSet, by a read of the API server.
     pub workload: Reading<Workload>,
     /// The StatefulSet, as the watch last told. Only ever a reason to look, never to act.
@@ -353,6 +364,7 @@ impl Observed {
             launcher: Launcher::Absent,
             drained: false,
             failed_starts: None,
+            first_start: None,
             workload: Reading::default(),
             hint: None,
             replicas: None,

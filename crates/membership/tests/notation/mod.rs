@@ -41,6 +41,7 @@
 //! retires: yes | no                                             whether members elsewhere are to be removed
 //! clients: come | gone                                          whether Services send new ones
 //! failed starts: 3 for 2s some text | none
+//! first start: for 1s | for 1s, stalled | none                   this agent started etcd as a new learner
 //! setback: claim some text | record some text | prune some text | archive some text | none
 //! time: +5s | +5s, nothing read since | +60s, looking all the while
 //! ```
@@ -162,6 +163,7 @@ impl Scene {
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
             "clients" => o.drained = clients(value)?,
             "failed starts" => o.failed_starts = failed_starts(value, self.now)?,
+            "first start" => o.first_start = parse::first_start(value, self.now)?,
             "setback" => o.setback = setback(value)?,
             "versions" => o.version_gap = version_gap(value),
             "too low" => o.limit_gap = parse::limit_gap(value),

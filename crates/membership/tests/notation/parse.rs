@@ -367,6 +367,17 @@ pub(super) fn failed_starts(value: &str, now: Time) -> Result<Option<FailedStart
     }))
 }
 
+/// The first run of etcd as a learner.
+pub(super) fn first_start(value: &str, now: Time) -> Result<Option<FirstStart>, String> {
+    if value == "none" {
+        return Ok(None);
+    }
+    Ok(Some(FirstStart {
+        at: since(value.trim_end_matches(", stalled"), now)?,
+        stalled: value.ends_with(", stalled"),
+    }))
+}
+
 /// True if no Service sends clients to this pod any more.
 pub(super) fn clients(value: &str) -> Result<bool, String> {
     match value {

@@ -247,7 +247,6 @@ fn decode_observed(bytes: &[u8]) -> Observed {
     let leader = MemberId(u64::from(c.up_to(5)) * 16);
     let hook_waits = c.rarely(6);
     let mut o = Observed {
-        me: me(seat),
         listed_at: c.rarely(4).then(|| format!("https://c-{seat}.c-peer:2385")),
         hook_waits,
         container_ends: hook_waits || c.rarely(6),
@@ -291,13 +290,11 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         }),
         setback: c.rarely(3).then(|| (Action::MarkFormed, "forbidden".into())),
         peers: c.reading(|c| c.peers(seat, leader)),
-        elsewhere: BTreeMap::new(),
-        version_gap: None,
-        limit_gap: None,
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
-        token: "t".into(),
+        ..Observed::nothing_yet(me(seat), "t".into())
     };
+    defects(c, &mut o);
     if bytes[0] % 16 == 4 {
         leaving(c, &mut o);
     }
@@ -305,6 +302,14 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         recovering(c, &mut o);
     }
     o
+}
+
+/// Adds what the workarounds for etcd's defects are decided from.
+fn defects(c: &mut Choices<'_>, o: &mut Observed) {
+    o.first_start = c.rarely(2).then(|| FirstStart {
+        at: Time(NOW.0 - 20 * u64::from(c.byte())),
+        stalled: !c.rarely(3),
+    });
 }
 
 /// Makes it a voter of five, or fewer, that is about to leave: so much has to be right for that that chance alone

@@ -41,6 +41,8 @@ proptest! {
                 action,
                 Action::Start(StartPlan::Resume)
                     | Action::NoteWal
+                    // It is decided from the local etcd alone, which has no vote.
+                    | Action::RestartLearner
                     | Action::PruneArchives
                     | Action::ReleaseHook { .. }
                     | Action::Archive(ArchiveReason::LostWal)

@@ -1,6 +1,7 @@
 //! The invariants once more, in terms of what was observed, and without the core's guards.
 
 mod claims;
+mod leadership;
 mod moving;
 mod names;
 mod recovery;
@@ -131,6 +132,7 @@ impl Seen<'_> {
             }
             Action::ReleaseHook { left } => self.release(*left, before),
             Action::End => self.end(),
+            Action::RestartLearner => self.restart_learner(),
         }
     }
 
@@ -202,6 +204,16 @@ impl Seen<'_> {
             .filter(|(id, x)| **id != target && !x.learner && x.seat.is_some_and(|s| s.0 < wanted))
             .any(|(id, _)| self.answers(*id, list.cluster));
         ensure(!answers || wanted_voter, "no live voter of a wanted seat remains")
+    }
+
+    /// Invariants 3 and 7: etcd has never served, and no agent can be promoting it.
+    fn restart_learner(&self) -> Result<(), String> {
+        let o = self.o;
+        let start = o.first_start.ok_or("it is not a new learner")?;
+        ensure(start.stalled && start.at.0 + 3_000 > NOW.0, "not stalled, or too old")?;
+        ensure(o.local.seen.is_none(), "it has responded")?;
+        ensure(o.launcher == Launcher::Running, "it does not run")?;
+        ensure(o.disk.wal.is_some() && !o.container_ends, "it would not resume")
     }
 
     /// Only of a voter that runs, and only where nobody compares lists at the moment.
@@ -450,24 +462,6 @@ impl Seen<'_> {
             (ArchiveReason::Leftovers, None) => ensure(disk.leftovers, "there is nothing left over"),
             _ => Err("the wrong reason".into()),
         }
-    }
-
-    fn move_leader(&self, to: MemberId) -> Result<(), String> {
-        let list = self.list()?;
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
-        let member = list.members.get(&to).ok_or("it is not listed")?;
-        let leader = status
-            .leader
-            .and_then(|leader| self.o.local_list.as_ref()?.members.get(&leader));
-        let from_elsewhere = leader.is_some_and(|leader| self.retires(leader)) && to == status.identity.member;
-        let hands_on = status.leader == Some(status.identity.member) && to != status.identity.member;
-        ensure(
-            (from_elsewhere || hands_on) && !member.learner,
-            "it does not lead, or not another voter",
-        )?;
-        let wanted = self.wanted().ok_or("who is wanted is not known")?;
-        ensure(member.seat.is_some_and(|s| s.0 < wanted), "its seat is not wanted")?;
-        ensure(self.answers(to, list.cluster), "it does not answer")
     }
 
     fn tombstone(&self, before: &[Action]) -> Result<(), String> {

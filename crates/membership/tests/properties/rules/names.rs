@@ -3,7 +3,7 @@
 use muster_membership::*;
 
 /// Every kind of action.
-pub(crate) const NAMES: [&str; 28] = [
+pub(crate) const NAMES: [&str; 29] = [
     "AddLearner",
     "Archive corrupt",
     "Archive leftovers",
@@ -26,6 +26,7 @@ pub(crate) const NAMES: [&str; 28] = [
     "ReleaseHook, not left",
     "Remove",
     "RepublishBirth",
+    "RestartLearner",
     "ReturnClaim",
     "Start existing",
     "Start new",
@@ -60,6 +61,7 @@ pub(crate) fn name(action: &Action) -> &'static str {
         Action::ReleaseHook { left: false } => "ReleaseHook, not left",
         Action::Remove { .. } => "Remove",
         Action::RepublishBirth { .. } => "RepublishBirth",
+        Action::RestartLearner => "RestartLearner",
         Action::ReturnClaim { .. } => "ReturnClaim",
         Action::Start(StartPlan::Existing { .. }) => "Start existing",
         Action::Start(StartPlan::New { .. }) => "Start new",

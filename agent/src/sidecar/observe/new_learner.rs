@@ -1,0 +1,68 @@
+//! Detects a new learner that has applied the leader's snapshot and still does not serve. The core restarts such a learner.
+
+use std::time::Duration;
+
+use muster_api::names::METRICS_PORT;
+use muster_membership::timing::FRESHNESS;
+use tokio::time::sleep;
+
+use super::Observer;
+use crate::pod_metrics::MetricsPage;
+use crate::sidecar::member::LocalMember;
+
+/// How long each Status request to a new learner is waited for. A later response counts in the next iteration.
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
+/// The timeout for its metrics.
+const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
+
+impl Observer {
+    /// Checks whether the local etcd is a new learner that is stalled.
+    pub(super) async fn check_new_learner(&self, member: &mut LocalMember) {
+        let observed = &mut member.observed;
+        let stalled = observed.is_new_learner(self.ctx.now()) && observed.disk.wal.is_some() && self.is_stalled().await;
+        if let Some(start) = &mut observed.first_start {
+            start.stalled = stalled;
+        }
+    }
+
+    async fn is_stalled(&self) -> bool {
+        let url = self.ctx.local_url();
+        let page = MetricsPage::read(&url, METRICS_PORT, METRICS_TIMEOUT).await;
+        page.is_ok_and(|page| has_applied_snapshot(&page))
+            && self
+                .ctx
+                .requests
+                .status(&url, FRESHNESS, sleep(ANSWER_TIMEOUT))
+                .await
+                .is_err()
+    }
+}
+
+fn has_applied_snapshot(page: &MetricsPage) -> bool {
+    let some = |name| page.sum(name, "").is_some_and(|count| count > 0.0);
+    some("etcd_network_snapshot_receive_success")
+        && some("etcd_server_proposals_applied_total")
+        && !some("etcd_server_snapshot_apply_in_progress_total")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_that_gets_the_log_or_is_in_the_middle_of_a_snapshot_is_left_alone() {
+        for (received, applying, applied, done) in [
+            (0, 0, 50, false),
+            (1, 0, 0, false),
+            (1, 1, 50, false),
+            (1, 0, 128, true),
+        ] {
+            let page = format!(
+                "etcd_network_snapshot_receive_success{{From=\"a0\"}} {received}\n\
+                 etcd_server_snapshot_apply_in_progress_total {applying}\n\
+                 etcd_server_proposals_applied_total {applied}\n"
+            );
+            assert_eq!(has_applied_snapshot(&page.as_str().into()), done, "{page}");
+        }
+    }
+}
