@@ -146,6 +146,12 @@ pub enum Action {
         /// A live voter of a wanted seat.
         to: MemberId,
     },
+    /// Ask a leader that keeps refusing a removal to transfer leadership, and clear
+    /// [`Observed::removal_refused_at`](crate::Observed::removal_refused_at).
+    ReplaceLeader {
+        /// A live voter that is not being removed.
+        to: MemberId,
+    },
     /// Note on the volume that its member was removed.
     Tombstone,
     /// Note on the volume that a WAL was seen.
@@ -165,7 +171,7 @@ impl Action {
     /// Whether this works around a defect of etcd. Such an action is best effort, and its outcome is not reported.
     #[must_use]
     pub fn is_workaround(&self) -> bool {
-        matches!(self, Self::RestartLearner)
+        matches!(self, Self::RestartLearner | Self::ReplaceLeader { .. })
     }
 }
 

@@ -71,6 +71,7 @@ mod promote;
 mod publication;
 pub mod quorum;
 mod recovery;
+mod refused_removals;
 mod resume;
 mod running;
 pub mod timing;

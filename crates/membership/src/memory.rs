@@ -118,4 +118,6 @@ pub struct Memory {
     pub learners: BTreeMap<MemberId, LearnerWatch>,
     /// The time since which there has been something for housekeeping to do.
     pub due_since: Option<Time>,
+    /// The time since which the leader has refused removals although every voter follows it.
+    pub refused_since: Option<Time>,
 }

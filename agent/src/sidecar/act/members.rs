@@ -26,10 +26,6 @@ const TIME_TO_END: Duration = Duration::from_millis(1_200);
 /// Time that another member gets to answer.
 const TIME_TO_CONNECT: Duration = Duration::from_millis(1_000);
 
-/// Time after which a leader should count members as connected that answer and follow it. etcd wants five seconds of
-/// connection.
-const TIME_TO_COUNT_AS_CONNECTED: Duration = Duration::from_secs(15);
-
 impl Executor {
     /// Adds this seat as a learner, and notes the member on the volume.
     pub(super) async fn add_learner(&self, member: &mut LocalMember) -> anyhow::Result<()> {
@@ -101,7 +97,6 @@ impl Executor {
 
     pub(super) async fn remove(&mut self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
-        let next_leader = self.next_leader(member, cluster, id);
         member.forget_list();
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         if own == Some(id) {
@@ -115,45 +110,9 @@ impl Executor {
             // may go at once.
             removed = self.ctx.etcd.remove(&url, cluster, id).await;
         }
-        self.mistrust(&removed, cluster, &url, next_leader).await;
+        let refused = removed.as_ref().is_err_and(Failure::is_of_connections);
+        member.observed.removal_refused_at = refused.then(|| self.ctx.now());
         record_outcome(member, removed)
-    }
-
-    /// Has another leader decide where this one refuses removals for long because it counts a member as not connected. All
-    /// of them answer and follow it, so that it errs, as etcd may for as long as it runs (etcd-io/etcd#14523).
-    async fn mistrust(
-        &mut self,
-        removed: &Result<(), Failure>,
-        cluster: ClusterId,
-        leader: &str,
-        next: Option<MemberId>,
-    ) {
-        let (true, Some(next)) = (removed.as_ref().is_err_and(Failure::is_of_connections), next) else {
-            self.mistrusted_since = None;
-            return;
-        };
-        let now = self.ctx.now();
-        if now.since(*self.mistrusted_since.get_or_insert(now)) < TIME_TO_COUNT_AS_CONNECTED {
-            return;
-        }
-        self.mistrusted_since = None;
-        let moved = self.ctx.etcd.move_leader(leader, cluster, next).await;
-        tracing::info!(%next, ?moved, "the leader counts a member as not connected that follows it: another one is to lead");
-        self.ctx.requests.forget_statuses();
-    }
-
-    /// A voter that could lead while `leaving` is removed, if every voter answers and follows one leader: one of a wanted
-    /// seat if there is one.
-    fn next_leader(&self, member: &LocalMember, cluster: ClusterId, leaving: MemberId) -> Option<MemberId> {
-        let (_, list) = member.observed.list.seen.as_ref()?;
-        let live = member.observed.live(cluster, self.ctx.now());
-        if !list.voters().all(|(id, _)| live.following_one_leader.contains(id)) {
-            return None;
-        }
-        let leader = member.observed.leader_of(cluster, self.ctx.now());
-        let others = list.voters().filter(|(id, _)| **id != leaving && Some(**id) != leader);
-        let by_seat = others.filter_map(|(id, voter)| Some((voter.seat?, *id)));
-        by_seat.min().map(|(_, id)| id)
     }
 
     /// Ends the local etcd, and waits until it has answered what it was asked. Its watchers keep it longer: they go on
@@ -194,7 +153,7 @@ impl Executor {
     }
 
     /// The cluster, and the client URL of its leader, which decides changes of membership and answers at once.
-    fn change_endpoint(&self, member: &mut LocalMember) -> anyhow::Result<(ClusterId, String)> {
+    pub(super) fn change_endpoint(&self, member: &mut LocalMember) -> anyhow::Result<(ClusterId, String)> {
         let cluster = match &member.observed.list.seen {
             Some((_, list)) => list.cluster,
             None => anyhow::bail!("the members are not known"),

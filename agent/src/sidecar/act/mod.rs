@@ -44,8 +44,6 @@ pub(crate) struct Executor {
     started_places: Option<StartedPlaces>,
     /// Whether the local etcd was told to exit because its member is about to be removed.
     is_ending_etcd: bool,
-    /// Since when the leader has refused removals because it counts one of its followers as disconnected.
-    mistrusted_since: Option<Time>,
     /// The upload listener, while the founder waits for a snapshot.
     intake: Option<SnapshotIntake>,
     /// Notified when a snapshot has been uploaded.
@@ -61,7 +59,6 @@ impl Executor {
             next_plan: rand::random::<u32>().into(),
             started_places: None,
             is_ending_etcd: false,
-            mistrusted_since: None,
             intake: None,
             snapshot_come,
         }
@@ -154,6 +151,10 @@ impl Executor {
             Action::End => self.end_etcd(member).await,
             Action::Remove { member: id } => self.remove(member, *id).await,
             Action::MoveLeader { to } => self.move_leader(member, *to).await,
+            Action::ReplaceLeader { to } => {
+                self.replace_leader(member, *to).await;
+                Ok(())
+            }
             Action::Tombstone => note_tombstone(member),
             Action::NoteWal => member.update_volume(|id| id.wal_seen = true),
             Action::Archive(reason) => archive(member, *reason, why),

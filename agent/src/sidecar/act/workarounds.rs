@@ -2,6 +2,7 @@
 //!
 //! They are best effort: each writes its own log line, and neither appears in the metrics or in the seat's message.
 
+use muster_membership::MemberId;
 use muster_membership::timing::FRESHNESS;
 
 use super::Executor;
@@ -23,5 +24,18 @@ impl Executor {
             // A last response must not get the learner promoted.
             self.ends_within(FRESHNESS).await;
         }
+    }
+
+    /// Asks the leader, which keeps refusing a removal, to transfer leadership to `next`.
+    pub(super) async fn replace_leader(&self, member: &mut LocalMember, next: MemberId) {
+        let Ok((cluster, leader)) = self.change_endpoint(member) else {
+            return;
+        };
+        member.observed.removal_refused_at = None;
+        member.forget_list();
+        let moved = self.ctx.etcd.move_leader(&leader, cluster, next).await;
+        tracing::info!(%next, ?moved, "the leader counts a member as not connected that follows it: another one is to lead");
+        // Responses that are still in flight name the previous leader.
+        self.ctx.requests.forget_statuses();
     }
 }

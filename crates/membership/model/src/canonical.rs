@@ -32,6 +32,9 @@ impl State {
             let seat = &mut self.seats[i];
             seat.stalled &= seat.running;
             seat.first_start &= seat.stalled;
+            if !seat.running {
+                seat.miscounts = 0;
+            }
             let memory = seat.memory;
             if pools.memories.mentions(memory) & !members != 0 {
                 self.seats[i].memory = pools.memories.keep(memory, members);

@@ -44,7 +44,7 @@ fn acts_on_nothing(view: &View, decision: &Decision) -> Option<String> {
     for action in &decision.actions {
         let known = match action {
             Action::AddLearner | Action::Promote { .. } | Action::Remove { .. } => knows_wanted && view.list.is_some(),
-            Action::Tombstone | Action::End => knows_wanted && view.list.is_some(),
+            Action::Tombstone | Action::End | Action::ReplaceLeader { .. } => knows_wanted && view.list.is_some(),
             Action::ClaimBirth { .. } => knows_wanted,
             Action::Archive(ArchiveReason::Removed) => knows_wanted,
             Action::Archive(ArchiveReason::Corrupt) => view.list.is_some(),

@@ -111,7 +111,8 @@ pub fn receivers(s: &State, pools: &Pools, from: usize, change: Change, anybody:
 /// The answer of `receiver` to `change`, by its own view of the members.
 pub fn answer(s: &State, pools: &Pools, rule: HealthRule, receiver: Id, change: Change) -> Answer {
     let view = pools.configs.get(s.seats[receiver.seat()].view);
-    let connected = |id: Id| s.runs(id) && s.linked(receiver.seat(), id.seat());
+    let miscounted = |id: Id| s.seats[receiver.seat()].miscounts & 1 << id.seat() != 0;
+    let connected = |id: Id| s.runs(id) && s.linked(receiver.seat(), id.seat()) && !miscounted(id);
     let count = voters(view).count();
     let active = voters(view).filter(|id| connected(*id)).count();
     let accepted = match change {

@@ -93,6 +93,7 @@ fn sentence(model: &mut Model, s: &State, m: Move) -> String {
         Move::VolumeLost(i) => format!("! pod {i} and its volume are gone"),
         Move::WalLost(i) => format!("! seat {i}'s data directory is gone, its identity file is not"),
         Move::Corrupted(i) => format!("! seat {i}'s etcd ends and cannot open its data"),
+        Move::Miscounts(i, j) => format!("! seat {i}'s etcd counts seat {j} as disconnected"),
         Move::Cut(a, b) => format!("! seats {a} and {b} do not reach each other"),
         Move::Isolate(i) => format!("! seat {i} reaches no other seat"),
         Move::Heal => "everybody reaches everybody again".into(),

@@ -146,7 +146,7 @@ impl Names for Plan {
     fn mentions(&self) -> u64 {
         let ids = self.actions.iter().map(|action| match action {
             Action::Promote { member } | Action::Remove { member } => bit(member.0),
-            Action::MoveLeader { to } => bit(to.0),
+            Action::MoveLeader { to } | Action::ReplaceLeader { to } => bit(to.0),
             _ => 0,
         });
         ids.fold(self.grounds.ran, |set, id| set | id)
@@ -158,7 +158,7 @@ impl Names for Plan {
         for action in &mut plan.actions {
             match action {
                 Action::Promote { member } | Action::Remove { member } => new(member),
-                Action::MoveLeader { to } => new(to),
+                Action::MoveLeader { to } | Action::ReplaceLeader { to } => new(to),
                 _ => {}
             }
         }

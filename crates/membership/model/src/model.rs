@@ -176,6 +176,10 @@ impl Model {
                 moves.push(Move::Evict(i));
             }
         }
+        if self.settings.etcd_defects && s.leader.is_some_and(|leader| leader.seat() == i) {
+            let others = (0..self.settings.seats).filter(|j| *j != i && s.seats[*j].running);
+            moves.extend(others.map(|j| Move::Miscounts(i, j)));
+        }
         if seat.running {
             moves.push(Move::EtcdCrash(i));
             if seat.pod == Pod::Up {
@@ -360,6 +364,7 @@ impl Model {
                 .filter(|j| *j != i)
                 .for_each(|j| s.cut |= link(i, j)),
             Move::Responds(i) => s.seats[i].stalled = false,
+            Move::Miscounts(i, j) => s.seats[i].miscounts |= 1 << j,
             Move::Heal => s.cut = 0,
             Move::ApiDown => s.api_cut = State::API_DOWN,
             Move::ApiCut(i) => s.api_cut |= 1 << i,

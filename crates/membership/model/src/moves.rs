@@ -50,6 +50,8 @@ pub enum Move {
     WalLost(usize),
     /// A fault: etcd ends, and cannot open its data again.
     Corrupted(usize),
+    /// A fault: the leader, in the first seat, counts the second seat as disconnected for as long as it runs.
+    Miscounts(usize, usize),
     /// A fault: two seats do not reach each other.
     Cut(usize, usize),
     /// A fault: a seat reaches no other.
@@ -125,6 +127,7 @@ pub fn is_fault(m: Move) -> bool {
             | Move::VolumeLost(_)
             | Move::WalLost(_)
             | Move::Corrupted(_)
+            | Move::Miscounts(..)
             | Move::Cut(..)
             | Move::Isolate(_)
             | Move::ApiDown

@@ -12,6 +12,7 @@ pub fn action(action: &Action) -> String {
         Action::Remove { member } => format!("removes {}", id(member.0)),
         Action::MoveLeader { to } => format!("hands leadership to {}", id(to.0)),
         Action::RestartLearner => "restarts its learner".into(),
+        Action::ReplaceLeader { to } => format!("has {} replace the leader", id(to.0)),
         Action::End => "ends its etcd".into(),
         Action::AddLearner => "adds itself as a learner".into(),
         Action::ClaimBirth { .. } => "claims the birth record".into(),

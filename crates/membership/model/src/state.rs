@@ -133,6 +133,10 @@ pub struct Seat {
     pub stalled: bool,
     /// True if, in addition, the agent knows that it has just started that etcd.
     pub first_start: bool,
+    /// The seats that its etcd wrongly counts as disconnected.
+    pub miscounts: u8,
+    /// True if the leader refused the agent's last removal.
+    pub removal_refused: bool,
     /// The membership that this volume's etcd has applied.
     pub view: u32,
     /// The agent's memory.
@@ -177,6 +181,7 @@ impl Seat {
         Self {
             pod: Pod::Gone,
             running: false,
+            removal_refused: false,
             memory: 0,
             plan: 0,
             step: 0,
@@ -190,6 +195,7 @@ impl Seat {
     pub fn with_new_agent(self) -> Self {
         Self {
             first_start: false,
+            removal_refused: false,
             memory: 0,
             plan: 0,
             step: 0,

@@ -29,6 +29,14 @@ pub fn step(
         Action::Remove { member } => Some(Change::Remove(Id::from_number(member.0)?)),
         _ => None,
     };
+    match (change, action) {
+        (Some(change @ Change::Remove(_)), _) if settings.etcd_defects => {
+            let refuses = |leader: &Id| etcd::answer(s, pools, settings.health, *leader, change) == Answer::Refused;
+            s.seats[i].removal_refused = etcd::receivers(s, pools, i, change, false).iter().any(refuses);
+        }
+        (_, Action::ReplaceLeader { .. }) => s.seats[i].removal_refused = false,
+        _ => {}
+    }
     let result = match change {
         Some(change) => request(s, pools, settings, i, &plan, change, outcome)?,
         None if matches!(action, Action::ReturnClaim { .. }) => return_claim(s, settings, i, &plan, outcome)?,
@@ -195,7 +203,7 @@ fn alone(
             s.record_rev += 1;
             formed(s, false)
         }
-        Action::MoveLeader { to } => {
+        Action::MoveLeader { to } | Action::ReplaceLeader { to } => {
             s.leader = Id::from_number(to.0);
             s.pending = None;
             Ok(())
@@ -241,7 +249,7 @@ fn succeeds(s: &State, pools: &Pools, i: usize, plan: &Plan, action: &Action) ->
     let unchanged = s.api_answers(i) && plan.record == (s.record, s.record_rev);
     Some(match action {
         Action::ClaimBirth { .. } | Action::MarkFormed | Action::RepublishBirth { .. } => unchanged,
-        Action::MoveLeader { to } => may_hand_over(s, pools, i, Id::from_number(to.0)?),
+        Action::MoveLeader { to } | Action::ReplaceLeader { to } => may_hand_over(s, pools, i, Id::from_number(to.0)?),
         _ => true,
     })
 }

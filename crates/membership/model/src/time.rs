@@ -55,6 +55,7 @@ pub fn long_after(memory: &Memory) -> Memory {
             since: LONG_AGO,
             ..line
         }),
+        refused_since: age(&memory.refused_since),
         held_since: age(&memory.held_since),
         ..memory.clone()
     }

@@ -4,7 +4,7 @@ use std::mem::discriminant;
 use std::time::Instant;
 
 use clap::ValueEnum;
-use muster_membership::Action;
+use muster_membership::{Action, MemberId};
 use muster_membership_model::bugs::Bug;
 use muster_membership_model::etcd::HealthRule;
 use muster_membership_model::model::Model;
@@ -132,6 +132,25 @@ fn a_stalled_learner_is_restarted_with_a_fault_and_a_scaling() {
     let starts = starts(&mut model, From::All, 1, 1);
     check_starts(&mut model, &starts, 1);
     assert!(model.workarounds.contains(&discriminant(&Action::RestartLearner)));
+}
+
+/// The leader counts seat 1 as disconnected, so it refuses to remove seat 2 while that runs.
+#[test]
+fn a_leader_that_miscounts_is_replaced_during_a_scaling() {
+    let mut model = Model::new(Settings {
+        seats: 3,
+        etcd_defects: true,
+        ..SETTINGS
+    });
+    let start = State {
+        faults: 1,
+        scalings: 1,
+        ..model.at_rest(3)
+    };
+    let start = model.apply(&start, Move::Miscounts(0, 1)).unwrap().state;
+    check_starts(&mut model, &[start], 1);
+    let replace = Action::ReplaceLeader { to: MemberId(0) };
+    assert!(model.workarounds.contains(&discriminant(&replace)));
 }
 
 #[test]

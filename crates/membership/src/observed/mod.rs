@@ -338,6 +338,8 @@ pub struct Observed {
     pub list: Reading<MemberList>,
     /// etcd's answer to the last membership request of this agent, if it refused.
     pub refusal: Option<String>,
+    /// When the leader refused this agent's last removal, if the cause was a member that it counts as disconnected.
+    pub removal_refused_at: Option<Time>,
     /// The last step of this agent that was not done, and why, in the words of who refused it; none once a step was done.
     pub setback: Option<(Action, String)>,
     /// A token for founding, unique to this attempt (the core has no randomness).
@@ -386,6 +388,7 @@ impl Observed {
             voters_since: None,
             list: Reading::default(),
             refusal: None,
+            removal_refused_at: None,
             setback: None,
             token,
         }

@@ -35,6 +35,7 @@
 //! leaderless: for 6s                                            the local etcd knows no leader, since then
 //! outage: o1 | none                                             the name of that time
 //! refusal: some text | none
+//! removal refused: now | no                                     the leader counts a member as disconnected
 //! voters: for 20s                                               none is new since then
 //! elsewhere old-1: d1@c1 leads                                   the Status of an etcd that runs elsewhere, at that URL
 //! versions: 3.5.21 there, 3.7.3 here | the same                  what etcds elsewhere run, and this seat would
@@ -161,6 +162,7 @@ impl Scene {
             "list" => o.list = reading(value, list)?,
             "own list" => o.local_list = Some(list(value)?),
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
+            "removal refused" => o.removal_refused_at = (value == "now").then_some(self.now),
             "clients" => o.drained = clients(value)?,
             "failed starts" => o.failed_starts = failed_starts(value, self.now)?,
             "first start" => o.first_start = parse::first_start(value, self.now)?,

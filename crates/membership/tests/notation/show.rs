@@ -79,6 +79,7 @@ fn action(action: &Action) -> String {
         Action::End => "end etcd, once it has answered its clients".into(),
         Action::Remove { member } => format!("remove {}", short(member.0)),
         Action::MoveLeader { to } => format!("hand leadership to {}", short(to.0)),
+        Action::ReplaceLeader { to } => format!("ask the leader to transfer leadership to {}", short(to.0)),
         Action::Tombstone => "note on the volume: removed".into(),
         Action::NoteWal => "note on the volume: has a WAL".into(),
         Action::Archive(reason) => format!("set the data aside ({reason})"),

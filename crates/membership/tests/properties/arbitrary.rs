@@ -310,6 +310,7 @@ fn defects(c: &mut Choices<'_>, o: &mut Observed) {
         at: Time(NOW.0 - 20 * u64::from(c.byte())),
         stalled: !c.rarely(3),
     });
+    o.removal_refused_at = c.rarely(2).then(|| Time(NOW.0 - 50 * u64::from(c.byte())));
 }
 
 /// Makes it a voter of five, or fewer, that is about to leave: so much has to be right for that that chance alone

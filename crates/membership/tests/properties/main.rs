@@ -132,6 +132,7 @@ proptest! {
                 matches!(
                     action,
                     Action::AddLearner | Action::Remove { .. } | Action::Promote { .. } | Action::MoveLeader { .. } | Action::End
+                        | Action::ReplaceLeader { .. }
                 )
             });
             decided.collect::<Vec<_>>()

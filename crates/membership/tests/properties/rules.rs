@@ -124,6 +124,7 @@ impl Seen<'_> {
             Action::Start(plan) => self.start(plan),
             Action::Archive(reason) => self.archive(*reason),
             Action::MoveLeader { to } => self.move_leader(*to),
+            Action::ReplaceLeader { to } => self.replace_leader(*to),
             Action::Tombstone => self.tombstone(before),
             Action::NoteWal => ensure(self.o.disk.wal.is_some(), "there is no WAL"),
             Action::PruneArchives => {

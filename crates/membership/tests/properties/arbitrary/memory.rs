@@ -85,6 +85,7 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
                 since: c.since(),
             }),
             held_since: c.rarely(2).then(|| c.since()),
+            refused_since: (!c.rarely(3)).then(|| c.since()),
         }
     })
 }

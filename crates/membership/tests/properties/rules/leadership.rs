@@ -3,6 +3,7 @@
 use muster_membership::*;
 
 use super::{Seen, ensure, lately};
+use crate::arbitrary::NOW;
 
 impl Seen<'_> {
     pub(super) fn move_leader(&self, to: MemberId) -> Result<(), String> {
@@ -21,5 +22,20 @@ impl Seen<'_> {
         let wanted = self.wanted().ok_or("who is wanted is not known")?;
         ensure(member.seat.is_some_and(|s| s.0 < wanted), "its seat is not wanted")?;
         ensure(self.answers(to, list.cluster), "it does not answer")
+    }
+
+    /// Only after 15 s of refusals, while every voter follows one leader, and to another voter.
+    pub(super) fn replace_leader(&self, to: MemberId) -> Result<(), String> {
+        let list = self.list()?;
+        let last = self.o.removal_refused_at.ok_or("no removal was refused")?;
+        ensure(last.0 + 10_000 >= NOW.0, "the last refusal is old")?;
+        let long = self.m.refused_since.is_some_and(|since| since.0 + 15_000 <= NOW.0);
+        ensure(long, "removals were not refused for long")?;
+        ensure(
+            self.together(list, None) == list.voters().count(),
+            "the leader may be right",
+        )?;
+        ensure(list.voters().any(|(id, _)| *id == to), "it is no voter")?;
+        ensure(self.o.leader_of(list.cluster, NOW) != Some(to), "it leads already")
     }
 }

@@ -3,7 +3,7 @@
 use muster_membership::*;
 
 /// Every kind of action.
-pub(crate) const NAMES: [&str; 29] = [
+pub(crate) const NAMES: [&str; 30] = [
     "AddLearner",
     "Archive corrupt",
     "Archive leftovers",
@@ -25,6 +25,7 @@ pub(crate) const NAMES: [&str; 29] = [
     "ReleaseHook, left",
     "ReleaseHook, not left",
     "Remove",
+    "ReplaceLeader",
     "RepublishBirth",
     "RestartLearner",
     "ReturnClaim",
@@ -60,6 +61,7 @@ pub(crate) fn name(action: &Action) -> &'static str {
         Action::ReleaseHook { left: true } => "ReleaseHook, left",
         Action::ReleaseHook { left: false } => "ReleaseHook, not left",
         Action::Remove { .. } => "Remove",
+        Action::ReplaceLeader { .. } => "ReplaceLeader",
         Action::RepublishBirth { .. } => "RepublishBirth",
         Action::RestartLearner => "RestartLearner",
         Action::ReturnClaim { .. } => "ReturnClaim",
