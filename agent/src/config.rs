@@ -26,7 +26,7 @@ pub(crate) struct Config {
     /// First IP address of this pod.
     #[arg(long, env = "POD_IP")]
     pub(crate) pod_ip: IpAddr,
-    /// All IP addresses of this pod, separated by commas; a pod template of an earlier release does not give them.
+    /// All IP addresses of this pod, separated by commas; a pod template of format version 1 does not give them.
     #[arg(long, env = "POD_IPS", default_value = "")]
     pub(crate) pod_ips: String,
     /// The etcd image of this pod.

@@ -4,7 +4,7 @@
 //!   agent container: muster-agent                etcd container: muster-launcher
 //!   serve ── keeps running ── serve-worker       launch (PID 1) ── etcd
 //!                              │      ▲ socket ▲       leave (preStop)
-//!              look ▶ decide ▶ act    └────────┴──────────┘
+//!           observe ▶ decide ▶ act    └────────┴──────────┘
 //! ```
 //!
 //! Two executables with the roles of the pod:

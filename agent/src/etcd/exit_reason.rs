@@ -1,4 +1,4 @@
-//! The cause for which etcd ended, as it wrote it: a clause for a sentence.
+//! Extracts from etcd's stderr why it exited, as a clause for a status message.
 
 use serde::Deserialize;
 
@@ -14,15 +14,15 @@ struct LogLine {
     error: String,
 }
 
-/// Levels at which etcd writes why it ends, the surest first. A wrong value of an option is a warning to it
+/// The levels at which etcd logs why it exits, the most reliable first. It logs an invalid option value as a warning
 /// (etcd `etcdmain/etcd.go`, 3.5 and 3.6).
 const LEVELS: [&str; 4] = ["fatal", "panic", "error", "warn"];
 
-/// The place of a wrong option, for people.
+/// Tells the user where to fix an invalid option.
 const OPTIONS: &str = "(see spec.etcdOptions)";
 
-/// The cause, by the first line on stderr and the last ones; `None` if they say nothing of it.
-pub(crate) fn last_words(first: Option<&str>, last: &[String]) -> Option<String> {
+/// Returns the cause, given the first line and the last lines on stderr. `None` if they do not show it.
+pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String> {
     // A flag that it cannot read: what is wrong, before its whole usage.
     if let Some(first) = first.filter(|line| is_of_flags(line)) {
         return Some(clause(&format!("{first} {OPTIONS}")));
@@ -77,7 +77,7 @@ mod tests {
 
     fn words(lines: &[&str]) -> Option<String> {
         let lines: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();
-        last_words(
+        exit_reason(
             lines.first().map(String::as_str),
             &lines[lines.len().saturating_sub(3)..],
         )

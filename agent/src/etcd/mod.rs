@@ -28,11 +28,11 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::certificates::Certificates;
 use crate::request_counts::RequestCounts;
-pub(crate) use exit_reason::{is_disk_full, last_words};
-pub(crate) use quota::{DatabaseOwner, DatabaseRoom};
+pub(crate) use exit_reason::{exit_reason, is_disk_full};
+pub(crate) use quota::{DatabaseUsage, ListedMember};
 pub(crate) use requests::PendingRequests;
 pub(crate) use stored::{has_no_leader, stored_list};
-pub(crate) use version::EtcdRelease;
+pub(crate) use version::EtcdVersion;
 
 /// Time that an endpoint gets for its own member list.
 pub(crate) const LIST_TIMEOUT: Duration = Duration::from_millis(500);
@@ -100,8 +100,8 @@ impl std::fmt::Debug for Etcd {
 #[derive(Debug, Clone)]
 pub(crate) struct StatusAnswer {
     pub(crate) status: EtcdStatus,
-    pub(crate) release: EtcdRelease,
-    pub(crate) room: DatabaseRoom,
+    pub(crate) release: EtcdVersion,
+    pub(crate) usage: DatabaseUsage,
 }
 
 impl Etcd {
@@ -225,14 +225,14 @@ impl Etcd {
         };
         Ok(StatusAnswer {
             status,
-            release: EtcdRelease {
+            release: EtcdVersion {
                 version: answer.version().to_owned(),
                 storage: MinorVersion::of(answer.storage_version()),
-                goes_back_to: (answer.downgrade_info())
+                downgrade_target: (answer.downgrade_info())
                     .filter(|info| info.enabled())
                     .and_then(|info| MinorVersion::of(info.target_version())),
             },
-            room: DatabaseRoom::of(&answer),
+            usage: DatabaseUsage::of(&answer),
         })
     }
 

@@ -1,7 +1,7 @@
-//! The room in a member's database.
+//! A member's database size and space quota.
 //!
-//! Beyond its quota a member raises the alarm `NOSPACE`, and all of them refuse writes from then on, until somebody ends it. The
-//! quota counts the file, and that never shrinks by itself: a defragmentation gives back what etcd has forgotten.
+//! A member that exceeds its quota raises the `NOSPACE` alarm, and all members refuse writes until it is disarmed. The
+//! quota applies to the file, which never shrinks by itself: defragmentation reclaims the space of compacted revisions.
 
 use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, StatusResponse};
 use muster_api::limits::QUOTA;
@@ -9,23 +9,23 @@ use muster_membership::MemberId;
 
 use super::{ALARMS_TIMEOUT, Etcd, Failure, LIST_TIMEOUT};
 
-/// The room in the database of a member, as that says.
+/// The database size and the alarms that a member reports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct DatabaseRoom {
-    /// Bytes of the file.
+pub(crate) struct DatabaseUsage {
+    /// The file's size in bytes.
     pub(crate) size: u64,
-    /// Bytes of it that hold data; a defragmentation gives the others back.
+    /// The bytes in use. Defragmentation reclaims the rest.
     pub(crate) used: u64,
-    /// The largest file, in bytes; none as long as nobody says it, as etcd 3.5.
+    /// The quota in bytes; `None` if it is not reported, as with etcd 3.5.
     pub(crate) quota: Option<u64>,
-    /// True if a member has raised the alarm `NOSPACE`.
+    /// Whether a member has raised the `NOSPACE` alarm.
     pub(crate) full: bool,
-    /// True if a member has raised the alarm `CORRUPT`.
+    /// Whether a member has raised the `CORRUPT` alarm.
     pub(crate) corrupt: bool,
 }
 
-impl DatabaseRoom {
-    /// Reads it from a Status, whose errors are alarms in words: `memberID:1 alarm:NOSPACE `.
+impl DatabaseUsage {
+    /// Reads it from a Status, whose errors list the alarms as text: `memberID:1 alarm:NOSPACE `.
     pub(super) fn of(status: &StatusResponse) -> Self {
         let bytes = |number: i64| u64::try_from(number).unwrap_or(0);
         let raised = |alarm: &str| status.errors().iter().any(|error| error.contains(alarm));
@@ -38,7 +38,7 @@ impl DatabaseRoom {
         }
     }
 
-    /// The same with the quota of these options of etcd, if it did not say its own.
+    /// Takes the quota from etcd's `options` if the member did not report one.
     pub(crate) fn with_options(self, options: &[String]) -> Self {
         Self {
             quota: Some(self.quota.unwrap_or_else(|| QUOTA.of(options))),
@@ -50,20 +50,20 @@ impl DatabaseRoom {
         self.size > self.quota.unwrap_or_else(|| QUOTA.of(&[])) / 100 * percent
     }
 
-    /// True if writes would be taken for a while. Right below the quota the alarm would be back at once.
-    pub(crate) fn is_enough(&self) -> bool {
+    /// Whether writes would be accepted for a while. Just below the quota, the alarm would return at once.
+    pub(crate) fn has_headroom(&self) -> bool {
         !self.exceeds(90)
     }
 
-    /// True if less than a fifth of the quota is left. It stays so until a quarter is.
-    pub(crate) fn is_scarce(&self, before: bool) -> bool {
+    /// Whether less than 20% of the quota is left. If that was true `before`, it stays true until 25% is left.
+    pub(crate) fn is_nearly_full(&self, before: bool) -> bool {
         self.exceeds(if before { 75 } else { 80 })
     }
 }
 
 /// A member, as etcd lists it.
 #[derive(Debug, Clone)]
-pub(crate) struct DatabaseOwner {
+pub(crate) struct ListedMember {
     pub(crate) id: MemberId,
     /// The pod's name; empty if it has never started.
     pub(crate) name: String,
@@ -72,20 +72,20 @@ pub(crate) struct DatabaseOwner {
     pub(crate) learner: bool,
 }
 
-/// A quota as etcd has it: a negative one is none.
+/// Converts etcd's quota, in which a negative value means unlimited.
 fn unlimited(quota: i64) -> u64 {
     u64::try_from(quota).unwrap_or(u64::MAX)
 }
 
 impl Etcd {
-    /// The members with their client URLs.
+    /// Lists the members with their client URLs.
     ///
     /// # Errors
     /// See [`Failure`].
-    pub(crate) async fn listed_members(&self, url: &str) -> Result<Vec<DatabaseOwner>, Failure> {
+    pub(crate) async fn listed_members(&self, url: &str) -> Result<Vec<ListedMember>, Failure> {
         let list = |mut client: Client| async move { client.member_list().await };
         let answer = self.ask(url, LIST_TIMEOUT, list).await?;
-        let listed = |member: &etcd_client::Member| DatabaseOwner {
+        let listed = |member: &etcd_client::Member| ListedMember {
             id: MemberId(member.id()),
             name: member.name().to_owned(),
             url: member.client_urls().first().cloned().unwrap_or_default(),
@@ -94,11 +94,11 @@ impl Etcd {
         Ok(answer.members().iter().map(listed).collect())
     }
 
-    /// Ends the alarm `NOSPACE` of every member.
+    /// Disarms the `NOSPACE` alarm of every member.
     ///
     /// # Errors
     /// See [`Failure`].
-    pub(crate) async fn end_alarm(&self, url: &str) -> Result<(), Failure> {
+    pub(crate) async fn disarm_nospace(&self, url: &str) -> Result<(), Failure> {
         let end = |mut client: Client| async move {
             let raised = client.alarm(AlarmAction::Get, AlarmType::Nospace, None).await?;
             for alarm in raised
@@ -125,13 +125,13 @@ mod tests {
     #[test]
     fn the_quota_is_what_etcd_says_or_its_options_or_the_usual_one() {
         let quota = |quota, option: &str| {
-            let room = DatabaseRoom {
+            let usage = DatabaseUsage {
                 quota,
-                ..DatabaseRoom::default()
+                ..DatabaseUsage::default()
             };
             let options = Some(option.to_owned()).filter(|option| !option.is_empty());
             let options: Vec<_> = options.into_iter().collect();
-            room.with_options(&options).quota.unwrap()
+            usage.with_options(&options).quota.unwrap()
         };
         assert_eq!(quota(Some(7), "--quota-backend-bytes=100"), 7);
         assert_eq!(quota(None, "--quota-backend-bytes=100"), 100);
@@ -146,13 +146,13 @@ mod tests {
 
     #[test]
     fn room_is_scarce_until_there_is_clearly_more() {
-        let room = |size| DatabaseRoom {
+        let usage = |size| DatabaseUsage {
             size,
             quota: Some(1_000),
-            ..DatabaseRoom::default()
+            ..DatabaseUsage::default()
         };
-        let scarce = |size, before| room(size).is_scarce(before);
+        let scarce = |size, before| usage(size).is_nearly_full(before);
         assert!(!scarce(780, false) && scarce(780, true) && scarce(810, false) && !scarce(750, true));
-        assert!(room(900).is_enough() && !room(901).is_enough());
+        assert!(usage(900).has_headroom() && !usage(901).has_headroom());
     }
 }

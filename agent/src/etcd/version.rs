@@ -1,36 +1,36 @@
-//! The release of an etcd, as far as it makes a difference.
+//! The versions that an etcd member reports.
 
 use muster_api::version::MinorVersion;
 
-/// The release of an etcd, in its own words.
+/// A member's binary version, storage version and downgrade target.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct EtcdRelease {
-    /// Its version; empty before it has answered.
+pub(crate) struct EtcdVersion {
+    /// The binary's version; empty until etcd has responded.
     pub(crate) version: String,
-    /// The oldest minor version that can read its database: that of the cluster, or behind it for a few seconds. etcd 3.5 does
-    /// not say it.
+    /// The oldest minor version that can read the database: the cluster version, or for a few seconds an older one.
+    /// etcd 3.5 does not report it.
     pub(crate) storage: Option<MinorVersion>,
-    /// The minor version that the cluster is on its way back to, if it is.
-    pub(crate) goes_back_to: Option<MinorVersion>,
+    /// The target of the downgrade in progress, if any.
+    pub(crate) downgrade_target: Option<MinorVersion>,
 }
 
-impl EtcdRelease {
-    /// The minor version; none before etcd has answered.
+impl EtcdVersion {
+    /// The binary's minor version; `None` until etcd has responded.
     pub(crate) fn minor(&self) -> Option<MinorVersion> {
         MinorVersion::of(&self.version)
     }
 
-    /// True from 3.6.0 on.
+    /// Whether this is 3.6.0 or later.
     pub(crate) fn is_since_3_6(&self) -> bool {
         self.minor() >= Some(MinorVersion(3, 6))
     }
 
-    /// True from 3.7.0 on.
+    /// Whether this is 3.7.0 or later.
     pub(crate) fn is_since_3_7(&self) -> bool {
         self.minor() >= Some(MinorVersion(3, 7))
     }
 
-    /// True if the cluster's version keeps members of etcd 3.5 out.
+    /// Whether the cluster version keeps etcd 3.5 members from joining.
     pub(crate) fn beyond_3_5(&self) -> bool {
         self.storage > Some(MinorVersion(3, 5))
     }

@@ -70,8 +70,8 @@ impl LeaderView {
     }
 
     /// The fields of the status that one manager owns, whichever agent writes them: a list that two managers own
-    /// would hold the members of both. A definition of an earlier release does not know the answer's field, and an
-    /// operator of an earlier release does not ask.
+    /// would hold the members of both. The CRD of format version 1 does not know the answer's field, and the
+    /// operator of that version does not ask.
     fn fields(&self) -> serde_json::Value {
         let mut fields = serde_json::json!({
             "clusterID": self.cluster_id, "leader": self.leader, "members": self.members,

@@ -77,7 +77,7 @@ impl Agent {
         self.observer
             .confirm_members(&mut self.member, self.reporter.leads())
             .await;
-        let (member, slots) = (&self.member, self.executor.learner_places(&self.member));
+        let (member, slots) = (&self.member, self.executor.learner_slots(&self.member));
         self.reporter
             .publish(member, decision, &self.maintenance, slots, &mut self.metrics, now);
     }
@@ -85,7 +85,7 @@ impl Agent {
     /// Carries out the decision that was made at `now`.
     pub(super) async fn act(&mut self, decision: &Decision, now: Time) {
         let (executor, member) = (&mut self.executor, &mut self.member);
-        executor.tell_readiness(member, decision, now);
+        executor.update_readiness(member, decision, now);
         executor.await_snapshot(member, decision).await;
         executor
             .carry_out(member, decision, &mut self.reporter, &mut self.metrics, now)

@@ -13,7 +13,7 @@ use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WorkloadReader};
 use crate::socket::server::LauncherHandle;
 use crate::volume::LastGood;
 
-/// The time on the agent's clock when the agent starts.
+/// The clock's value when the agent starts. It is not zero, because other agents report events from before that.
 const PAST: Duration = Duration::from_secs(3600);
 
 /// The configuration, clients and clock of one agent.
@@ -61,17 +61,17 @@ impl Context {
         })
     }
 
-    /// The present time on the agent's clock.
+    /// The current time on the agent's clock.
     pub(crate) fn now(&self) -> Time {
         self.time(Instant::now())
     }
 
-    /// A moment on the agent's clock, which begins with a past: others tell of what was before this agent.
+    /// Converts an instant to the agent's clock.
     pub(crate) fn time(&self, at: Instant) -> Time {
         Time(u64::try_from((PAST + (at - self.epoch)).as_millis()).unwrap_or(u64::MAX))
     }
 
-    /// Time since the agent started.
+    /// The time since the agent started.
     pub(crate) fn age(&self) -> Duration {
         self.epoch.elapsed()
     }
@@ -81,7 +81,7 @@ impl Context {
         at.since(self.now())
     }
 
-    /// This seat's URL for other members.
+    /// This member's peer URL on the given listener.
     pub(crate) fn peer_url(&self, listener: PeerListener) -> String {
         let seat = self.seat.0;
         self.names
@@ -97,12 +97,12 @@ impl Context {
         )
     }
 
-    /// The client URL of a pod.
+    /// The client URL of another pod.
     pub(crate) fn client_url(&self, address: &PeerAddress) -> String {
         format!("{}://{}:{CLIENT_PORT}", self.config.certificates.scheme(), address.host)
     }
 
-    /// A port of this pod, as its own processes reach it.
+    /// The loopback address of a port of this pod.
     pub(crate) fn local_host(&self, port: u16) -> String {
         let host = if self.config.pod_ip.is_ipv6() {
             "[::1]"
@@ -112,7 +112,7 @@ impl Context {
         format!("{host}:{port}")
     }
 
-    /// The image and the further options that etcd is started with.
+    /// The image and the extra options that etcd is started with.
     pub(crate) fn settings(&self) -> LastGood {
         LastGood {
             image: self.config.etcd_image.clone(),
@@ -120,8 +120,8 @@ impl Context {
         }
     }
 
-    /// True if etcd ended last because its disk was full.
-    pub(crate) fn ended_for_lack_of_room(&self) -> bool {
+    /// Whether etcd last exited because its disk was full.
+    pub(crate) fn exited_with_full_disk(&self) -> bool {
         self.launcher
             .state()
             .last_exit

@@ -5,7 +5,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-/// Path of the copy. Pod templates name it, and those of earlier releases do, too, from when this program was the launcher.
+/// Path of the copy. Pod templates name it, also those of format version 1, in which this program was the launcher.
 pub(crate) const TARGET: &str = "/run/muster/muster-agent";
 /// The launcher's file, in the folder of this program.
 const LAUNCHER: &str = "muster-launcher";

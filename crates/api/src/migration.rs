@@ -1,4 +1,4 @@
-//! An etcd cluster that runs elsewhere and that a new EtcdCluster joins, as its spec has it.
+//! The spec of a migration, in which a new EtcdCluster joins an external etcd cluster.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 

@@ -1,8 +1,8 @@
-//! The pace of looks and attempts, and the words of the last attempt that failed.
+//! Backoff for polls and retries, and the error message of the last failed attempt.
 //!
-//! The first looks of a wait follow each other quickly. The longer it lasts, the longer is the pause: a twentieth of the
-//! time waited, so that nothing takes noticeably longer, and what lasts for hours costs little. The shell adds jitter to
-//! a long pause, and changes that it is told of (the launcher, the StatefulSet's watch, the hook) end every pause.
+//! A wait is polled quickly at first. The interval then grows to 5% of the time waited, so nothing takes noticeably
+//! longer and a wait of hours costs little. The agent adds jitter to a long interval, and cuts any interval short on an
+//! event from the launcher, the StatefulSet's watch or the preStop hook.
 
 use std::mem::discriminant;
 
@@ -14,8 +14,8 @@ use crate::memory::{Memory, Wait};
 use crate::observed::Observed;
 use crate::timing::{BUSY_INTERVAL, LONGEST_PAUSE, PAUSE_PART, REST_INTERVAL};
 
-/// Lets the pause of a draft that says the same as the last one grow. A seat that leaves is waited for and stays quick;
-/// so does a look between two decisions.
+/// Lengthens the interval of a draft that repeats the previous one. There is no backoff for a leaving seat, which
+/// others wait for, or for a draft that only requests reads.
 pub(crate) fn pace(draft: &mut Draft, observed: &Observed, memory: &mut Memory, now: Time) {
     let (Some(phase), Some(reason)) = (draft.phase, draft.reason) else {
         return;
@@ -42,7 +42,7 @@ pub(crate) fn pace(draft: &mut Draft, observed: &Observed, memory: &mut Memory, 
     draft.pause = (wait.lasted(now) / PAUSE_PART).clamp(first, LONGEST_PAUSE);
 }
 
-/// The reason; for all causes of a failed read the same one, as they differ in words only.
+/// Maps all causes of a failed read to one reason, since only their messages differ.
 fn cause(reason: Reason) -> Reason {
     match reason {
         Reason::ApiServerRefused | Reason::ApiServerUnreadable | Reason::BirthRecordDamaged => Reason::ApiServerSilent,
@@ -50,7 +50,7 @@ fn cause(reason: Reason) -> Reason {
     }
 }
 
-/// Adds to the sentence what the last attempt at the step failed with, in the words of who refused it.
+/// Appends the error of the action's last failed attempt to the message.
 pub(crate) fn tell_setback(draft: &mut Draft, observed: &Observed, memory: &Memory) {
     let Some((failed, words)) = &observed.setback else {
         return;

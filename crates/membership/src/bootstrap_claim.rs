@@ -1,15 +1,16 @@
-//! The claim to found, when its volume may go before etcd ever had a log on it: it goes to the seat's next volume.
+//! Passes the bootstrap claim to the seat's next volume, if the current one may be deleted before etcd has written a
+//! WAL.
 //!
-//! An etcd that cannot start has founded nothing, and a mistake in its options is mended by another pod. If the pods hold
-//! the data, that pod has another volume. So the seat gives the claim back before its pod ends:
+//! An etcd that cannot start has bootstrapped nothing, and fixing its options replaces the pod. With ephemeral storage
+//! the new pod has another volume, so the seat returns the claim before its pod terminates:
 //!
 //! ```text
-//!   claimed by volume v ── no log, etcd does not run, v is renamed ──▶ claimed by none ── the next volume ──▶ claimed by w
+//!   claimed by volume v ── no WAL, etcd does not run, v is renamed ──▶ claimed by none ── the next volume ──▶ claimed by w
 //! ```
 //!
-//! The claim itself stays as it is, with its token and the cluster ID that follows from it. At any time one volume at most
-//! may start etcd by it. The write that gives it back may be lost, or land late: by then no volume has the old name, and
-//! whoever takes the claim over does so by compare-and-swap, after which a late write fails.
+//! The claim keeps its token and the cluster ID that derives from it. At any time, at most one volume may start etcd
+//! with it. The write that returns it may be lost or take effect late. By then no volume has the old name, and the next
+//! volume takes the claim by compare-and-swap, after which a late write fails.
 
 use muster_reasons::Reason;
 
@@ -20,8 +21,8 @@ use crate::memory::Memory;
 use crate::observed::{Birth, BirthPhase, Endpoint, Freshness, Launcher, Observed};
 use crate::timing::{ASK_INTERVAL, RETRY_INTERVAL, TIME_TO_RETURN_CLAIM};
 
-/// Gives the claim of this volume back: the pod ends, and the next one may have another volume. `None` if there is
-/// nothing to give back, or no time left for it.
+/// Returns this volume's claim, because the pod is terminating and the next one may have another volume. `None` if
+/// there is no claim to return, or no time left.
 pub(crate) fn give_back(observed: &Observed, memory: &Memory, now: Time) -> Option<Draft> {
     let disk = &observed.disk;
     let empty = disk.wal.is_none() && !disk.wal_seen && disk.join.is_none() && disk.unreadable.is_none();
@@ -44,7 +45,8 @@ pub(crate) fn give_back(observed: &Observed, memory: &Memory, now: Time) -> Opti
     Some(draft.reading([Need::Birth]))
 }
 
-/// The name under which this volume has the claim: its own, or the one it had before it began to give the claim back.
+/// The name under which this volume holds the claim: its current one, or the one from before it began to return the
+/// claim.
 fn claimed_here<'a>(observed: &Observed, birth: &'a Birth) -> Option<&'a String> {
     let (_, seat, volume) = birth.founder.as_ref()?;
     let named = [Some(&observed.me.volume), observed.disk.former_name.as_ref()].contains(&volume.as_ref());
@@ -52,16 +54,16 @@ fn claimed_here<'a>(observed: &Observed, birth: &'a Birth) -> Option<&'a String>
     volume.as_ref().filter(|_| counts && named && *seat == observed.me.seat)
 }
 
-/// True if no volume may found by the claim, and this one is bound to no member: the last one gave it back, or this one
-/// began to.
+/// Whether no volume may bootstrap with the claim, and this volume is bound to no member. That is so if the previous
+/// volume returned the claim, or this one began to.
 pub(crate) fn is_free(observed: &Observed, birth: &Birth) -> bool {
     let given = birth.founder.as_ref().is_some_and(|(_, _, volume)| volume.is_none());
     let bound = observed.disk.join.or(observed.disk.tombstone).is_some();
     !bound && (given || claimed_here(observed, birth).is_some())
 }
 
-/// Takes over the claim that is free, if this is the founder's seat. Nobody can have founded meanwhile, and nobody joins
-/// before the cluster has formed.
+/// Takes the free claim, if this is the founder's seat. No cluster can have been bootstrapped meanwhile, and no seat
+/// joins before the cluster has formed.
 pub(crate) fn take_over(observed: &Observed, birth: &Birth, now: Time) -> Result<Draft, Draft> {
     let mine = birth.founder.as_ref().filter(|(_, seat, _)| *seat == observed.me.seat);
     let Some((token, ..)) = mine else {

@@ -1,17 +1,16 @@
-//! The line of the seats that are to join: how many learners there may be at a time, and who goes first.
+//! The order in which seats join, and how many learners there may be at once.
 //!
-//! Each member of etcd checks by itself whether there is a place for one learner more, when it applies the change. One
-//! with fewer places than the others drops the change, and ends for good at that learner's first sign of life (etcd
-//! `membership/cluster.go`). So all members of a cluster have the same number for life: that of the founder, which is one
-//! with etcd 3.5, and [`LEARNER_PLACES`] with later releases. What one agent says of it is true of all members, also of
-//! silent ones. But members of etcd 3.5 have one place whatever they were given, and may be back in a cluster as long as its
-//! version does not keep them out.
+//! Each etcd member checks for a free learner slot by itself when it applies the change. A member with fewer slots than
+//! the others drops the change, and fails permanently at that learner's first message (etcd `membership/cluster.go`).
+//! So all members keep the founder's number for the life of the cluster: 1 with etcd 3.5, and [`LEARNER_PLACES`] with
+//! later versions. What one agent reports therefore holds for all members, including unresponsive ones. However, etcd
+//! 3.5 has one slot whatever it is configured with, and can return to a cluster until the cluster version excludes it.
 //!
 //! ```text
-//!   places of the members               a seat adds itself when
-//!   one each                            there is no learner; of two that ask at once, etcd refuses one
+//!   learner slots of the members        a seat adds itself when
+//!   one each                            there is no learner; of two concurrent requests, etcd refuses one
 //!   several each                        every member has started, and the lower seats have been added
-//!   several, and 3.5 may run            there is no learner, and nobody else can be about to add itself
+//!   several, and 3.5 may run            there is no learner, and no other seat can be about to add itself
 //! ```
 
 use muster_reasons::Reason;
@@ -22,14 +21,15 @@ use crate::memory::{Line, Memory};
 use crate::observed::{AgentReport, Member, MemberList, Observed, Wanted};
 use crate::timing::{TIME_TO_HOLD, TIME_TO_JOIN_FIRST, TIME_TO_SETTLE, TURN_INTERVAL};
 
-/// Places for learners in a cluster that is founded with etcd 3.6 or later.
+/// The learner slots of a cluster that is bootstrapped with etcd 3.6 or later.
 pub const LEARNER_PLACES: u32 = 8;
-/// Bytes of a database from which on one seat joins at a time: the leader reads and sends the whole file to each learner.
+/// The database size from which seats join one at a time, because the leader reads and sends the whole file to each
+/// learner.
 const LARGE_DATABASE: u64 = 512 << 20;
 
-/// The places for learners, as the members have them that have started.
+/// The learner slots of the members that have started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Places {
+enum Slots {
     /// One, or several and one is to be used.
     One,
     /// Several.
@@ -38,7 +38,7 @@ enum Places {
     Uneven,
 }
 
-/// Lets this seat add itself, or says what it waits for.
+/// Returns `Ok` if this seat may add itself now, and otherwise what it waits for.
 pub(crate) fn wait_in_line(
     observed: &Observed,
     list: &MemberList,
@@ -47,16 +47,16 @@ pub(crate) fn wait_in_line(
     now: Time,
 ) -> Result<(), Draft> {
     let known = reports(observed, list, now);
-    let places = places(&known, observed.database).or(observed.moves_in().then_some(Places::One));
-    let Some(places) = places else {
+    let slots = slots(&known, observed.database).or(observed.moves_in().then_some(Slots::One));
+    let Some(slots) = slots else {
         return Err(unknown(list));
     };
     let wait = |reason, why: String| {
         let draft = Draft::wait(Phase::Waiting, reason, why, TURN_INTERVAL).reading([Need::List(Some(list.cluster))]);
-        match places {
-            Places::One => draft,
+        match slots {
+            Slots::One => draft,
             // It counts which seats are to come, and what the newest member says.
-            Places::Several | Places::Uneven => draft.reading([Need::Peers]),
+            Slots::Several | Slots::Uneven => draft.reading([Need::Peers]),
         }
     };
     if known.iter().any(|report| report.downgrades) {
@@ -64,9 +64,9 @@ pub(crate) fn wait_in_line(
         let why = "waiting until etcd has gone back to the earlier version: nobody can join before";
         return Err(wait(Reason::Downgrading, why.into()));
     }
-    let in_the_way = |member: &Member| places != Places::Several || !member.started();
+    let in_the_way = |member: &Member| slots != Slots::Several || !member.started();
     if let Some((_, other)) = list.learners().find(|(_, member)| in_the_way(member)) {
-        if places == Places::Uneven {
+        if slots == Slots::Uneven {
             // The time without a learner begins after this one.
             memory.line = None;
         }
@@ -77,7 +77,7 @@ pub(crate) fn wait_in_line(
         let why = format!("waiting for one of the {LEARNER_PLACES} places for learners");
         return Err(wait(Reason::LearnerSlotTaken, why));
     }
-    if places == Places::One {
+    if slots == Slots::One {
         return Ok(());
     }
     let lower = to_come(observed, list, wanted, now).find(|seat| *seat < observed.me.seat);
@@ -87,16 +87,16 @@ pub(crate) fn wait_in_line(
         since: now,
     }));
     let lasted = now.since(line.since);
-    match (places, lower) {
-        (Places::Several, Some(seat)) if lasted < TIME_TO_JOIN_FIRST => Err(wait(
+    match (slots, lower) {
+        (Slots::Several, Some(seat)) if lasted < TIME_TO_JOIN_FIRST => Err(wait(
             Reason::LearnerSlotTaken,
             format!("waiting for {seat}, which joins first"),
         )),
-        (Places::Uneven, Some(seat)) => {
+        (Slots::Uneven, Some(seat)) => {
             let why = format!("waiting for {seat}, which joins first: members of etcd 3.5 have one place for learners");
             Err(wait(Reason::LearnerSlotTaken, why))
         }
-        (Places::Uneven, None) if lasted < TIME_TO_SETTLE => {
+        (Slots::Uneven, None) if lasted < TIME_TO_SETTLE => {
             let why = "waiting until no other seat can be joining: members of etcd 3.5 have one place for learners";
             Err(wait(Reason::LearnerSlotTaken, why.into()))
         }
@@ -104,8 +104,9 @@ pub(crate) fn wait_in_line(
     }
 }
 
-/// Lets the etcd of this seat, which is added, start, unless a lower seat was added at the same time. Two that start together ask
-/// each other for their versions before either answers, and wait seven seconds (etcd `cluster_util.go`, `getMembersVersions`).
+/// Returns `Ok` if this seat, which has been added, may start etcd. It waits for a lower seat that was added at the
+/// same time: two members that start together request each other's version before either responds, and wait 7 s (etcd
+/// `cluster_util.go`, `getMembersVersions`).
 pub(crate) fn wait_to_start(
     observed: &Observed,
     list: &MemberList,
@@ -125,18 +126,18 @@ pub(crate) fn wait_to_start(
     Ok(())
 }
 
-/// The wait of a seat that cannot know how many places for learners its etcd is to have.
+/// The wait of a seat that does not know yet how many learner slots to start etcd with.
 pub(crate) fn unknown(list: &MemberList) -> Draft {
     let why = "waiting for the agent of a member to say how many learners the members have places for";
     Draft::wait(Phase::Waiting, Reason::NoMemberAnswers, why, TURN_INTERVAL)
         .reading([Need::Peers, Need::List(Some(list.cluster))])
 }
 
-/// The next wanted seat that has no member yet, if there is a place for it beside this learner. With two voters etcd adds
-/// nobody until both have been connected for five seconds, so the second vote waits for it: also for one whose pod has yet
-/// to start, as pods that are made at the same time start one after the other.
+/// The next wanted seat without a member, if there is a slot for it next to this learner. With two voters, etcd adds no
+/// member until both have been connected for 5 s, so the second promotion waits for that seat. It also waits for a pod
+/// that has not started yet, because pods that are created together start one by one.
 pub(crate) fn next_to_come(observed: &Observed, list: &MemberList, wanted: Wanted, now: Time) -> Option<Seat> {
-    let several = places(&reports(observed, list, now), observed.database) == Some(Places::Several);
+    let several = slots(&reports(observed, list, now), observed.database) == Some(Slots::Several);
     let next = without_member(observed, list, wanted).next();
     next.filter(|_| several && list.voters().count() <= 2)
 }
@@ -162,23 +163,23 @@ fn reports<'a>(observed: &'a Observed, list: &MemberList, now: Time) -> Vec<&'a 
     reports.filter(|report| report.learner_places > 0).collect()
 }
 
-/// The places for learners that the members of `list` have for life; none if no agent says it.
+/// The number of learner slots that the members of `list` have; `None` if no agent reports it.
 pub(crate) fn places_of_members(observed: &Observed, list: &MemberList, now: Time) -> Option<u32> {
     let known = reports(observed, list, now).into_iter();
-    // An agent of an earlier release has started its etcd with one, whatever the others have.
+    // An agent of format version 1 has started its etcd with one, whatever the others have.
     let told = known.map(|report| report.learner_places).max();
     // Members elsewhere have no agent, and one place unless somebody has given them more.
     told.or(observed.moves_in().then_some(1))
 }
 
-fn places(known: &[&AgentReport], database: u64) -> Option<Places> {
-    let places = || known.iter().map(|report| report.learner_places);
-    let (least, most) = (places().min()?, places().max()?);
+fn slots(known: &[&AgentReport], database: u64) -> Option<Slots> {
+    let slots = || known.iter().map(|report| report.learner_places);
+    let (least, most) = (slots().min()?, slots().max()?);
     let keeps_3_5_out = known.iter().any(|report| report.beyond_3_5);
     Some(match (least, most) {
-        (_, 1) => Places::One,
-        (2.., _) if keeps_3_5_out && database < LARGE_DATABASE => Places::Several,
-        (2.., _) if keeps_3_5_out => Places::One,
-        _ => Places::Uneven,
+        (_, 1) => Slots::One,
+        (2.., _) if keeps_3_5_out && database < LARGE_DATABASE => Slots::Several,
+        (2.., _) if keeps_3_5_out => Slots::One,
+        _ => Slots::Uneven,
     })
 }

@@ -1,11 +1,11 @@
-//! Moving in: the seats join an etcd cluster that runs elsewhere, and its members there leave when a person says so.
+//! Migration: the seats join an external etcd cluster, whose members are removed when an administrator requests it.
 //!
 //! ```text
-//!   unclaimed, joins URLs ── all members there answer ──▶ formed c ── the seats join c, one after the other
-//!                                                                        └─ retire ──▶ a seat leads ──▶ the others are removed
+//!   unclaimed, with endpoints ── all external members respond ──▶ formed c ── the seats join c, one by one
+//!                                                                   └─ retire ──▶ a seat leads ──▶ external members are removed
 //! ```
 //!
-//! From the first seat's vote on, both sides are one cluster, and its quorum counts all of them.
+//! Once the first seat votes, both sides are one cluster, and its quorum counts all of them.
 
 use std::collections::BTreeSet;
 
@@ -21,8 +21,8 @@ use crate::observed::{Birth, EtcdStatus, Freshness, MemberList, Observed, Versio
 use crate::quorum;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 
-/// Has the birth record name the cluster that the seats are to join, once every member there can be asked: the quorum counts
-/// them, and one of them leads.
+/// Writes the external cluster's ID to the birth record, once all its members respond: they count for the quorum, and
+/// one of them leads.
 pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> Result<Draft, Draft> {
     let all = [
         Need::Birth,
@@ -90,7 +90,7 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     Ok(Draft::act(Phase::Joining, Reason::Joining, why, [named]).reading([Need::Birth]))
 }
 
-/// Returns only if a member with this seat's limits harms neither the old cluster nor its clients.
+/// Returns `Ok` only if a member with this seat's limits harms neither the external cluster nor its clients.
 pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
     let Some(LimitGap { flag, here, needed }) = observed.limit_gap.as_ref().filter(|_| observed.moves_in()) else {
         return Ok(());
@@ -108,7 +108,7 @@ pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
     Err(Draft::wait(Phase::Refused, Reason::LimitTooLow, why, REST_INTERVAL).reading([Need::Birth, Need::Peers]))
 }
 
-/// The clause about a member that gave no Status. Later releases of etcd ask for a user even for that.
+/// The clause about a member that returned no Status. Later versions of etcd require authentication even for that.
 fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
     let clause = format!("{url} does not answer");
     match observed.elsewhere.get(url).map(|status| status.check(now)) {
@@ -117,8 +117,8 @@ fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
     }
 }
 
-/// Removes the members elsewhere, one after the other, once a person wants it and all wanted seats vote. `None`: nothing is to
-/// be done, or another agent does it.
+/// Removes the external members one by one, once `retire` is set and all wanted seats vote. `None` if there is nothing
+/// to do, or another agent does it.
 pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, now: Time) -> Option<Draft> {
     let elsewhere = |list: &MemberList| list.members.values().any(|member| member.seat.is_none());
     if !observed.retires || !observed.local_list.as_ref().is_some_and(elsewhere) {
@@ -170,12 +170,12 @@ pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, 
 }
 
 impl Observed {
-    /// True if the record asks the seats to join a cluster that runs elsewhere, as far as it was ever read.
+    /// Whether the birth record, as last read, asks the seats to join an external cluster.
     pub(crate) fn moves_in(&self) -> bool {
         self.known_record().is_some_and(|birth| !birth.joins.is_empty())
     }
 
-    /// True if the leader is a member of no seat: it has no agent beside it.
+    /// Whether the leader is an external member, which has no agent.
     pub(crate) fn is_led_from_elsewhere(&self, status: &EtcdStatus) -> bool {
         let members = self.local_list.as_ref().map(|list| &list.members);
         let leader = status.leader.and_then(|leader| members?.get(&leader));

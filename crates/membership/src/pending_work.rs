@@ -1,8 +1,9 @@
-//! Work that is due for other members, judged from the local etcd's list and the watch: reasons to look, never to act.
+//! Detects pending work for other members from the local etcd's member list and the watch. Both may be stale, so the
+//! result justifies a read and never an action.
 
 use crate::observed::{Member, Observed, Wanted, Workload};
 
-/// True if a wanted seat has no member yet.
+/// Whether a wanted seat has no member yet.
 pub(crate) fn lacks_members(observed: &Observed) -> bool {
     let (Some(wanted), Some(list)) = (hinted_seats(observed), &observed.local_list) else {
         return false;
@@ -10,8 +11,8 @@ pub(crate) fn lacks_members(observed: &Observed) -> bool {
     wanted.seats().any(|seat| list.of(seat).next().is_none())
 }
 
-/// True if there is a member of an unwanted seat, or a learner. A learner that is of no seat is a person's
-/// business.
+/// Whether there is a learner or a member of an unwanted seat. A learner that belongs to no seat is left to an
+/// administrator.
 pub(crate) fn something_is_due(observed: &Observed) -> bool {
     let (Some(wanted), Some(list)) = (hinted_seats(observed), &observed.local_list) else {
         return false;
@@ -21,7 +22,7 @@ pub(crate) fn something_is_due(observed: &Observed) -> bool {
         .any(|member| member.seat.is_some() && (member.learner || is_unwanted(member, wanted)))
 }
 
-/// True if the member is of a seat that is not among those wanted.
+/// Whether the member belongs to a seat that is not wanted.
 pub(crate) fn is_unwanted(member: &Member, wanted: Wanted) -> bool {
     member.seat.is_some_and(|seat| !wanted.wants(seat))
 }

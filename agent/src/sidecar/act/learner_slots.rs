@@ -1,11 +1,13 @@
-//! The places for learners that the seat's etcd has. All members of a cluster have the same number for life, since each
-//! checks it by itself (see `crates/membership/src/join_order.rs`); so it is noted on the volume.
+//! The number of learner slots that the local etcd is started with.
+//!
+//! Each member enforces the limit by itself, so all members keep the same number for the life of the cluster (see
+//! `crates/membership/src/join_order.rs`). The number is therefore recorded on the volume.
 //!
 //! ```text
-//!   founder   told to have several ── its Status: 3.5 ─▶ notes 1
-//!                                              later ─▶ notes several      nobody joins before
-//!   joiner    has what the agents of the members say
-//!   resumes   has what is noted
+//!   founder   started with several ── its Status says 3.5 ──▶ records 1
+//!                                     a later version ──────▶ records several     no seat joins before that
+//!   joiner    uses what the members' agents report
+//!   restart   uses what is recorded
 //! ```
 
 use muster_membership::{LEARNER_PLACES, Launcher, StartPlan};
@@ -16,53 +18,54 @@ use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::last_reports;
 use crate::volume::VolumeIdentity;
 
-/// The number of a founder whose etcd has not said yet which release it is.
+/// The number for a founder whose etcd has not reported its version yet.
 const UNDECIDED: u32 = 0;
 
-/// The number that the seat's etcd was started with.
+/// The number that this agent started etcd with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct StartedPlaces {
-    places: u32,
-    /// True if it has begun its log with this start.
+pub(super) struct StartedSlots {
+    slots: u32,
+    /// Whether this start bootstrapped the cluster, and so began the WAL.
     founds: bool,
 }
 
 impl Executor {
-    /// The number that etcd is to be started with. It is durable before, unless there is data: that start waits for nothing.
-    pub(super) fn places_for(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<u32> {
+    /// Returns the number to start etcd with, after recording it durably. A start from existing data proceeds even if
+    /// that write fails.
+    pub(super) fn slots_for(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<u32> {
         let identity = member.volume.as_ref().map(|volume| volume.identity());
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
-        let (places, log) = match plan {
+        let (slots, log) = match plan {
             StartPlan::New { .. } => (UNDECIDED, None),
             // What it will read is what the others have.
-            StartPlan::Existing { learner_places, .. } => (*learner_places, member.renewed_logs.then_some(ALL)),
-            StartPlan::Resume => (of_data(identity, places_elsewhere(member)), noted_log),
+            StartPlan::Existing { learner_places, .. } => (*learner_places, member.peer_wals_upgraded.then_some(ALL)),
+            StartPlan::Resume => (of_data(identity, slots_of_peers(member)), noted_log),
         };
-        self.started_places = Some(StartedPlaces {
-            places,
+        self.started_slots = Some(StartedSlots {
+            slots,
             founds: matches!(plan, StartPlan::New { .. }),
         });
-        if noted != Some(places)
+        if noted != Some(slots)
             && let Err(error) =
-                member.update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(places), log))
+                member.update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(slots), log))
         {
             anyhow::ensure!(*plan == StartPlan::Resume, error);
             tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
         }
-        Ok(started_with(places))
+        Ok(started_with(slots))
     }
 
-    /// Notes the number, once it is known which release runs.
-    pub(super) fn note_learner_places(&self, member: &mut LocalMember) {
+    /// Records the number once etcd's version is known.
+    pub(super) fn note_learner_slots(&self, member: &mut LocalMember) {
         let answers =
             member.observed.launcher == Launcher::Running && member.observed.local.fresh(self.ctx.now()).is_some();
-        let (noted, places) = (noted_places(member), self.learner_places(member));
-        if !answers || places == UNDECIDED || noted == Some(places) {
+        let (noted, slots) = (recorded_slots(member), self.learner_slots(member));
+        if !answers || slots == UNDECIDED || noted == Some(slots) {
             return;
         }
-        let founds = self.started_places.is_some_and(|started| started.founds) && member.release.is_since_3_6();
+        let founds = self.started_slots.is_some_and(|started| started.founds) && member.release.is_since_3_6();
         let note = |id: &mut VolumeIdentity| {
-            id.learner_places = Some(places);
+            id.learner_places = Some(slots);
             if founds {
                 id.log_without_3_5_from = Some(ALL);
             }
@@ -72,33 +75,33 @@ impl Executor {
         }
     }
 
-    /// The number for the agents of other seats; 0 as long as it is not known.
-    pub(crate) fn learner_places(&self, member: &LocalMember) -> u32 {
-        let started = self.started_places.map(|started| started.places);
-        match started.or(noted_places(member)) {
+    /// The number to report to other agents; 0 while it is unknown.
+    pub(crate) fn learner_slots(&self, member: &LocalMember) -> u32 {
+        let started = self.started_slots.map(|started| started.slots);
+        match started.or(recorded_slots(member)) {
             None => UNDECIDED,
             Some(UNDECIDED) if member.release.version.is_empty() => UNDECIDED,
             Some(UNDECIDED) if !member.release.is_since_3_6() => 1,
-            Some(places) => started_with(places),
+            Some(slots) => started_with(slots),
         }
     }
 }
 
-/// The number on the volume. One of an earlier build has none.
-fn noted_places(member: &LocalMember) -> Option<u32> {
+/// The number on the volume. Format version 1 has none.
+fn recorded_slots(member: &LocalMember) -> Option<u32> {
     member.volume.as_ref()?.identity().learner_places
 }
 
-/// The most places that another seat's agent tells of.
-fn places_elsewhere(member: &LocalMember) -> Option<u32> {
-    let places = last_reports(&member.observed).map(|report| report.learner_places);
-    places.max().filter(|places| *places > UNDECIDED)
+/// The highest number that another agent reports.
+fn slots_of_peers(member: &LocalMember) -> Option<u32> {
+    let slots = last_reports(&member.observed).map(|report| report.learner_places);
+    slots.max().filter(|slots| *slots > UNDECIDED)
 }
 
 /// The number for an etcd that has data already.
 fn of_data(identity: Option<&VolumeIdentity>, elsewhere: Option<u32>) -> u32 {
     let noted = identity.and_then(|identity| identity.learner_places);
-    // An earlier build notes none, and has one. If the whole note is gone, the log may have several learners.
+    // Format version 1 records none, and has one slot. If the identity file was lost, the WAL may have several learners.
     let guess = || match identity.is_some_and(|identity| identity.home.is_some()) {
         true => 1,
         false => LEARNER_PLACES,
@@ -106,11 +109,11 @@ fn of_data(identity: Option<&VolumeIdentity>, elsewhere: Option<u32>) -> u32 {
     noted.or(elsewhere).unwrap_or_else(guess)
 }
 
-/// The number that etcd is told: one of 3.5 has one place all the same.
-fn started_with(places: u32) -> u32 {
-    match places {
+/// The number to pass to etcd. etcd 3.5 has one slot regardless.
+fn started_with(slots: u32) -> u32 {
+    match slots {
         UNDECIDED => LEARNER_PLACES,
-        _ => places,
+        _ => slots,
     }
 }
 
@@ -132,7 +135,7 @@ mod tests {
         };
         assert_eq!(of(Some(&home), Some(1), Some(8)), 1);
         assert_eq!(of(Some(&home), Some(UNDECIDED), None), UNDECIDED);
-        assert_eq!(of(Some(&home), None, None), 1, "an earlier build has noted nothing");
+        assert_eq!(of(Some(&home), None, None), 1, "format version 1 records nothing");
         assert_eq!(of(None, None, Some(1)), 1, "all members have the same number");
         assert_eq!(of(None, None, None), LEARNER_PLACES);
     }

@@ -1,4 +1,4 @@
-//! Changes of the membership: each asked of the leader, each with its outcome noted.
+//! Membership changes. Each is requested from the leader, and its outcome is recorded.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ const TIME_TO_END: Duration = Duration::from_millis(1_200);
 const TIME_TO_CONNECT: Duration = Duration::from_millis(1_000);
 
 impl Executor {
-    /// Adds this seat as a learner, and notes the member on the volume.
+    /// Adds this seat as a learner, and records the member on the volume.
     pub(super) async fn add_learner(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         let (cluster, leader) = self.change_endpoint(member)?;
         // A member that cannot be noted would be taken for another volume's, and removed again.
@@ -55,7 +55,7 @@ impl Executor {
         })
     }
 
-    /// Has the others reach the local etcd at `peer_url`.
+    /// Changes the local member's peer URL.
     pub(super) async fn change_peer_url(&self, member: &mut LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
@@ -115,8 +115,8 @@ impl Executor {
         record_outcome(member, removed)
     }
 
-    /// Ends the local etcd, and waits until it has answered what it was asked. Its watchers keep it longer: they go on
-    /// elsewhere when it is gone.
+    /// Stops the local etcd, and waits until it has responded to the requests in flight. Watches keep it running
+    /// longer; their clients reconnect to other members once it has exited.
     pub(super) async fn end_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
         // It is ended only if its removal can be asked for.
         let (_, url) = self.change_endpoint(member)?;
@@ -130,7 +130,7 @@ impl Executor {
         Ok(())
     }
 
-    /// Waits for the end of the local etcd; true if it has come.
+    /// Waits for the local etcd to exit, and returns whether it did.
     pub(super) async fn ends_within(&self, time: Duration) -> bool {
         let mut launcher = self.ctx.launcher.watch();
         let ended = launcher.wait_for(|state| !matches!(state.phase, LauncherPhase::Running { .. }));
@@ -152,7 +152,7 @@ impl Executor {
         record_outcome(member, moved)
     }
 
-    /// The cluster, and the client URL of its leader, which decides changes of membership and answers at once.
+    /// The cluster and the client URL of its leader, which decides membership changes and responds at once.
     pub(super) fn change_endpoint(&self, member: &mut LocalMember) -> anyhow::Result<(ClusterId, String)> {
         let cluster = match &member.observed.list.seen {
             Some((_, list)) => list.cluster,
@@ -175,7 +175,7 @@ fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
         .collect()
 }
 
-/// Notes a refusal, for the sentence that people read.
+/// Records a refusal for the seat's message.
 fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
     // etcd's word for it alarms people, and is most often about a member that has just come.
     let outcome = outcome.map_err(|failure| match failure.is_of_connections() {

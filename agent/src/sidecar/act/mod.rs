@@ -1,4 +1,5 @@
-//! Acting: each step of a decision, in order; the first that does not surely succeed ends the list.
+//! The act stage. It executes the actions of a decision in order, and stops at the first that does not certainly
+//! succeed.
 
 mod learner_slots;
 mod members;
@@ -16,8 +17,8 @@ use muster_membership::timing::FRESHNESS;
 use muster_membership::{Action, ClusterId, Decision, Reading, Time};
 use tokio::sync::Notify;
 
-use self::learner_slots::StartedPlaces;
-use self::snapshot_upload::SnapshotIntake;
+use self::learner_slots::StartedSlots;
+use self::snapshot_upload::SnapshotUpload;
 use self::volume::archive;
 use self::volume::keep_database;
 use self::volume::note_tombstone;
@@ -41,30 +42,30 @@ pub(crate) struct Executor {
     /// The number of the last start order.
     next_plan: u64,
     /// The learner slots that this agent started etcd with.
-    started_places: Option<StartedPlaces>,
+    started_slots: Option<StartedSlots>,
     /// Whether the local etcd was told to exit because its member is about to be removed.
     is_ending_etcd: bool,
     /// The upload listener, while the founder waits for a snapshot.
-    intake: Option<SnapshotIntake>,
+    upload: Option<SnapshotUpload>,
     /// Notified when a snapshot has been uploaded.
-    snapshot_come: Arc<Notify>,
+    snapshot_uploaded: Arc<Notify>,
 }
 
 impl Executor {
     /// Creates an executor that notifies `snapshot_come` when a snapshot has been uploaded.
-    pub(crate) fn new(ctx: Arc<Context>, snapshot_come: Arc<Notify>) -> Self {
+    pub(crate) fn new(ctx: Arc<Context>, snapshot_uploaded: Arc<Notify>) -> Self {
         Self {
             ctx,
             // A launcher that outlives an agent reports old start orders, so their numbers must not be reused.
             next_plan: rand::random::<u32>().into(),
-            started_places: None,
+            started_slots: None,
             is_ending_etcd: false,
-            intake: None,
-            snapshot_come,
+            upload: None,
+            snapshot_uploaded,
         }
     }
 
-    /// Carries out a decision that was made at `decided`.
+    /// Executes a decision that was made at `decided`.
     pub(crate) async fn carry_out(
         &mut self,
         member: &mut LocalMember,
@@ -101,8 +102,8 @@ impl Executor {
         }
     }
 
-    /// Has the launcher tell the kubelet whether Services may send new clients here.
-    pub(crate) fn tell_readiness(&self, member: &mut LocalMember, decision: &Decision, now: Time) {
+    /// Tells the launcher whether to report the pod as ready, so that Services send it new clients.
+    pub(crate) fn update_readiness(&self, member: &mut LocalMember, decision: &Decision, now: Time) {
         let Some(phase) = decision.phase else { return };
         let draining = self.ctx.launcher.state().draining;
         let drains = member.drain.may_begin(decision.drains, phase, now) || (decision.drains && draining);
@@ -168,7 +169,8 @@ impl Executor {
         }
     }
 
-    /// Publishes the members for the leader's agent. A change since the read is the leader's agent, or tried again.
+    /// Publishes the members in place of the leader's agent. A change since the read comes from that agent, or the
+    /// write is retried.
     async fn publish_members(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         let published = std::mem::take(&mut member.observed.published).seen;
         let cluster = self.ctx.workload.cluster().borrow().clone();
@@ -206,7 +208,7 @@ impl Executor {
         Ok(claimed.await?)
     }
 
-    /// The same for a cluster that goes on from this seat's data.
+    /// Claims the birth record in the same way, for a cluster that is recovered from this seat's data.
     async fn claim_recovery(&self, member: &mut LocalMember, token: &str, cluster: ClusterId) -> anyhow::Result<()> {
         let me = member.observed.me.clone();
         let wal = member.observed.disk.wal;
@@ -228,7 +230,7 @@ impl Executor {
         Ok(self.ctx.birth.claim_recovery(claim, before.cluster).await?)
     }
 
-    /// Takes that claim back, in the record first: until then the volume must know of it.
+    /// Withdraws the recovery claim, from the record first: until then the volume must know of it.
     async fn withdraw_recovery(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         member.observed.birth = Reading::default();
         self.ctx.birth.withdraw_recovery(&member.observed.me.volume).await?;
@@ -247,8 +249,9 @@ impl Executor {
         member.update_volume(|id| id.claim = Some(claim))
     }
 
-    /// Gives the claim back that this volume has under the name `volume`. It gets another name first: the write may be
-    /// carried out later than this agent hears, and then nothing must have founded by the claim.
+    /// Returns the bootstrap claim that this volume holds under the name `volume`. The volume is renamed first: the
+    /// write may take effect after this agent has given up on it, and nothing may have been bootstrapped with the claim
+    /// by then.
     async fn return_claim(&self, member: &mut LocalMember, volume: &str) -> anyhow::Result<()> {
         member.observed.birth = Reading::default();
         let next = uuid_v4(rand::random());
@@ -257,7 +260,7 @@ impl Executor {
     }
 }
 
-/// Logs a step that was not done; one that fails again and again in the same way, once.
+/// Logs a failed action. Repeats of the same failure are logged at debug level.
 fn note_setback(member: &mut LocalMember, action: &Action, error: String) {
     let setback = Some((action.clone(), error));
     let Some((_, error)) = &setback else { return };

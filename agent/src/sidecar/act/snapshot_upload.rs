@@ -1,8 +1,8 @@
-//! The way of a snapshot into a cluster that is to begin with it: somebody sends it to the agent of the founding seat.
+//! Receives the snapshot that a new cluster is restored from. It is uploaded to the founder's agent, so the pods need
+//! no credentials for the backup store.
 //!
-//! `GET` says whether it is waited for, and `PUT` takes it. The port is open only while the founder waits, and over TLS it is
-//! open only to holders of one of the cluster's certificates. In a cluster without TLS everybody who reaches it could write
-//! to etcd as well. Pods need no credentials of the store from which the snapshot comes.
+//! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits. With
+//! TLS it requires one of the cluster's certificates; without TLS, a client that reaches it could write to etcd anyway.
 
 use std::io;
 use std::net::SocketAddr;
@@ -35,29 +35,29 @@ use crate::sidecar::member::LocalMember;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::source_file;
 
-/// Time for the TLS session and the headers of a request.
+/// The timeout for the TLS handshake and the request headers.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time without a byte after which the sender is gone, and the slowest rate in bytes a second: somebody who sends a byte now
-/// and then would keep all others out.
+/// The idle timeout, and the minimum rate in bytes per second. Without the rate, a client that trickles bytes would
+/// block all others.
 const SILENCE: Duration = Duration::from_secs(30);
 const SLOWEST: u64 = 64 << 10;
-/// Bytes of a snapshot's description, which ends up in the cluster's status.
+/// The maximum size of a snapshot's description, which ends up in the cluster's status.
 const LONGEST_SOURCE: usize = 4096;
-/// Bytes that are written at a time.
+/// The size of the write buffer.
 const WRITE: usize = 1 << 20;
 
-/// Senders at a time, most of whom can only be told to wait.
+/// The maximum number of connections. All but one can only be told to wait.
 const MOST_SENDERS: usize = 16;
 
-/// A listener for one snapshot. Dropping it lets in nobody else; a sender that is there still gets its answer.
+/// A listener for one snapshot. Dropping it closes the port; a client that is connected still gets its response.
 #[derive(Debug)]
-pub(crate) struct SnapshotIntake {
-    /// The file that it is open for.
+pub(crate) struct SnapshotUpload {
+    /// The path that the snapshot is written to.
     file: PathBuf,
     listening: AbortHandle,
 }
 
-impl Drop for SnapshotIntake {
+impl Drop for SnapshotUpload {
     fn drop(&mut self) {
         self.listening.abort();
     }
@@ -70,19 +70,19 @@ pub(crate) struct TargetEtcd {
     quota: u64,
 }
 
-/// The file that is to come, and who is told.
+/// The snapshot that is expected, and whom to notify.
 #[derive(Debug)]
-struct Expected {
+struct ExpectedSnapshot {
     file: PathBuf,
     etcd: TargetEtcd,
-    /// Held by the sender whose bytes are written.
+    /// Held by the upload that is being written.
     sender: Mutex<()>,
     come: Arc<Notify>,
 }
 
-/// The cause for which a snapshot is not taken.
+/// Why an upload was rejected.
 #[derive(Debug, thiserror::Error)]
-enum NotTaken {
+enum UploadError {
     #[error("another snapshot is being received")]
     Busy,
     #[error("the sender has gone, or is too slow")]
@@ -97,8 +97,8 @@ enum NotTaken {
     Disk(#[from] io::Error),
 }
 
-impl SnapshotIntake {
-    /// Listens for the snapshot that is to be `file`, for `etcd`, and notifies `come` when it is there, whole and durable.
+impl SnapshotUpload {
+    /// Listens for a snapshot for `etcd`, and notifies `come` once it is complete and durable at `file`.
     ///
     /// # Errors
     /// The port is in use.
@@ -110,7 +110,7 @@ impl SnapshotIntake {
         come: Arc<Notify>,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
-        let expected = Arc::new(Expected {
+        let expected = Arc::new(ExpectedSnapshot {
             file: file.clone(),
             etcd,
             sender: Mutex::new(()),
@@ -121,7 +121,7 @@ impl SnapshotIntake {
     }
 }
 
-async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc<Expected>) {
+async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
     let places = Arc::new(Semaphore::new(MOST_SENDERS));
     while let Ok(place) = places.clone().acquire_owned().await {
         match listener.accept().await {
@@ -140,7 +140,7 @@ async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc
     }
 }
 
-async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<Expected>) {
+async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
     let Ok(Ok(stream)) = timeout(BEGIN_TIMEOUT, certificates.accept(stream)).await else {
         return;
     };
@@ -157,7 +157,7 @@ async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<Exp
     }
 }
 
-async fn answer(request: Request<Incoming>, expected: &Expected) -> Response<Full<Bytes>> {
+async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Response<Full<Bytes>> {
     let (status, text) = match *request.method() {
         Method::GET => (StatusCode::OK, "a snapshot is waited for".to_owned()),
         Method::PUT => match receive(request, expected).await {
@@ -178,18 +178,18 @@ async fn answer(request: Request<Incoming>, expected: &Expected) -> Response<Ful
     response
 }
 
-fn code(error: &NotTaken) -> StatusCode {
+fn code(error: &UploadError) -> StatusCode {
     match error {
-        NotTaken::Busy => StatusCode::CONFLICT,
-        NotTaken::Gone => StatusCode::REQUEST_TIMEOUT,
-        NotTaken::Damaged(_) | NotTaken::TooNew(_) | NotTaken::OverQuota(_) => StatusCode::BAD_REQUEST,
-        NotTaken::Disk(_) => StatusCode::INSUFFICIENT_STORAGE,
+        UploadError::Busy => StatusCode::CONFLICT,
+        UploadError::Gone => StatusCode::REQUEST_TIMEOUT,
+        UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) => StatusCode::BAD_REQUEST,
+        UploadError::Disk(_) => StatusCode::INSUFFICIENT_STORAGE,
     }
 }
 
-/// Writes the body beside the file, and gives it the file's name once it is whole.
-async fn receive(request: Request<Incoming>, expected: &Expected) -> Result<u64, NotTaken> {
-    let _only = expected.sender.try_lock().map_err(|_| NotTaken::Busy)?;
+/// Writes the body to a temporary file, and renames that once it is complete.
+async fn receive(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Result<u64, UploadError> {
+    let _only = expected.sender.try_lock().map_err(|_| UploadError::Busy)?;
     let part = expected.file.with_extension("part");
     let header = request
         .headers()
@@ -204,7 +204,12 @@ async fn receive(request: Request<Incoming>, expected: &Expected) -> Result<u64,
     outcome
 }
 
-async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expected: &Expected) -> Result<u64, NotTaken> {
+async fn write(
+    mut body: Incoming,
+    source: &SnapshotSource,
+    part: &Path,
+    expected: &ExpectedSnapshot,
+) -> Result<u64, UploadError> {
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
     let mut hash = SnapshotHash::default();
     let begin = Instant::now();
@@ -212,10 +217,10 @@ async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expecte
     loop {
         let least = begin + SILENCE + Duration::from_secs(hash.received() / SLOWEST);
         let frame = timeout_at(least.min(Instant::now() + SILENCE), body.frame()).await;
-        let Some(frame) = frame.map_err(|_| NotTaken::Gone)? else {
+        let Some(frame) = frame.map_err(|_| UploadError::Gone)? else {
             break;
         };
-        if let Ok(bytes) = frame.map_err(|_| NotTaken::Gone)?.into_data() {
+        if let Ok(bytes) = frame.map_err(|_| UploadError::Gone)?.into_data() {
             hash.push(&bytes);
             // After a failure the rest is read all the same: a connection that is closed with bytes unread loses its answer.
             if written.is_ok() {
@@ -242,14 +247,14 @@ async fn write(mut body: Incoming, source: &SnapshotSource, part: &Path, expecte
 }
 
 impl Executor {
-    /// Lets somebody hand in a snapshot while the founder waits for one.
+    /// Keeps the upload port open while the founder waits for a snapshot.
     pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision) {
-        let file = member.awaited();
+        let file = member.awaited_snapshot();
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
         let come = starts || member.observed.disk.snapshot.is_some();
-        self.intake
-            .take_if(|intake| come || Some(&intake.file) != file.as_ref());
-        let waits = decision.reason == Some(Reason::WaitingForSnapshot) && self.intake.is_none();
+        self.upload
+            .take_if(|upload| come || Some(&upload.file) != file.as_ref());
+        let waits = decision.reason == Some(Reason::WaitingForSnapshot) && self.upload.is_none();
         let (Some(file), Some(volume)) = (file.filter(|_| waits), &member.volume) else {
             return;
         };
@@ -259,14 +264,14 @@ impl Executor {
         }
         let (address, come) = (
             self.ctx.config.listen_address(SNAPSHOT_PORT),
-            self.snapshot_come.clone(),
+            self.snapshot_uploaded.clone(),
         );
         let etcd = TargetEtcd {
             image: self.ctx.config.etcd_image.clone(),
             quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),
         };
-        match SnapshotIntake::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
-            Ok(intake) => self.intake = Some(intake),
+        match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
+            Ok(upload) => self.upload = Some(upload),
             Err(error) => tracing::warn!(%error, "nobody can hand in a snapshot yet"),
         }
     }
@@ -311,7 +316,7 @@ mod tests {
         }
     }
 
-    async fn open(folder: &Path) -> (SnapshotIntake, SocketAddr, Arc<Notify>) {
+    async fn open(folder: &Path) -> (SnapshotUpload, SocketAddr, Arc<Notify>) {
         // Somebody else may take the port in between: then the test says so.
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let come = Arc::<Notify>::default();
@@ -321,14 +326,14 @@ mod tests {
             image: String::new(),
             quota: 25_000,
         };
-        let intake = SnapshotIntake::open(free, Certificates::default(), file, etcd, come.clone()).await;
-        (intake.unwrap(), free, come)
+        let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, come.clone()).await;
+        (upload.unwrap(), free, come)
     }
 
     #[tokio::test]
     async fn a_whole_snapshot_is_kept_before_its_sender_is_told() {
         let folder = tempfile::tempdir().unwrap();
-        let (_intake, address, come) = open(folder.path()).await;
+        let (_upload, address, come) = open(folder.path()).await;
         let answer = send(address, snapshot().len(), &snapshot()).await;
         assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
         assert_eq!(std::fs::read(folder.path().join("snapshot-1.db")).unwrap(), snapshot());
@@ -338,7 +343,7 @@ mod tests {
     #[tokio::test]
     async fn a_volume_without_room_is_told_and_the_next_sender_may_find_some() {
         let folder = tempfile::tempdir().unwrap();
-        let (_intake, address, _) = open(folder.path()).await;
+        let (_upload, address, _) = open(folder.path()).await;
         std::os::unix::fs::symlink("/dev/full", folder.path().join("snapshot-1.part")).unwrap();
         let answer = send(address, snapshot().len(), &snapshot()).await;
         assert!(answer.starts_with("HTTP/1.1 507"), "{answer}");
@@ -354,7 +359,7 @@ mod tests {
     #[tokio::test]
     async fn what_is_cut_short_or_changed_leaves_nothing() {
         let folder = tempfile::tempdir().unwrap();
-        let (_intake, address, _) = open(folder.path()).await;
+        let (_upload, address, _) = open(folder.path()).await;
         let whole = snapshot();
         let mut changed = whole.clone();
         changed[7] ^= 1;
@@ -375,7 +380,7 @@ mod tests {
     #[tokio::test]
     async fn a_database_above_the_quota_is_refused_with_the_flag_to_set() {
         let folder = tempfile::tempdir().unwrap();
-        let (_intake, address, _) = open(folder.path()).await;
+        let (_upload, address, _) = open(folder.path()).await;
         let large = include_bytes!("../../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
         let answer = send(address, large.len(), large).await;
         assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");

@@ -49,7 +49,7 @@ impl Executor {
                 tracing::info!(%archive, "an older archive is deleted: the database to come has no room beside it");
             }
         }
-        if *plan == StartPlan::Resume && self.ctx.ended_for_lack_of_room() && archives_are_in_the_way(member) {
+        if *plan == StartPlan::Resume && self.ctx.exited_with_full_disk() && archives_are_in_the_way(member) {
             // An etcd that cannot write ends before it could be seen to vote. Its start waits for nothing.
             if let Err(error) = prune_archives(member) {
                 tracing::warn!(%error, "archives are in etcd's way, and could not be deleted");
@@ -73,7 +73,7 @@ impl Executor {
             StartPlan::New { token, from_snapshot } if *from_snapshot => Some(self.restore_order(member, seat, token)?),
             _ => None,
         };
-        let learner_places = self.places_for(member, plan)?;
+        let learner_places = self.slots_for(member, plan)?;
         member.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
         let joins = matches!(plan, StartPlan::Existing { .. });
@@ -94,7 +94,7 @@ impl Executor {
 
     /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
     fn restore_order(&self, member: &LocalMember, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
-        let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited()) else {
+        let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited_snapshot()) else {
             anyhow::bail!("the snapshot is not known any more");
         };
         let made = volume.restored();
@@ -127,7 +127,7 @@ fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Resul
 
 /// Describes the snapshot that is here: by what its sender said, and by the database itself.
 fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
-    let (Some(record), Some(file)) = (member.observed.known_record(), member.awaited()) else {
+    let (Some(record), Some(file)) = (member.observed.known_record(), member.awaited_snapshot()) else {
         anyhow::bail!("the snapshot is not known any more");
     };
     let sent = crate::volume::source_of(&file);

@@ -1,4 +1,4 @@
-//! Changes on the volume: notes in the identity file, data set aside, archives deleted.
+//! Writes to the volume: updates of the identity file, and creating and deleting archives.
 
 use muster_membership::{ArchiveReason, Time};
 
@@ -24,11 +24,11 @@ impl Executor {
     pub(crate) fn record_membership(&self, member: &mut LocalMember, now: Time) {
         self.note_good_start(member, now);
         self.note_home(member, now);
-        self.note_learner_places(member);
+        self.note_learner_slots(member);
     }
 
-    /// Notes on a volume of an earlier build which cluster it belongs to: the one that lists its member under this
-    /// seat's own URL, which names the namespace.
+    /// Records the cluster of a volume of format version 1, which does not name it. It is the cluster that lists the
+    /// member under this seat's own URL, which includes the namespace.
     fn note_home(&self, member: &mut LocalMember, now: Time) {
         let noted = member
             .volume
@@ -52,7 +52,8 @@ impl Executor {
         }
     }
 
-    /// Notes that the member votes, and the image and settings of an etcd that serves: they can open this data.
+    /// Records that the member is a voter, and the image and options of an etcd that serves, since they can open this
+    /// data.
     fn note_good_start(&self, member: &mut LocalMember, now: Time) {
         let votes = member.observed.local.fresh(now).is_some_and(|status| !status.learner);
         let known = member.volume.as_ref().is_none_or(|volume| !volume.identity().learner);
@@ -90,7 +91,7 @@ pub(crate) fn record_storage(member: &mut LocalMember, marker: Option<WalMarker>
     note_full_disk(member);
 }
 
-/// Notes on the volume that its member was removed.
+/// Records on the volume that its member was removed.
 pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
     let wal = member.observed.disk.wal;
     member.update_volume(|id| {
@@ -101,7 +102,7 @@ pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
     })
 }
 
-/// Sets the volume's data aside.
+/// Archives the volume's data.
 pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
     let never_voted = reason == ArchiveReason::Removed && volume.identity().learner;
@@ -116,10 +117,10 @@ pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str
     })
 }
 
-/// Sets the volume's data aside, and keeps its database for the cluster that this volume has claimed to found.
+/// Archives the volume's data, and keeps its database for the cluster that this volume has claimed to bootstrap.
 pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
     let file = member
-        .awaited()
+        .awaited_snapshot()
         .ok_or_else(|| anyhow::anyhow!("the claim is not known any more"))?;
     set_aside(member, "recovered".to_owned(), why, false, |volume, archiving| {
         volume.keep_database(&file, archiving)
@@ -159,21 +160,21 @@ pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// True if archives take the last room of a member's disk. What a learner received is nobody's only copy, and gives
-/// way in other places.
+/// Whether archives take the last free space on a voter's disk. What a learner has received is never the only copy, and
+/// is deleted by other code.
 pub(super) fn archives_are_in_the_way(member: &LocalMember) -> bool {
     let volume = member.volume.as_ref().filter(|volume| !volume.identity().learner);
     volume.is_some_and(|volume| volume.has_archives_in_the_way(MIN_FREE).unwrap_or(false))
 }
 
-/// Has the archives looked at again when the disk has filled since.
+/// Requests another pruning of the archives if the disk has filled since the last one.
 fn note_full_disk(member: &mut LocalMember) {
     if member.memory.pruned && archives_are_in_the_way(member) {
         member.memory.pruned = false;
     }
 }
 
-/// Notes on the volume which etcd can start with its data: one that does not start says nothing.
+/// Records which etcd version can start with the data, because an etcd that cannot start reports nothing.
 fn note_storage_version(member: &mut LocalMember) {
     let says = member.release.storage.or(member.release.minor());
     let Some(says) = says.map(|version| version.to_string()) else {

@@ -1,6 +1,4 @@
-//! etcd's authentication as the operator asks for it, kept by the agent beside the leader.
-//!
-//! It has a task of its own: a step may take seconds, and nothing else of the agent waits for it.
+//! Keeps etcd's authentication in the state that the operator requests. The leader's agent does this.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,23 +16,23 @@ use crate::kubernetes::WorkloadReader;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
-/// Pause before a step that failed is made again.
+/// The interval before a failed step is retried.
 const RETRY: Duration = Duration::from_secs(5);
-/// Pause before authentication is looked at again: somebody may have deleted the agents' user, or brought it back.
+/// The interval between checks, in case an administrator has deleted or restored the agents' user.
 const REST: Duration = Duration::from_secs(60);
-/// Looks in which only that user is looked at, for one with a login, which takes etcd a tenth of a second.
+/// The number of checks of that user alone between two checks with a login, which costs etcd 0.1 s.
 const BRIEF_LOOKS: u32 = 9;
-/// Failures in a row that are nobody's business: etcd may have another leader.
+/// The number of consecutive failures that are not published, because etcd may be changing its leader.
 const PATIENCE: u32 = 3;
-/// The same for a Secret that the kubelet has yet to bring: two minutes and a half.
+/// The same for a Secret that the kubelet has not mounted yet: 2.5 min.
 const KUBELETS_PATIENCE: u32 = 30;
-/// Time that the API server gets to confirm a wish.
+/// The timeout for confirming the requested state with the API server.
 const CONFIRMATION: Duration = Duration::from_secs(5);
-/// Time for which root's password must differ from the Secret's before it is changed. The kubelet brings a new Secret to the
-/// pods one after the other, within two minutes, and the leader may change meanwhile.
+/// How long root's password must differ from the Secret's before it is changed. The kubelets update the pods one by
+/// one, within 2 min, and the leader may change meanwhile.
 const SPREAD: Duration = Duration::from_secs(150);
 
-/// The task.
+/// The background task.
 #[derive(Debug)]
 struct AuthReconciler {
     etcd: Etcd,
@@ -46,27 +44,27 @@ struct AuthReconciler {
     /// The Secret with root's password, and its file in the pod.
     secret: String,
     password: PathBuf,
-    known: Known,
+    known: AuthState,
 }
 
-/// Knowledge from the last steps.
+/// What the previous steps have shown.
 #[derive(Debug, Default)]
-struct Known {
-    /// True if authentication is on; none while nobody knows.
+struct AuthState {
+    /// Whether authentication is enabled; `None` while that is unknown.
     enabled: Option<bool>,
-    /// The sentence about the last step, and the number of steps that have failed in a row.
+    /// The message about the last step, and the number of consecutive failures.
     said: String,
     failures: u32,
     brief_looks: u32,
-    /// The password that was in the file at the last look.
+    /// The password that was in the file at the last check.
     read: Option<String>,
     /// A password that is not known to be root's, and the time since which it should be.
     other: Option<(String, Instant)>,
 }
 
-/// A step that did not succeed.
+/// Why a step failed.
 #[derive(Debug, thiserror::Error)]
-enum Unsettled {
+enum AuthError {
     #[error(
         "Root's password is not in the pod: the kubelet brings the key password of Secret {0} within two minutes, unless it is missing there."
     )]
@@ -103,7 +101,7 @@ impl Auth {
             user: ctx.names.member_common_name(&ctx.config.namespace),
             secret: ctx.names.root_password(),
             password: ctx.config.certificates.root_password(),
-            known: Known::default(),
+            known: AuthState::default(),
         };
         Self {
             workload: ctx.workload.clone(),
@@ -135,7 +133,7 @@ impl AuthReconciler {
                     match settled {
                         Ok(()) => REST,
                         // A look into a file, or a moment without a leader.
-                        Err(Unsettled::NoSecret(_)) => RETRY,
+                        Err(AuthError::NoSecret(_)) => RETRY,
                         Err(_) if self.known.failures < PATIENCE => RETRY,
                         Err(_) => REST,
                     }
@@ -147,8 +145,8 @@ impl AuthReconciler {
         }
     }
 
-    /// Tells the log of what is new, and everybody once it has lasted.
-    fn tell(&mut self, settled: &Result<(), Unsettled>, state: &watch::Sender<Option<AuthStatus>>) {
+    /// Logs a new result, and publishes it once it has persisted.
+    fn tell(&mut self, settled: &Result<(), AuthError>, state: &watch::Sender<Option<AuthStatus>>) {
         let message = settled.as_ref().err().map(ToString::to_string).unwrap_or_default();
         self.known.failures = if message.is_empty() { 0 } else { self.known.failures + 1 };
         if message != self.known.said {
@@ -156,7 +154,7 @@ impl AuthReconciler {
             self.known.said.clone_from(&message);
         }
         let patience = match settled {
-            Err(Unsettled::NoSecret(_)) => KUBELETS_PATIENCE,
+            Err(AuthError::NoSecret(_)) => KUBELETS_PATIENCE,
             _ => PATIENCE,
         };
         let lasts = self.known.failures == 0 || self.known.failures >= patience;
@@ -166,7 +164,7 @@ impl AuthReconciler {
         }
     }
 
-    async fn settle(&mut self, wish: AuthWish) -> Result<(), Unsettled> {
+    async fn settle(&mut self, wish: AuthWish) -> Result<(), AuthError> {
         match wish {
             AuthWish::On => self.enable().await,
             AuthWish::Off => self.disable().await,
@@ -174,8 +172,8 @@ impl AuthReconciler {
         }
     }
 
-    /// Looks whether agents are let in, and with [`AuthWish::Tell`] also whether etcd asks anybody for a user.
-    async fn look(&mut self, wish: AuthWish) -> Result<(), Unsettled> {
+    /// Checks whether the agents have access, and with [`AuthWish::Tell`] also whether authentication is enabled.
+    async fn look(&mut self, wish: AuthWish) -> Result<(), AuthError> {
         if self.etcd.locks_agents_out(&self.url).await? {
             self.known.enabled = Some(true);
             return Err(self.locked_out());
@@ -186,7 +184,7 @@ impl AuthReconciler {
         Ok(())
     }
 
-    async fn disable(&mut self) -> Result<(), Unsettled> {
+    async fn disable(&mut self) -> Result<(), AuthError> {
         self.known.brief_looks = 0;
         let login = self.log_in(&self.password()).await?;
         if matches!(login, Login::NotAsked) {
@@ -204,13 +202,13 @@ impl AuthReconciler {
         Ok(())
     }
 
-    async fn enable(&mut self) -> Result<(), Unsettled> {
+    async fn enable(&mut self) -> Result<(), AuthError> {
         let password = self.password();
         if password.is_empty() {
             if self.known.enabled.is_none() {
                 self.log_in(&password).await?;
             }
-            return Err(Unsettled::NoSecret(self.secret.clone()));
+            return Err(AuthError::NoSecret(self.secret.clone()));
         }
         if self.known.read.as_ref() != Some(&password) {
             (self.known.read, self.known.brief_looks) = (Some(password.clone()), 0);
@@ -246,15 +244,15 @@ impl AuthReconciler {
         Ok(())
     }
 
-    /// Logs in as root, and notes by the answer whether authentication is on.
-    async fn log_in(&mut self, password: &str) -> Result<Login, Unsettled> {
+    /// Logs in as root, and records from the response whether authentication is enabled.
+    async fn log_in(&mut self, password: &str) -> Result<Login, AuthError> {
         let login = self.etcd.log_in(&self.url, password).await?;
         self.known.enabled = Some(!matches!(login, Login::NotAsked));
         Ok(login)
     }
 
-    /// Gives root another password once it has been in the Secret for long enough.
-    async fn adopt(&mut self, password: &str) -> Result<(), Unsettled> {
+    /// Changes root's password once the new one has been in the Secret for long enough.
+    async fn adopt(&mut self, password: &str) -> Result<(), AuthError> {
         let since = match &self.known.other {
             Some((known, since)) if known == password => *since,
             _ => Instant::now(),
@@ -268,12 +266,12 @@ impl AuthReconciler {
         Ok(())
     }
 
-    /// Makes sure that a wish still holds before etcd is changed: a watch that broke says what was wanted some time ago.
-    async fn confirm(&self, wish: AuthWish) -> Result<(), Unsettled> {
+    /// Confirms the requested state before etcd is changed, because a broken watch may be stale.
+    async fn confirm(&self, wish: AuthWish) -> Result<(), AuthError> {
         let read = timeout(CONFIRMATION, self.workload.read()).await;
         match read {
             Ok(Ok(Workload::Wants(_))) if self.workload.auth() == wish => Ok(()),
-            _ => Err(Unsettled::Unconfirmed),
+            _ => Err(AuthError::Unconfirmed),
         }
     }
 
@@ -283,11 +281,11 @@ impl AuthReconciler {
         text.trim_end_matches(['\r', '\n']).to_owned()
     }
 
-    fn locked_out(&self) -> Unsettled {
+    fn locked_out(&self) -> AuthError {
         if self.url.starts_with("http:") {
-            return Unsettled::Nameless;
+            return AuthError::Nameless;
         }
-        Unsettled::LockedOut {
+        AuthError::LockedOut {
             user: self.user.clone(),
             secret: self.secret.clone(),
         }
@@ -340,7 +338,7 @@ mod tests {
             user: "agents".into(),
             secret: "c-etcd-root".into(),
             password: PathBuf::new(),
-            known: Known::default(),
+            known: AuthState::default(),
         };
         let settled = reconciler.settle(AuthWish::Off).await;
         api.abort();

@@ -1,11 +1,12 @@
-//! The way back to an earlier minor version of etcd, as the operator asks for it; kept by the agent beside the leader.
+//! Drives etcd's downgrade to an earlier minor version, as the operator requests. The leader's agent does this.
 //!
-//! etcd starts with newer data only after it has made that readable for the earlier version. It does so when it is asked to
-//! (`Downgrade`), and lets nobody join meanwhile. It ends that by itself when all members run the earlier version.
+//! An older etcd starts with newer data only after the cluster has converted it. The `Downgrade` request starts the
+//! conversion, and no member can join meanwhile. etcd finishes the downgrade by itself once all members run the earlier
+//! version.
 //!
 //! ```text
-//!   all wanted seats vote ──▶ enabled ──▶ data readable ──▶ the operator replaces pods ──▶ all run it
-//!                                 └── nobody asks for it any more, or a seat is to join ──▶ cancelled
+//!   all wanted seats vote ──▶ enabled ──▶ data converted ──▶ the operator replaces pods ──▶ finished
+//!                                 └── no longer requested, or a seat has to join ──▶ cancelled
 //! ```
 
 use std::sync::Arc;
@@ -23,7 +24,7 @@ use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 use crate::sidecar::member::last_reports;
 
-/// Pause after a request: etcd's leader carries it out within that time.
+/// The interval after a request, within which etcd's leader carries it out.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// A request to etcd.
@@ -36,17 +37,17 @@ enum DowngradeStep {
 /// The facts that the next step depends on.
 #[derive(Debug, Clone, Copy)]
 struct DowngradeFacts {
-    /// The version that the operator asks for.
+    /// The version that the operator requests.
     asked: Option<MinorVersion>,
-    /// True if etcd is on its way back.
+    /// Whether a downgrade is enabled in etcd.
     enabled: bool,
     /// The oldest version that can read the database.
     storage: Option<MinorVersion>,
     /// The oldest version of a member that runs.
     oldest: Option<MinorVersion>,
-    /// True if all wanted seats vote.
+    /// Whether all wanted seats vote.
     complete: bool,
-    /// True if nobody else is listed.
+    /// Whether there are no other members.
     settled: bool,
 }
 
@@ -79,7 +80,8 @@ impl Downgrade {
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
         let facts = DowngradeFacts {
             asked: self.workload.downgrade(),
-            enabled: view.release.goes_back_to.is_some() || last_reports(view.observed).any(|report| report.downgrades),
+            enabled: view.release.downgrade_target.is_some()
+                || last_reports(view.observed).any(|report| report.downgrades),
             storage: view.release.storage,
             oldest: view.release.minor().into_iter().chain(view.oldest_version).min(),
             complete: wanted.seats().all(votes),

@@ -1,10 +1,11 @@
-//! The comparison of the members' data: a disk that lies, or a defect of etcd, may change what one member keeps, and its clients
-//! read what is wrong.
+//! Compares the members' data. A faulty disk or a bug in etcd can change one member's data, and its clients then read
+//! wrong values.
 //!
-//! Whenever etcd forgets old revisions, it makes a hash of everything that it keeps. Each agent takes that of its own member, which
-//! costs nothing, and compares it with those that the other agents report.
+//! At each compaction etcd hashes everything that it keeps. Each agent fetches that hash from its own member, which
+//! costs nothing, and compares it with the hashes that the other agents report.
 //!
-//! etcd can do that by itself (`CompactHashCheck`), and then every member refuses every request for the fault of one.
+//! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
+//! request.
 
 use std::time::Duration;
 
@@ -17,25 +18,25 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::config::Config;
-use crate::etcd::{DatabaseOwner, Etcd, StatusAnswer};
+use crate::etcd::{Etcd, ListedMember, StatusAnswer};
 use crate::pod_metrics::{LastCompaction, MetricsPage};
 use crate::secure_get::KeptConnections;
 use crate::sidecar::context::Context;
 use crate::sidecar::observe::read_report;
 
-/// Pause between two looks.
+/// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(60);
-/// Time for each answer.
+/// The timeout for each request.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Hashes that are kept: the other agents may have looked before the last one was made.
+/// The number of hashes to keep, because other agents may not have fetched the newest one yet.
 const KEPT: usize = 3;
 
-/// The hashes of the local member's data, and what came of their comparison.
+/// The local member's hashes, and the result of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct ComparedData {
-    /// The last ones, newest last.
+struct HashCheckResult {
+    /// The most recent hashes, newest last.
     hashes: Vec<DataHash>,
-    /// The revision up to which the data are not those of most members.
+    /// The revision at which the data differs from that of the majority.
     differs_at: Option<i64>,
 }
 
@@ -44,14 +45,14 @@ struct ComparedData {
 /// The task runs on its own timer in every agent and takes no input from the loop, so it has no `update`.
 #[derive(Debug)]
 pub(super) struct HashCheck {
-    result: watch::Receiver<ComparedData>,
+    result: watch::Receiver<HashCheckResult>,
 }
 
 impl HashCheck {
     /// Starts the task.
     pub(super) fn start(ctx: &Context) -> Self {
-        let (data, result) = watch::channel(ComparedData::default());
-        let comparison = Comparison {
+        let (data, result) = watch::channel(HashCheckResult::default());
+        let worker = HashCheckWorker {
             etcd: ctx.etcd.clone(),
             url: ctx.local_url(),
             config: ctx.config.clone(),
@@ -61,7 +62,7 @@ impl HashCheck {
             judged: None,
             data,
         };
-        tokio::spawn(comparison.work());
+        tokio::spawn(worker.work());
         Self { result }
     }
 
@@ -76,23 +77,23 @@ impl HashCheck {
     }
 }
 
-struct Comparison {
+struct HashCheckWorker {
     etcd: Etcd,
     /// The local etcd's client URL.
     url: String,
     config: Config,
     /// The member that the hashes are of.
     member: Option<MemberId>,
-    /// The last compaction, as the last look has shown it.
+    /// The last compaction, as of the previous check.
     before: Option<LastCompaction>,
     /// The revision whose hash was asked for last.
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
     judged: Option<i64>,
-    data: watch::Sender<ComparedData>,
+    data: watch::Sender<HashCheckResult>,
 }
 
-impl Comparison {
+impl HashCheckWorker {
     async fn work(mut self) {
         loop {
             sleep(PAUSE).await;
@@ -107,7 +108,7 @@ impl Comparison {
         let member = own.status.identity.member;
         if self.member != Some(member) {
             (self.member, self.before, self.asked, self.judged) = (Some(member), None, None, None);
-            self.data.send_replace(ComparedData::default());
+            self.data.send_replace(HashCheckResult::default());
         }
         let now = MetricsPage::read(&self.url, METRICS_PORT, PATIENCE).await?;
         let now = now.last_compaction();
@@ -155,9 +156,9 @@ impl Comparison {
         Ok(())
     }
 
-    /// The hashes that the agent beside another member reports; none if it does not, or if its etcd is of another release, which may
-    /// make them in another way.
-    async fn hashes_of(&self, other: &DatabaseOwner, own: &StatusAnswer) -> Option<Vec<DataHash>> {
+    /// The hashes that another member's agent reports. `None` if it reports none, or if its etcd has another version,
+    /// which may hash differently.
+    async fn hashes_of(&self, other: &ListedMember, own: &StatusAnswer) -> Option<Vec<DataHash>> {
         let host = other.url.split_once("://")?.1.rsplit_once(':')?.0;
         let report = read_report(&KeptConnections::default(), &self.config, host, PATIENCE)
             .await
@@ -170,7 +171,8 @@ impl Comparison {
     }
 }
 
-/// The revision of the last hash that etcd has ready: it has finished to forget since the last look, or has forgotten nothing more.
+/// The revision of the last hash that etcd has ready: it has finished a compaction since the last check, or has not
+/// begun another.
 fn hashed(before: Option<LastCompaction>, now: LastCompaction) -> Option<i64> {
     let (before, finished) = (before?, now.finished?);
     let is_ready = before.revision == now.revision || before.finished != Some(finished);
@@ -181,12 +183,12 @@ fn hashed(before: Option<LastCompaction>, now: LastCompaction) -> Option<i64> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Verdict {
     revision: i64,
-    /// True if most members have other data; or if all have answered, and no data are those of most.
+    /// Whether the majority has other data, or all members have reported and there is no majority.
     differs: bool,
 }
 
-/// Compares the newest hash of which enough members have one for a verdict; none if there is none. One that is older than that `judged`
-/// last says nothing new: where an agent is silent for a moment, it would take the last verdict back.
+/// Compares the newest hash that enough members have for a verdict, if any. Hashes older than the one `judged` last are
+/// ignored: they would revert the last verdict whenever an agent is briefly unresponsive.
 fn judge(mine: &[DataHash], others: &[Vec<DataHash>], voters: usize, judged: Option<i64>) -> Option<Verdict> {
     let mut recent = mine.iter().rev().take_while(|own| Some(own.revision) >= judged);
     recent.find_map(|own| {

@@ -1,7 +1,7 @@
-//! The end of the alarm of a full database, kept by the agent beside the leader. etcd itself never ends it, and refuses writes also when
-//! somebody has made room, or has raised the quota.
+//! Disarms the `NOSPACE` alarm. The leader's agent does this. etcd never disarms it, and keeps refusing writes even
+//! after space was freed or the quota was raised.
 //!
-//! [`super::defrag`] makes room where etcd has forgotten enough. The rest is left to people.
+//! [`super::defrag`] frees space if enough has been compacted. Anything else is up to an administrator.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::task::Task;
-use crate::etcd::{DatabaseRoom, Etcd, Failure};
+use crate::etcd::{DatabaseUsage, Etcd, Failure};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
-/// Pause between two looks.
+/// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Time for the Status of a member.
+/// The timeout for a member's Status.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Tracks how full the local database is, and disarms `NOSPACE` once every member has space.
@@ -37,7 +37,7 @@ impl QuotaAlarm {
     pub(super) fn start(ctx: &Context) -> anyhow::Result<Self> {
         let options = ctx.config.options()?;
         Ok(Self {
-            task: Task::spawn(|full| end_alarm(ctx.etcd.clone(), ctx.local_url(), options.clone(), full)),
+            task: Task::spawn(|full| disarm_nospace(ctx.etcd.clone(), ctx.local_url(), options.clone(), full)),
             options,
             etcd: ctx.etcd.clone(),
             nearly_full: false,
@@ -49,8 +49,8 @@ impl QuotaAlarm {
     /// It may not while `CORRUPT` is raised, because etcd 3.5 would lift that block too, or during a migration, because the
     /// quota of the external members is unknown.
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        self.nearly_full = view.room.with_options(&self.options).is_scarce(self.nearly_full);
-        let may_disarm = view.room.full && !view.room.corrupt && self.etcd.elsewhere().is_empty();
+        self.nearly_full = view.usage.with_options(&self.options).is_nearly_full(self.nearly_full);
+        let may_disarm = view.usage.full && !view.usage.corrupt && self.etcd.elsewhere().is_empty();
         self.task.set(may_disarm && view.leads);
     }
 
@@ -60,10 +60,10 @@ impl QuotaAlarm {
     }
 }
 
-async fn end_alarm(etcd: Etcd, url: String, options: Vec<String>, mut full: watch::Receiver<bool>) {
+async fn disarm_nospace(etcd: Etcd, url: String, options: Vec<String>, mut full: watch::Receiver<bool>) {
     while full.wait_for(|full| *full).await.is_ok() {
         match all_have_room(&etcd, &url, &options).await {
-            Ok(true) => match etcd.end_alarm(&url).await {
+            Ok(true) => match etcd.disarm_nospace(&url).await {
                 Ok(()) => tracing::info!("every database has room again: the alarm NOSPACE is ended"),
                 Err(error) => tracing::info!(%error, "the alarm NOSPACE could not be ended"),
             },
@@ -74,11 +74,11 @@ async fn end_alarm(etcd: Etcd, url: String, options: Vec<String>, mut full: watc
     }
 }
 
-/// Asks every member: one that is silent may be the full one.
+/// Checks every member, because one that does not respond may be the full one.
 async fn all_have_room(etcd: &Etcd, url: &str, options: &[String]) -> Result<bool, Failure> {
     for member in etcd.listed_members(url).await? {
-        let room: DatabaseRoom = etcd.status(&member.url, STATUS_TIMEOUT).await?.room;
-        if !room.with_options(options).is_enough() {
+        let usage: DatabaseUsage = etcd.status(&member.url, STATUS_TIMEOUT).await?.usage;
+        if !usage.with_options(options).has_headroom() {
             return Ok(false);
         }
     }

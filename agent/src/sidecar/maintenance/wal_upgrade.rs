@@ -1,11 +1,11 @@
-//! The renewal of a log that etcd 3.5 has written in.
+//! Moves the entries of etcd 3.5 out of the part of the WAL that a member replays.
 //!
-//! etcd 3.7 cannot read what 3.5 wrote, and ends for good if it finds that in its log (measured with 3.7.3). A member reads
-//! its log from its last raft snapshot on, and makes one after so many entries: a quiet cluster takes months. So agents
-//! add entries that change nothing, as soon as no member of 3.5 can come back.
+//! etcd 3.7 cannot read those entries, and fails at every start if it finds one (measured with 3.7.3). A member replays
+//! its WAL from its last raft snapshot, and takes a snapshot only after a fixed number of entries, which takes months
+//! in a quiet cluster. So the agents append no-op entries as soon as no member can return to 3.5.
 //!
 //! ```text
-//!   no 3.5 any more: the index is noted ──▶ entries ──▶ a snapshot beyond that index: renewed
+//!   3.5 cannot return: record the index ──▶ append entries ──▶ a snapshot beyond that index: done
 //! ```
 
 use std::time::Duration;
@@ -15,15 +15,15 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::task::Task;
-use crate::etcd::{Etcd, EtcdRelease};
+use crate::etcd::{Etcd, EtcdVersion};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
-/// The index from which on a log has nothing of etcd 3.5, if that is true of all that a member reads.
+/// The marker for a WAL whose replayed part has no entries of etcd 3.5.
 pub(crate) const ALL: u64 = 0;
-/// Pause between two entries. The usual 10,000 of etcd 3.6 take less than two minutes.
+/// The interval between entries. The default 10,000 of etcd 3.6 take less than 2 min.
 const PAUSE: Duration = Duration::from_millis(10);
-/// Pause after one that failed.
+/// The backoff after a failure.
 const RETRY: Duration = Duration::from_secs(5);
 
 /// A new value for `log_without_3_5_from` in the identity file.
@@ -58,13 +58,13 @@ impl WalUpgrade {
     }
 }
 
-/// The index to note, by the one that is noted and the last one applied.
-fn next(release: &EtcdRelease, noted: Option<u64>, applied: u64, snapshot: impl Fn() -> Option<u64>) -> Option<u64> {
+/// The marker to record, given the recorded one and the applied index.
+fn next(release: &EtcdVersion, noted: Option<u64>, applied: u64, snapshot: impl Fn() -> Option<u64>) -> Option<u64> {
     match noted {
         // It has read all of its log.
         _ if release.is_since_3_7() => Some(ALL),
         // Members of 3.5 may write in everybody's log.
-        _ if !release.is_since_3_6() || release.goes_back_to == Some(MinorVersion(3, 5)) => None,
+        _ if !release.is_since_3_6() || release.downgrade_target == Some(MinorVersion(3, 5)) => None,
         None => release.beyond_3_5().then_some(applied.max(1)),
         Some(ALL) => noted,
         Some(from) => Some(if snapshot() >= Some(from) { ALL } else { from }),
@@ -90,10 +90,10 @@ mod tests {
 
     #[test]
     fn a_log_is_renewed_by_a_snapshot_of_the_time_after_3_5() {
-        let release = |version: &str, beyond_3_5: bool, downgrades: bool| EtcdRelease {
+        let release = |version: &str, beyond_3_5: bool, downgrades: bool| EtcdVersion {
             version: version.into(),
             storage: beyond_3_5.then_some(MinorVersion(3, 6)),
-            goes_back_to: downgrades.then_some(MinorVersion(3, 5)),
+            downgrade_target: downgrades.then_some(MinorVersion(3, 5)),
         };
         let (old, mixed) = (release("3.5.35", false, false), release("3.6.16", false, false));
         let (later, back) = (release("3.6.16", true, false), release("3.6.16", true, true));

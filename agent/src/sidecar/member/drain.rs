@@ -1,4 +1,4 @@
-//! The time from "this pod is not ready" until no Service sends it new clients.
+//! Tracks a pod's drain: the time from "not ready" until no Service sends it new clients.
 //!
 //! ```text
 //!   agent ─▶ launcher ─▶ kubelet ─▶ EndpointSlices ─▶ kube-proxy on every node
@@ -10,43 +10,43 @@ use std::time::Duration;
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Phase, Time};
 
-/// Time after the EndpointSlices say that a pod gets no new clients until that is true on every node: kube-proxy may
-/// wait for a second between two writes of its rules (its `minSyncPeriod`).
+/// Time from an EndpointSlice update until every node applies it: kube-proxy may wait 1 s between two writes of its
+/// rules (`minSyncPeriod`).
 const PROXY_LAG: Duration = Duration::from_secs(1);
-/// Time that each higher seat gets to be shown as drained first. Kubernetes pauses for a second if a pod changes before it has
-/// seen its own last write of that slice (`endpointslice_controller.go`, `defaultSyncBackOff`).
+/// Time that each higher seat gets to be shown as drained first. Kubernetes backs off for 1 s if a pod changes before
+/// the controller has seen its own last write of that slice (`endpointslice_controller.go`, `defaultSyncBackOff`).
 const TIME_TO_DRAIN_FIRST: Duration = Duration::from_millis(300);
-/// The same for all of them together: the core waits four seconds for a drain.
+/// The limit for all higher seats together, because the core waits 4 s for a drain.
 const LONGEST_TURN: Duration = Duration::from_secs(1);
 
 /// The progress of a pod's drain.
 #[derive(Debug, Default)]
 pub(crate) struct DrainProgress {
-    /// The time of the last read of the EndpointSlices.
+    /// When the EndpointSlices were last read.
     read_at: Option<Time>,
-    /// The time since which they have said that this pod gets no new clients.
+    /// Since when they have shown that this pod gets no new clients.
     unserved_since: Option<Time>,
-    /// Number of higher seats that get some.
+    /// The number of higher seats that still get new clients.
     higher_serving: u32,
-    /// The latest beginning of a drain that the core wants.
+    /// The latest start of a drain that the core has requested.
     begins_by: Option<Time>,
 }
 
 impl DrainProgress {
-    /// Notes a read of the EndpointSlices. What they said while etcd started does not count hours later: nobody reads them in
-    /// between, and the pod has served since.
+    /// Records a read of the EndpointSlices. An old read does not count: the slices are not read in steady state, so
+    /// the pod may have served for hours since they showed it as starting.
     pub(crate) fn note_slices(&mut self, own_serves: bool, higher_serving: u32, at: Time) {
         let lately = self.read_at.replace(at).is_some_and(|read| at.since(read) <= FRESHNESS);
         self.unserved_since = (!own_serves).then(|| self.unserved_since.filter(|_| lately).unwrap_or(at));
         self.higher_serving = higher_serving;
     }
 
-    /// The time from which on no new client comes, if one is in sight.
+    /// When new clients stop arriving, if the pod is being drained.
     pub(crate) fn done_at(&self) -> Option<Time> {
         self.unserved_since.map(|since| since.after(PROXY_LAG))
     }
 
-    /// Notes whether the core wants the drain; true if it may begin.
+    /// Records whether the core requests the drain, and returns whether it may begin.
     pub(crate) fn may_begin(&mut self, wanted: bool, phase: Phase, now: Time) -> bool {
         let turn = (TIME_TO_DRAIN_FIRST * self.higher_serving).min(LONGEST_TURN);
         self.begins_by = wanted.then(|| self.begins_by.unwrap_or(now.after(turn)));

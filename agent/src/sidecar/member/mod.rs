@@ -15,12 +15,12 @@ use muster_membership::{AgentReport, EtcdStatus, Identity, Me, Memory, Observed,
 use self::drain::DrainProgress;
 use self::voters::VoterWatch;
 use super::context::Context;
-use crate::etcd::{DatabaseRoom, EtcdRelease};
+use crate::etcd::{DatabaseUsage, EtcdVersion};
 use crate::kubernetes::PeerAddress;
 use crate::socket::server::LeaveRequest;
 use crate::volume::{Volume, VolumeIdentity};
 
-/// Seats that are asked by their names at least, where neither the API server nor a list tells how many there are.
+/// The minimum number of seats to try by DNS name when neither the API server nor a member list gives the number.
 const GUESSED_SEATS: u32 = 9;
 
 /// What the agent knows about its member and the cluster.
@@ -34,13 +34,13 @@ pub(crate) struct LocalMember {
     /// The volume, while it is open.
     pub(crate) volume: Option<Volume>,
     /// The versions that the local etcd last reported.
-    pub(crate) release: EtcdRelease,
+    pub(crate) release: EtcdVersion,
     /// The database size and alarms that the local etcd last reported.
-    pub(crate) room: DatabaseRoom,
+    pub(crate) usage: DatabaseUsage,
     /// The addresses of the other pods, and when they were read.
     pub(crate) addresses: Option<(Time, BTreeMap<Seat, PeerAddress>)>,
     /// Whether the WALs of all other members are free of etcd 3.5 entries, among the agents that responded.
-    pub(crate) renewed_logs: bool,
+    pub(crate) peer_wals_upgraded: bool,
     /// The oldest version of another member, among the agents that responded.
     pub(crate) oldest_version: Option<MinorVersion>,
     /// The operator's confirmation request that the local member list is known to be newer than.
@@ -56,8 +56,8 @@ pub(crate) struct LocalMember {
 pub(crate) struct MemberView<'a> {
     pub(crate) observed: &'a Observed,
     pub(crate) volume: Option<&'a Volume>,
-    pub(crate) release: &'a EtcdRelease,
-    pub(crate) room: DatabaseRoom,
+    pub(crate) release: &'a EtcdVersion,
+    pub(crate) usage: DatabaseUsage,
     /// The oldest version of another member, among the agents that responded.
     pub(crate) oldest_version: Option<MinorVersion>,
     /// Whether this is the leader's agent, which does the cluster-wide maintenance.
@@ -79,10 +79,10 @@ impl LocalMember {
             observed: Observed::nothing_yet(me, ctx.new_token()),
             memory: Memory::default(),
             volume: None,
-            release: EtcdRelease::default(),
-            room: DatabaseRoom::default(),
+            release: EtcdVersion::default(),
+            usage: DatabaseUsage::default(),
             addresses: None,
-            renewed_logs: false,
+            peer_wals_upgraded: false,
             oldest_version: None,
             confirmed: None,
             hooks: Vec::new(),
@@ -97,26 +97,26 @@ impl LocalMember {
             observed: &self.observed,
             volume: self.volume.as_ref(),
             release: &self.release,
-            room: self.room,
+            usage: self.usage,
             oldest_version: self.oldest_version,
             leads,
             now: self.ctx.now(),
         }
     }
 
-    /// Forgets the member list: it is from before a change.
+    /// Discards the member list and the requests for it in flight, because they predate a change.
     pub(crate) fn forget_list(&mut self) {
         self.observed.list = Reading::default();
         self.ctx.requests.forget_lists();
     }
 
-    /// Changes the identity file, durably.
+    /// Changes the identity file durably.
     pub(crate) fn update_volume(&mut self, change: impl FnOnce(&mut VolumeIdentity)) -> anyhow::Result<()> {
         let volume = opened(&mut self.volume)?;
         Ok(volume.update(change)?)
     }
 
-    /// The peers' addresses by the EndpointSlices, or by their names while the API server does not answer.
+    /// The other pods' addresses from the EndpointSlices, or their DNS names while the API server does not respond.
     pub(crate) fn known_addresses(&self) -> BTreeMap<Seat, PeerAddress> {
         if let Some((_, known)) = &self.addresses {
             return known.clone();
@@ -145,7 +145,7 @@ impl LocalMember {
             .collect()
     }
 
-    /// The client URL of a member of a cluster, if it answered lately.
+    /// The client URL of a member, if it responded recently.
     pub(crate) fn url_of(&self, identity: Identity) -> Option<String> {
         let is_it = |status: &EtcdStatus| status.identity == identity;
         let now = self.ctx.now();
@@ -165,14 +165,14 @@ impl LocalMember {
         Some(self.ctx.client_url(&address))
     }
 
-    /// True if the local etcd lists members that belong to no seat.
+    /// Whether the local etcd lists external members, which belong to no seat.
     pub(crate) fn has_old_members(&self) -> bool {
         let mut members = self.observed.local_list.iter().flat_map(|list| list.members.values());
         members.any(|member| member.seat.is_none())
     }
 
-    /// The file of the snapshot that the birth record asks for, as it was read last.
-    pub(crate) fn awaited(&self) -> Option<PathBuf> {
+    /// The path of the snapshot that the birth record asks for, as of its last read.
+    pub(crate) fn awaited_snapshot(&self) -> Option<PathBuf> {
         let record = self.observed.known_record()?;
         let (token, ..) = record.founder.as_ref()?;
         Some(self.volume.as_ref()?.snapshot(token, record.snapshot.as_ref()?))
@@ -185,7 +185,7 @@ pub(crate) fn last_reports(observed: &Observed) -> impl Iterator<Item = &AgentRe
     peers.filter_map(|peer| Some(&peer.agent.seen.as_ref()?.1))
 }
 
-/// The volume, if it is open.
+/// Returns the volume, or an error if it is not open.
 pub(crate) fn opened(volume: &mut Option<Volume>) -> anyhow::Result<&mut Volume> {
     volume.as_mut().ok_or_else(|| anyhow::anyhow!("the volume is not open"))
 }

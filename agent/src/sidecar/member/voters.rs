@@ -1,8 +1,8 @@
-//! New voters that another agent may still take for learners, and be about to evict.
+//! Tracks new voters that another agent may still take for learners and be about to evict.
 //!
-//! A learner is evicted after [`EVICTION_PATIENCE`] at the earliest. So one that had its vote long before that is in
-//! nobody's way, and only an older one has to be waited for. Its age is known only from watching: for a while, or since the
-//! cluster was founded.
+//! A learner is evicted after [`EVICTION_PATIENCE`] at the earliest. A member that was promoted long before that is not
+//! at risk, so only an older one has to be waited for. Its age is known only from watching the member list, either for
+//! a while or since bootstrap.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,30 +10,30 @@ use std::time::Duration;
 use muster_membership::timing::{EVICTION_PATIENCE, FRESHNESS, TIME_TO_SETTLE};
 use muster_membership::{MemberId, MemberList, Time};
 
-/// Age up to which a learner is surely not being evicted, with room for a local etcd that lags behind.
+/// The age up to which a learner is certainly not being evicted, with a margin for a local etcd that lags.
 const YOUNG: Duration = EVICTION_PATIENCE.checked_div(2).expect("two is not zero");
 
-/// The members as the local etcd has shown them, look by look.
+/// The history of the local etcd's member list.
 #[derive(Debug, Default)]
 pub(crate) struct VoterWatch {
-    /// True from the founding of a cluster by this seat's etcd until the first look at it.
+    /// Whether the local etcd has bootstrapped a cluster that has not been polled yet.
     newborn: bool,
-    /// The time since which no look has been missing, and that of the last one.
+    /// The start of the current series of uninterrupted polls, and the time of the last poll.
     watched: Option<(Time, Time)>,
-    /// The members of the last look.
+    /// The members at the last poll.
     voters: BTreeSet<MemberId>,
     learners: BTreeSet<MemberId>,
     /// The learners that were seen to appear, and when.
     appeared: BTreeMap<MemberId, Time>,
 }
 
-/// The latest time at which a voter may have got its vote that is not new at `now`.
+/// The latest promotion time of a voter that no longer counts as new at `now`.
 pub(crate) fn settled_since(now: Time) -> Time {
     Time(now.0.saturating_sub(TIME_TO_SETTLE.as_millis() as u64))
 }
 
 impl VoterWatch {
-    /// Notes that etcd starts; `founds` is true if it founds a cluster, of which this watch misses nothing then.
+    /// Records a start of etcd. `founds` is true if it bootstraps a cluster, whose whole history is then seen.
     pub(crate) fn note_start(&mut self, founds: bool) {
         if founds {
             *self = Self::default();
@@ -41,13 +41,13 @@ impl VoterWatch {
         self.newborn = founds;
     }
 
-    /// The voters that were judged last.
+    /// The voters at the last poll.
     pub(crate) fn voters(&self) -> &BTreeSet<MemberId> {
         &self.voters
     }
 
-    /// Notes the members that the local etcd shows at `now`, while it knows a leader. True if a voter among them is new,
-    /// and was not seen to be a learner for a short time only.
+    /// Records the member list of a local etcd that has a leader. Returns whether it has a new voter that is not known
+    /// to have been a learner only briefly.
     pub(crate) fn note(&mut self, list: &MemberList, now: Time) -> bool {
         let first = match std::mem::take(&mut self.newborn) {
             true => settled_since(now),

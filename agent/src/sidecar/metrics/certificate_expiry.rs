@@ -1,4 +1,4 @@
-//! The lives of the certificates that are in the pod, whoever makes them.
+//! Exports the validity period of the certificates in the pod, whoever issued them.
 
 use std::fmt;
 
@@ -9,11 +9,11 @@ use prometheus_client::metrics::{MetricType, TypedMetric};
 
 use crate::certificates::{Certificates, Validity};
 
-/// Metrics that are read from the files at each scrape: the kubelet replaces them at any time.
+/// A collector that reads the files at each scrape, because the kubelet may replace them at any time.
 #[derive(Debug)]
-pub(super) struct CertificateEnds(pub(super) Certificates);
+pub(super) struct CertificateExpiry(pub(super) Certificates);
 
-impl Collector for CertificateEnds {
+impl Collector for CertificateExpiry {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let lives = self.0.lives();
         if lives.is_empty() {
@@ -55,7 +55,7 @@ mod tests {
 
     fn text(certificates: Certificates) -> String {
         let mut registry = Registry::with_prefix("muster_agent");
-        registry.register_collector(Box::new(CertificateEnds(certificates)));
+        registry.register_collector(Box::new(CertificateExpiry(certificates)));
         let mut text = String::new();
         encode(&mut text, &registry).unwrap();
         text

@@ -1,41 +1,40 @@
-//! The time that a seat takes until its member votes.
+//! Measures the time until a seat's member is a voter.
 
 use std::time::Duration;
 
 use muster_api::status::SeatPhase;
 use muster_membership::{Action, Time};
 
-/// The step by which a seat comes into the cluster.
+/// How a seat enters the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum EntryKind {
-    /// The seat starts the cluster.
+pub(super) enum JoinKind {
+    /// The seat bootstraps the cluster.
     Founding,
     /// The seat is added to the cluster.
     Joining,
 }
 
-/// The way of a seat into the cluster, as far as this agent has seen it. A member that resumes from its data is in already,
-/// and has none.
+/// Times a seat's entry, as far as this agent has seen it. A member that restarts from its data is not timed.
 #[derive(Debug, Default)]
-pub(super) struct WayIn {
+pub(super) struct JoinTimer {
     began: Option<Time>,
-    entry: Option<EntryKind>,
+    entry: Option<JoinKind>,
 }
 
-impl WayIn {
-    /// Notes a step that was carried out.
+impl JoinTimer {
+    /// Records a completed action.
     pub(super) fn step_done(&mut self, step: &Action) {
         if matches!(step, Action::AddLearner) {
-            self.entry = Some(EntryKind::Joining);
+            self.entry = Some(JoinKind::Joining);
         }
     }
 
-    /// Notes the phase at `now`. Once the seat votes, returns how it came in, and the time since it first wanted to.
-    pub(super) fn note(&mut self, phase: SeatPhase, now: Time) -> Option<(EntryKind, Duration)> {
+    /// Records the phase at `now`. Once the seat votes, returns how it entered and the time since it first tried to.
+    pub(super) fn note(&mut self, phase: SeatPhase, now: Time) -> Option<(JoinKind, Duration)> {
         match phase {
             SeatPhase::Waiting | SeatPhase::Joining => {}
-            SeatPhase::Founding => self.entry = Some(EntryKind::Founding),
-            SeatPhase::Learner => self.entry = Some(EntryKind::Joining),
+            SeatPhase::Founding => self.entry = Some(JoinKind::Founding),
+            SeatPhase::Learner => self.entry = Some(JoinKind::Joining),
             _ => {
                 let way = std::mem::take(self);
                 let (entry, began) = (way.entry?, way.began?);
@@ -52,8 +51,8 @@ mod tests {
     use super::*;
 
     /// Plays phases, one a second; returns the entries that were noted.
-    fn played(phases: &[SeatPhase]) -> Vec<(EntryKind, u64)> {
-        let mut way = WayIn::default();
+    fn played(phases: &[SeatPhase]) -> Vec<(JoinKind, u64)> {
+        let mut way = JoinTimer::default();
         let noted = (0..)
             .zip(phases)
             .filter_map(|(second, phase)| way.note(*phase, Time(second * 1_000)));
@@ -65,11 +64,11 @@ mod tests {
         use SeatPhase::{Founding, Joining, Learner, Voter, Waiting};
         assert_eq!(
             played(&[Waiting, Founding, Founding, Voter, Voter]),
-            [(EntryKind::Founding, 3)]
+            [(JoinKind::Founding, 3)]
         );
         assert_eq!(
             played(&[Joining, Waiting, Joining, Learner, Voter]),
-            [(EntryKind::Joining, 4)]
+            [(JoinKind::Joining, 4)]
         );
     }
 
@@ -81,10 +80,10 @@ mod tests {
 
     #[test]
     fn a_learner_that_is_promoted_between_two_looks_has_joined() {
-        let mut way = WayIn::default();
+        let mut way = JoinTimer::default();
         assert_eq!(way.note(SeatPhase::Joining, Time(0)), None);
         way.step_done(&Action::AddLearner);
         let joined = way.note(SeatPhase::Voter, Time(2_000));
-        assert_eq!(joined, Some((EntryKind::Joining, Duration::from_secs(2))));
+        assert_eq!(joined, Some((JoinKind::Joining, Duration::from_secs(2))));
     }
 }

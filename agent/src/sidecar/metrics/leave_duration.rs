@@ -1,17 +1,18 @@
-//! Time that members take to leave, as the agents of the others see it: the own agent ends with its pod, before anybody has
-//! asked for its metrics.
+//! Measures how long members take to leave. The other agents do this, because a leaving member's own agent terminates
+//! with its pod before it is scraped.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muster_membership::{MemberId, MemberList, Time, Workload};
 
-/// The members whose seats are not wanted any more, and since when.
+/// The members whose seats are no longer wanted, and since when.
 #[derive(Debug, Default)]
-pub(super) struct Departures(BTreeMap<MemberId, Time>);
+pub(super) struct LeaveTimer(BTreeMap<MemberId, Time>);
 
-impl Departures {
-    /// Notes what is wanted and who is there at `now`; returns the time that each member took that has gone since.
+impl LeaveTimer {
+    /// Records the desired size and the members at `now`. Returns the duration for each member that has left since the
+    /// last call.
     pub(super) fn note(&mut self, workload: Option<Workload>, list: Option<&MemberList>, now: Time) -> Vec<Duration> {
         // Without any seat that is wanted a cluster hibernates, and nobody leaves.
         let (Some(Workload::Wants(wanted)), Some(list)) = (workload, list) else {
@@ -55,10 +56,10 @@ mod tests {
 
     /// Plays looks, one a second: seats that are wanted, and seats that are members. Returns the seconds that leaving took.
     fn played(looks: &[(u32, &[u32])]) -> Vec<u64> {
-        let mut departures = Departures::default();
+        let mut leave_timer = LeaveTimer::default();
         let noted = (0..).zip(looks).flat_map(|(second, (wanted, seats))| {
             let workload = Some(Workload::Wants(Wanted(*wanted)));
-            departures.note(workload, Some(&list(seats)), Time(second * 1_000))
+            leave_timer.note(workload, Some(&list(seats)), Time(second * 1_000))
         });
         noted.map(|took| took.as_secs()).collect()
     }

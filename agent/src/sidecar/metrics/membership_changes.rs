@@ -1,19 +1,19 @@
-//! Changes of the membership by kind and result, as the metrics count them.
+//! The labels of the membership change counter: kind and result.
 
 use muster_membership::{Action, MemberId, Reason};
 use prometheus_client::encoding::EncodeLabelSet;
 
 use crate::etcd::Failure;
 
-/// A change that etcd was asked for.
+/// A change that was requested from etcd.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(super) struct MembershipChange {
     change: &'static str,
     result: &'static str,
 }
 
-/// The kind of change that a step asks etcd for; none for another step. `event` is the reason of the step's Event, and `own`
-/// the seat's own member.
+/// The kind of membership change that an action requests, if any. `event` is the reason of the action's Event, and
+/// `own` is the local member.
 pub(crate) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) -> Option<&'static str> {
     Some(match step {
         Action::AddLearner => "add",
@@ -31,7 +31,7 @@ pub(crate) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) 
 }
 
 impl MembershipChange {
-    /// A change with its outcome; none if etcd was not asked.
+    /// Labels a change with its outcome. `None` if no request was sent to etcd.
     pub(super) fn with(change: &'static str, outcome: &anyhow::Result<()>) -> Option<Self> {
         let result = match outcome {
             Ok(()) => "ok",

@@ -1,4 +1,4 @@
-//! Metrics of the agent.
+//! The agent's Prometheus metrics.
 
 mod certificate_expiry;
 mod join_duration;
@@ -20,9 +20,9 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
-use self::certificate_expiry::CertificateEnds;
-use self::join_duration::{EntryKind, WayIn};
-use self::leave_duration::Departures;
+use self::certificate_expiry::CertificateExpiry;
+use self::join_duration::{JoinKind, JoinTimer};
+use self::leave_duration::LeaveTimer;
 use self::membership_changes::MembershipChange;
 use self::volume_usage::VolumeUsage;
 use self::wait_time::{WaitLabel, WaitTimes};
@@ -30,9 +30,10 @@ use crate::config::Config;
 use crate::etcd::Etcd;
 use crate::request_counts::RequestCounts;
 
-/// Bounds of the times until a seat votes, in seconds: from a new cluster on an idle machine to a database of gigabytes.
+/// Buckets for the time until a seat votes, in seconds: from a new cluster on an idle machine to a database of
+/// gigabytes.
 const ENTRY_TIMES: [f64; 10] = [1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 60.0, 120.0, 300.0, 1_800.0];
-/// Bounds of the times until a member has left, in seconds: from a follower to a member that a quorum waits for.
+/// Buckets for the time until a member has left, in seconds: from a follower to a member that the quorum still needs.
 const LEAVING_TIMES: [f64; 8] = [0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 60.0, 300.0];
 
 /// The agent's metrics, all with the prefix `muster_agent`.
@@ -51,11 +52,11 @@ pub(crate) struct AgentMetrics {
     founding: Histogram,
     joining: Histogram,
     leaving: Histogram,
-    way_in: WayIn,
-    departures: Departures,
+    join_timer: JoinTimer,
+    leave_timer: LeaveTimer,
 }
 
-/// The state of the seat in words of low cardinality.
+/// The seat's state as labels of low cardinality.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct SeatLabels {
     phase: String,
@@ -78,13 +79,13 @@ impl Default for AgentMetrics {
             founding: Histogram::new(ENTRY_TIMES),
             joining: Histogram::new(ENTRY_TIMES),
             leaving: Histogram::new(LEAVING_TIMES),
-            way_in: WayIn::default(),
-            departures: Departures::default(),
+            join_timer: JoinTimer::default(),
+            leave_timer: LeaveTimer::default(),
         }
     }
 }
 
-/// Has the registry show requests to the API server and to etcd.
+/// Registers the API server and etcd request counters.
 pub(crate) fn count_requests(registry: &mut Registry, api: &RequestCounts, etcd: &Etcd) {
     registry.register(
         "api_requests",
@@ -104,7 +105,7 @@ pub(crate) fn count_requests(registry: &mut Registry, api: &RequestCounts, etcd:
 }
 
 impl AgentMetrics {
-    /// Metrics at zero, and the registry that shows them.
+    /// Creates the metrics and the registry that exports them.
     pub(crate) fn registered(config: &Config) -> (Self, Registry) {
         let metrics = Self::default();
         let mut registry = Registry::with_prefix("muster_agent");
@@ -142,7 +143,7 @@ impl AgentMetrics {
             Info::new([("version", env!("CARGO_PKG_VERSION"))]),
         );
         metrics.register_membership(&mut registry);
-        registry.register_collector(Box::new(CertificateEnds(config.certificates.clone())));
+        registry.register_collector(Box::new(CertificateExpiry(config.certificates.clone())));
         registry.register_collector(Box::new(VolumeUsage(config.volume.clone())));
         (metrics, registry)
     }
@@ -178,28 +179,28 @@ impl AgentMetrics {
         );
     }
 
-    /// Counts a decision and its steps.
+    /// Counts a decision and its actions, except workarounds.
     pub(crate) fn count(&self, decision: &Decision) {
         self.decisions.inc();
         let counted = decision.actions.iter().filter(|action| !action.is_workaround());
         self.actions.inc_by(counted.count() as u64);
     }
 
-    /// Notes the outcome of a step; `change` is its kind if it changes the membership.
+    /// Records the outcome of an action. `change` is its label if it changes the membership.
     pub(crate) fn acted(&mut self, step: &Action, change: Option<&'static str>, outcome: &anyhow::Result<()>) {
         if outcome.is_ok() {
-            self.way_in.step_done(step);
+            self.join_timer.step_done(step);
         }
         if let Some(change) = change.and_then(|change| MembershipChange::with(change, outcome)) {
             self.changes.get_or_create(&change).inc();
         }
     }
 
-    /// Shows the present pair of phase and reason, and no other.
+    /// Exports the current phase and reason, and removes the previous pair.
     pub(crate) fn show_seat(&mut self, phase: SeatPhase, reason: Option<Reason>, now: Time) {
-        match self.way_in.note(phase, now) {
-            Some((EntryKind::Founding, took)) => self.founding.observe(took.as_secs_f64()),
-            Some((EntryKind::Joining, took)) => self.joining.observe(took.as_secs_f64()),
+        match self.join_timer.note(phase, now) {
+            Some((JoinKind::Founding, took)) => self.founding.observe(took.as_secs_f64()),
+            Some((JoinKind::Joining, took)) => self.joining.observe(took.as_secs_f64()),
             None => {}
         }
         let reason = reason.map_or("", Reason::name);
@@ -220,22 +221,22 @@ impl AgentMetrics {
         }
     }
 
-    /// Shows the number of voters.
+    /// Sets the number of voters.
     pub(crate) fn show_voters(&self, voters: usize) {
         self.voters.set(i64::try_from(voters).unwrap_or(i64::MAX));
     }
 
-    /// Shows whether a member has raised an alarm.
+    /// Sets whether a member has raised `alarm`.
     pub(crate) fn show_alarm(&self, alarm: &'static str, raised: bool) {
         self.alarms.get_or_create(&[("alarm", alarm)]).set(raised.into());
     }
 
-    /// Shows whether the member's data are not those of most members.
+    /// Sets whether the member's data differs from that of the majority.
     pub(crate) fn show_difference(&self, differs: bool) {
         self.differs.set(differs.into());
     }
 
-    /// Notes who has left. Every agent watches, and the one beside the leader counts.
+    /// Measures how long members take to leave. Every agent tracks this, and only the leader's agent exports it.
     pub(crate) fn note_members(
         &mut self,
         workload: Option<Workload>,
@@ -243,7 +244,7 @@ impl AgentMetrics {
         leads: bool,
         now: Time,
     ) {
-        let gone = self.departures.note(workload, list, now);
+        let gone = self.leave_timer.note(workload, list, now);
         for took in gone.into_iter().filter(|_| leads) {
             self.leaving.observe(took.as_secs_f64());
         }

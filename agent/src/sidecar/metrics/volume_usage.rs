@@ -1,4 +1,4 @@
-//! The room on the volume, as the metrics show it.
+//! Exports the volume's size, free space and archives.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -10,8 +10,8 @@ use prometheus_client::metrics::gauge::ConstGauge;
 
 use crate::volume::usage::usage;
 
-/// Metrics that are measured at each scrape, on the volume with this root. A disk that cannot be measured has none: a
-/// number of before would hide that.
+/// A collector that measures the volume at this path at each scrape. It exports nothing if that fails, because a stale
+/// value would hide the failure.
 #[derive(Debug)]
 pub(super) struct VolumeUsage(pub(super) PathBuf);
 

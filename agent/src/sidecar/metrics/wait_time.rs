@@ -1,4 +1,4 @@
-//! Time for which a seat has no vote, by what it waits for.
+//! Measures how long a seat has no vote, by reason.
 
 use muster_api::status::SeatPhase;
 use muster_membership::Time;
@@ -10,12 +10,12 @@ pub(super) struct WaitLabel {
     reason: &'static str,
 }
 
-/// The wait that lasts, with the time up to which it is counted.
+/// The current wait, and the time up to which it has been counted.
 #[derive(Debug, Default)]
 pub(super) struct WaitTimes(Option<(&'static str, Time)>);
 
 impl WaitTimes {
-    /// Notes the seat's state at `now`; returns the reason of the wait until now, if there was one, and the seconds that are not
+    /// Records the seat's state at `now`. If the seat was waiting, returns the reason and the seconds that are not
     /// counted yet.
     pub(super) fn note(&mut self, phase: SeatPhase, reason: &'static str, now: Time) -> Option<(WaitLabel, f64)> {
         let waits = !matches!(phase, SeatPhase::Voter | SeatPhase::Left);

@@ -1,17 +1,17 @@
-//! The answer to the operator's question for a member list that is newer than the question.
+//! Responds to the operator's request for a member list that is newer than the request.
 //!
-//! The operator asks with an annotation of the StatefulSet, after the last pod of a seat that was scaled away is gone
-//! and before it deletes the seat's volume claim. The list that an agent reads all the time may be old: it is the local
-//! etcd's own. So the answer needs a fenced list, read after the question was seen. Later lists of the same etcd are
-//! newer still, and keep the answer.
+//! The operator annotates the StatefulSet after the last pod of a removed seat is gone and before it deletes the seat's
+//! PVC. The list that the agent polls is the local etcd's own and may be stale, so the response needs a fenced list
+//! that is read after the request was seen. Later lists from the same etcd are newer still, and keep the confirmation
+//! valid.
 
 use super::Observer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::observe::FENCE_TIMEOUT;
 
 impl Observer {
-    /// Reads a fenced list if the operator asks for one and this agent `publishes` the members. A read that fails is
-    /// repeated at the next turn.
+    /// Reads a fenced list if the operator requests one and this agent `publishes` the members. A failed read is
+    /// retried in the next iteration.
     pub(crate) async fn confirm_members(&self, member: &mut LocalMember, publishes: bool) {
         let Some(question) = self.ctx.workload.question().filter(|_| publishes) else {
             return;

@@ -1,5 +1,5 @@
-//! The members of an etcd cluster that runs elsewhere and that the seats join: they have no agent, and the birth record has
-//! their addresses.
+//! Reads the external members of a cluster that is being migrated. They have no agent, and the birth record has their
+//! URLs.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,22 @@ use super::Observer;
 use super::PEER_TIMEOUT;
 use super::old_limits::quota_gap;
 use super::unread::Cause;
-use crate::etcd::DatabaseRoom;
+use crate::etcd::DatabaseUsage;
 use crate::sidecar::member::LocalMember;
 
-/// Answers of those that were asked.
+/// The responses of the external members.
 #[derive(Default)]
 pub(super) struct ElsewhereAnswers {
     /// The Status of each, by its client URL.
     pub(super) statuses: BTreeMap<String, Reading<EtcdStatus>>,
-    /// Their releases, in their own words.
+    /// The versions that they report.
     releases: Vec<String>,
     /// The size and the quota of their databases.
-    rooms: Vec<DatabaseRoom>,
+    usages: Vec<DatabaseUsage>,
 }
 
 impl Observer {
-    /// Asks each for its Status, if that is `needed`.
+    /// Requests each member's Status, if that is `needed`.
     pub(super) async fn ask_elsewhere(&self, at: Time, needed: bool) -> ElsewhereAnswers {
         let asked = self
             .ctx
@@ -48,7 +48,7 @@ impl Observer {
             let status = match answer {
                 Ok((sent, answer)) => {
                     answers.releases.push(answer.release.version);
-                    answers.rooms.push(answer.room);
+                    answers.usages.push(answer.usage);
                     Reading::saw(self.ctx.time(sent), answer.status)
                 }
                 Err(failure) => {
@@ -62,14 +62,14 @@ impl Observer {
         answers
     }
 
-    /// Notes a limit of the seats that is too low for the old cluster. Request limits are probed only before anybody joins.
-    /// A member whose probe is inconclusive counts as not answering, so nobody joins yet.
+    /// Records a limit of the seats that is too low for the old cluster. Request limits are probed only before the
+    /// first seat joins. A member whose probe is inconclusive counts as not responding, so no seat joins yet.
     pub(super) async fn compare_limits(&mut self, member: &mut LocalMember, old: &mut ElsewhereAnswers) {
         let options = self.ctx.config.options().unwrap_or_default();
         let record = member.observed.known_record();
-        let probes =
-            record.is_some_and(|record| record.phase == BirthPhase::Unclaimed) && old.rooms.len() == old.statuses.len();
-        member.observed.limit_gap = match quota_gap(&old.rooms, &options) {
+        let probes = record.is_some_and(|record| record.phase == BirthPhase::Unclaimed)
+            && old.usages.len() == old.statuses.len();
+        member.observed.limit_gap = match quota_gap(&old.usages, &options) {
             None if probes => {
                 let probed = self
                     .old_limits
@@ -89,7 +89,7 @@ impl Observer {
 }
 
 impl ElsewhereAnswers {
-    /// The first release there that has another minor version than `image`, if that has one in its tag.
+    /// The first external version whose minor version differs from that in the tag of `image`, if the tag has one.
     pub(super) fn gap(&self, image: &str) -> Option<VersionGap> {
         let here = Version::of_image(image)?.to_string();
         let minor = MinorVersion::of(&here);

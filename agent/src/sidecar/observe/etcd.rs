@@ -14,7 +14,7 @@ use super::peers::note_others;
 use super::read::{read_if, timed};
 use super::unread::Cause;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, new_learner, note_view, view};
-use crate::etcd::{DatabaseRoom, EtcdRelease, Failure, StatusAnswer, has_no_leader, stored_list};
+use crate::etcd::{DatabaseUsage, EtcdVersion, Failure, StatusAnswer, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
@@ -31,8 +31,8 @@ struct LocalStatus {
     /// The moment at which the status was asked for.
     sent: Instant,
     status: EtcdStatus,
-    release: EtcdRelease,
-    room: DatabaseRoom,
+    release: EtcdVersion,
+    usage: DatabaseUsage,
     /// Its own member list, unless it is a learner or did not answer.
     members: Option<MemberList>,
 }
@@ -108,7 +108,7 @@ impl Observer {
         };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
             let (sent, answer) = self.ctx.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
-            let StatusAnswer { status, release, room } = answer;
+            let StatusAnswer { status, release, usage } = answer;
             let members = if status.learner {
                 None
             } else {
@@ -118,7 +118,7 @@ impl Observer {
                 sent,
                 status,
                 release,
-                room,
+                usage,
                 members,
             })
         });
@@ -171,7 +171,7 @@ impl Observer {
         match local.status {
             Some(Ok(seen)) => {
                 member.release = seen.release;
-                member.room = seen.room;
+                member.usage = seen.usage;
                 if let (Some(_), Some(list)) = (seen.status.leader, &seen.members) {
                     let since = if member.voters.note(list, at) {
                         at

@@ -4,7 +4,7 @@ use muster_membership::{FailedStarts, Time};
 use rustix::process::Signal;
 
 use super::Observer;
-use crate::etcd::last_words;
+use crate::etcd::exit_reason;
 use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::Exit;
 use crate::socket::server::LauncherState;
@@ -59,7 +59,7 @@ fn words(exit: &Exit) -> Option<String> {
         (None, None) => "it cannot be run".to_owned(),
     };
     // Whoever was killed did not know.
-    let said = last_words(exit.first_line.as_deref(), &exit.stderr).filter(|_| exit.signal.is_none());
+    let said = exit_reason(exit.first_line.as_deref(), &exit.stderr).filter(|_| exit.signal.is_none());
     Some(said.unwrap_or(how))
 }
 

@@ -1,4 +1,4 @@
-//! The launcher: the state of etcd's container, and the end of the last etcd.
+//! Reads the launcher: the state of etcd's container, and how etcd last exited.
 
 use muster_membership::{Launcher, Reading};
 
@@ -11,8 +11,8 @@ use crate::socket::protocol::{Exit, Lock};
 use crate::socket::server::{LauncherPhase, LauncherState};
 
 impl Observer {
-    /// Notes the launcher's state, and whether etcd's container ends: a hook has asked in this run of the launcher. With
-    /// the end of etcd, what was read from it is forgotten.
+    /// Records the launcher's state, and whether etcd's container is terminating, which it is once a preStop hook has
+    /// called during this launcher process. When etcd exits, everything that was read from it is discarded.
     pub(super) fn look_at_launcher(&mut self, member: &mut LocalMember) {
         let state = self.ctx.launcher.state();
         let next = launcher(&state, |exit| self.says_corrupt(member, exit));
@@ -36,10 +36,10 @@ impl Observer {
         }
         let run = state.launch_id;
         if member.observed.hook_waits {
-            self.asked_in = run;
+            self.hook_called_in = run;
         }
-        let asked = run.is_some() && self.asked_in == run;
-        member.observed.container_ends = member.observed.hook_waits || asked || self.pod_ends;
+        let asked = run.is_some() && self.hook_called_in == run;
+        member.observed.container_ends = member.observed.hook_waits || asked || self.pod_terminating;
     }
 
     /// True if etcd could not open data that it opened before, with the same image and settings.

@@ -1,4 +1,5 @@
-//! Looking: the volume, the launcher and the local etcd every time, the rest when the core needs it.
+//! The observe stage. It reads the volume, the launcher and the local etcd in every iteration, and the rest when the
+//! core needs it.
 
 mod confirm;
 mod elsewhere;
@@ -61,9 +62,9 @@ pub(crate) struct Observer {
     /// The connections to other agents.
     report_connections: KeptConnections,
     /// The launcher process during which a preStop hook called. The next process belongs to a new container.
-    asked_in: Option<LaunchId>,
+    hook_called_in: Option<LaunchId>,
     /// Whether the EndpointSlices have shown this pod as terminating, which is final.
-    pod_ends: bool,
+    pod_terminating: bool,
     /// The number of etcd exits that were processed.
     exits_seen: u64,
     /// The request limits of the cluster that is being migrated.
@@ -77,14 +78,14 @@ impl Observer {
             ctx,
             hint,
             report_connections: KeptConnections::default(),
-            asked_in: None,
-            pod_ends: false,
+            hook_called_in: None,
+            pod_terminating: false,
             exits_seen: 0,
             old_limits: OldLimits::default(),
         }
     }
 
-    /// Looks at everything near, and at what `needs` names.
+    /// Reads the local state, and everything in `needs`.
     pub(crate) async fn observe(&mut self, member: &mut LocalMember, needs: &BTreeSet<Need>) {
         self.note_own_url(member);
         self.look_at_volume(member);
@@ -172,8 +173,8 @@ impl Observer {
                 member.observed.endpoint = Reading::saw(at, slices.own);
                 member.drain.note_slices(slices.own_serves, slices.higher_serving, at);
                 // An agent that was restarted after its hook had its answer does not know of the hook.
-                self.pod_ends |= slices.own_ends;
-                member.observed.container_ends |= self.pod_ends;
+                self.pod_terminating |= slices.own_ends;
+                member.observed.container_ends |= self.pod_terminating;
                 let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
                 let known = peers.chain([self.ctx.local_url()]).chain(self.ctx.etcd.elsewhere());
                 let known: BTreeSet<_> = known.collect();

@@ -9,7 +9,7 @@ use futures::future::try_join_all;
 use muster_api::limits::{EtcdLimit, QUOTA, REQUEST_BYTES, TXN_OPS};
 use muster_membership::LimitGap;
 
-use crate::etcd::{DatabaseRoom, Etcd, Failure};
+use crate::etcd::{DatabaseUsage, Etcd, Failure};
 
 /// Time for which the result of the probes is kept.
 const KEPT: Duration = Duration::from_secs(30);
@@ -60,10 +60,11 @@ async fn probe(etcd: &Etcd, url: &str, options: &[String]) -> Result<Option<Limi
 
 /// Returns the quota that the seats need, if `options` give them less: that of the old members. etcd 3.5 does not report
 /// its quota, so there it is the size of the database and a quarter.
-pub(super) fn quota_gap(old: &[DatabaseRoom], options: &[String]) -> Option<LimitGap> {
-    let needs = |room: &DatabaseRoom| {
-        room.quota
-            .map_or(room.size + room.size / 4, |quota| quota.max(room.size))
+pub(super) fn quota_gap(old: &[DatabaseUsage], options: &[String]) -> Option<LimitGap> {
+    let needs = |usage: &DatabaseUsage| {
+        usage
+            .quota
+            .map_or(usage.size + usage.size / 4, |quota| quota.max(usage.size))
     };
     let (needed, here) = (old.iter().map(needs).max()?, QUOTA.of(options));
     (here < needed).then_some(LimitGap {
@@ -81,13 +82,13 @@ mod tests {
     #[test]
     fn the_seats_need_the_old_quota_or_room_above_the_old_database() {
         let needed = |size, quota, here: &str| {
-            let old = DatabaseRoom {
+            let old = DatabaseUsage {
                 size,
                 quota,
-                ..DatabaseRoom::default()
+                ..DatabaseUsage::default()
             };
             let options = [format!("--quota-backend-bytes={here}")];
-            quota_gap(&[DatabaseRoom::default(), old], &options).and_then(|gap| gap.needed)
+            quota_gap(&[DatabaseUsage::default(), old], &options).and_then(|gap| gap.needed)
         };
         assert_eq!(needed(12_000_000, None, "8000000"), Some(15_000_000));
         assert_eq!(needed(12_000_000, None, "15000000"), None);

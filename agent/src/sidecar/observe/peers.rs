@@ -1,4 +1,4 @@
-//! The other seats: their addresses, their etcds' Status, their agents' reports.
+//! Reads the other seats: the Status of their etcd, and the report of their agent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -27,14 +27,14 @@ use crate::sidecar::member::voters::settled_since;
 /// Time that an etcd gets to answer after its agent has said that it is starting.
 const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
-/// Another seat, with what the core needs no knowledge of.
+/// Another seat, including what the core does not need to know.
 #[derive(Debug, Default)]
 pub(super) struct OtherSeat {
     pub(super) peer: Peer,
     /// Bytes of its etcd's database, if that answered.
     database: u64,
     /// True if its member's log has nothing of etcd 3.5; none if it has no member, or does not say.
-    renewed_log: Option<bool>,
+    wal_upgraded: Option<bool>,
     /// The version of its member, if it has one.
     version: Option<MinorVersion>,
     /// The cluster and its voters, if the seat's agent says that none of them is new.
@@ -42,7 +42,7 @@ pub(super) struct OtherSeat {
 }
 
 impl Observer {
-    /// Asks the etcds and agents of the other seats, all at the same time.
+    /// Queries the etcd and the agent of every other seat concurrently.
     pub(super) async fn ask_peers(
         &self,
         at: Time,
@@ -68,7 +68,7 @@ impl Observer {
         let mut database = 0;
         match status {
             Ok((sent, answer)) => {
-                database = answer.room.size;
+                database = answer.usage.size;
                 peer.etcd = Reading::saw(self.ctx.time(sent), answer.status);
             }
             Err(failure) => peer.etcd.fail(at, failure.unread()),
@@ -79,7 +79,7 @@ impl Observer {
                 .member_id
                 .and(report.log_version.as_ref().map(|version| version != "3.5"))
         };
-        let renewed_log = report.as_ref().ok().and_then(log);
+        let wal_upgraded = report.as_ref().ok().and_then(log);
         let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
         let version = report.as_ref().ok().and_then(version);
         let report = report.map(|report| AgentReport {
@@ -96,7 +96,7 @@ impl Observer {
         OtherSeat {
             peer,
             database,
-            renewed_log,
+            wal_upgraded,
             version,
             settled,
         }
@@ -128,11 +128,11 @@ impl Observer {
     }
 }
 
-/// Notes what the other seats tell beside their state.
+/// Records what the other seats report besides their state.
 pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
     member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
-    let mut logs = others.clone().filter_map(|other| other.renewed_log).peekable();
-    member.renewed_logs = logs.peek().is_some() && logs.all(|renewed| renewed);
+    let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
+    member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
     // An agent has not watched the others for long when its own member gets its vote.
     let Some(list) = &member.observed.local_list else {
@@ -152,10 +152,10 @@ fn starts_as_learner(report: &StatusReport) -> bool {
     report.phase == SeatPhase::Joining && report.join_attempts > 0
 }
 
-/// Reads the report of the agent at `host`, whoever that is.
+/// Reads the report of the agent at `host`, without checking which agent that is.
 ///
 /// # Errors
-/// No answer within `within`, or not a report.
+/// There is no response within `within`, or it is not a report.
 pub(crate) async fn read_report(
     connections: &KeptConnections,
     config: &Config,
@@ -216,7 +216,7 @@ fn settled(report: &StatusReport) -> Option<(ClusterId, BTreeSet<MemberId>)> {
 
 /// True if the report is of this cluster's pod of `seat`: another pod may have its address by now.
 fn is_of(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddress) -> bool {
-    // An agent of an earlier release does not name its namespace.
+    // An agent of format version 1 does not name its namespace.
     let namespace = report.namespace.as_ref().is_none_or(|name| *name == config.namespace);
     let pod = address.uid.as_ref().is_some_and(|uid| *uid == report.pod_uid);
     namespace && pod && report.cluster == config.cluster && report.seat == seat.0

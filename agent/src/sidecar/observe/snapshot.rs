@@ -6,14 +6,15 @@ use super::Observer;
 use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::Exit;
 
-/// The operating system's words for a disk that is at fault, and not what is on it.
+/// Error messages of the operating system that blame the disk and not the snapshot.
 const DISK: [&str; 3] = ["disk quota exceeded", "input/output error", "read-only file system"];
 
 impl Observer {
-    /// Notes if the snapshot is here that the cluster is to begin with. While data is made from it, a pod that ends stops that:
-    /// its claim can only be given back before there is data, and the next pod may have another volume.
+    /// Records whether the snapshot to restore from is on the volume. If the pod terminates during the restore, this
+    /// stops the restore: the bootstrap claim can be returned only before there is data, and the next pod may have
+    /// another volume.
     pub(super) fn look_for_snapshot(&self, member: &mut LocalMember) {
-        let here = member.observed.disk.wal.is_none() && member.awaited().is_some_and(|file| file.exists());
+        let here = member.observed.disk.wal.is_none() && member.awaited_snapshot().is_some_and(|file| file.exists());
         let founder = member
             .observed
             .known_record()
@@ -24,13 +25,13 @@ impl Observer {
         }
     }
 
-    /// Deletes a snapshot that `etcdutl` could not use, so that another one can be handed in.
+    /// Deletes a snapshot that `etcdutl` could not use, so that another one can be uploaded.
     pub(super) fn drop_useless_snapshot(&self, member: &mut LocalMember, exit: &Exit) {
         let of_disk = |line: &String| DISK.iter().any(|words| line.contains(words));
         let failed = exit.code.is_some_and(|code| code != 0) && !exit.had_wal && !exit.stderr.iter().any(of_disk);
         if failed
-            && member.awaited().is_some_and(|file| file.exists())
-            && !self.ctx.ended_for_lack_of_room()
+            && member.awaited_snapshot().is_some_and(|file| file.exists())
+            && !self.ctx.exited_with_full_disk()
             && let Some(volume) = &member.volume
             && let Err(error) = volume.forget_snapshots()
         {

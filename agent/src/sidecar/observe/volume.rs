@@ -141,7 +141,7 @@ mod tests {
     use crate::volume::Home;
 
     #[test]
-    fn a_volume_of_an_earlier_build_is_nameless_until_its_home_is_noted() {
+    fn a_volume_of_format_version_1_is_nameless_until_its_home_is_noted() {
         let root = tempfile::tempdir().unwrap();
         let home = Home {
             namespace: "a".to_owned(),

@@ -1,5 +1,5 @@
-//! The agent's HTTP port: `/status`, `/metrics`, `/livez`, `/readyz`; and the port where other agents of a cluster with TLS
-//! read `/status`.
+//! The agent's HTTP servers: one for `/status`, `/metrics`, `/livez` and `/readyz`, and one with mutual TLS from which
+//! other agents read `/status`.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use crate::certificates::Certificates;
 
-/// Serves the report and the metrics until the process ends.
+/// Serves the report, the metrics and the probes until the process exits.
 ///
 /// # Errors
 /// The port cannot be bound.
@@ -28,8 +28,8 @@ pub(crate) async fn serve(
     Ok(())
 }
 
-/// Serves the report to holders of a certificate of the cluster until the process ends. Decisions of other agents rest on
-/// it, so they do not read it where anybody could answer.
+/// Serves the report over mutual TLS until the process exits. Other agents base decisions on it, so they must be able
+/// to authenticate the server.
 ///
 /// # Errors
 /// The port cannot be bound.

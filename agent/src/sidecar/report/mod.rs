@@ -1,5 +1,5 @@
-//! Reports on the seat: the answer to `/status`, the seat's entry in the EtcdCluster's status, and, beside the
-//! leader, the members.
+//! The publish stage: the response to `/status`, the seat's entry in the EtcdCluster's status, its Events and gauges,
+//! and in the leader's agent the members.
 
 pub(crate) mod http;
 mod state;
@@ -55,7 +55,7 @@ pub(crate) struct Reporter {
     /// The state that was published last.
     state: Option<SeatState>,
     /// The number of voters in the member list that was read last.
-    voters_told: usize,
+    voters: usize,
     transfer: DatabaseTransfer,
 }
 
@@ -74,12 +74,12 @@ impl Reporter {
             event_log: EventLog::default(),
             report,
             state: None,
-            voters_told: 0,
+            voters: 0,
             transfer: DatabaseTransfer::default(),
         }
     }
 
-    /// Notes the state that `decision` names, and brings every report up to date.
+    /// Records the state that `decision` names, updates every report, and sends the Events that follow from it.
     pub(crate) fn publish(
         &mut self,
         member: &LocalMember,
@@ -98,21 +98,21 @@ impl Reporter {
         let list = member.observed.local_list.as_ref();
         let disk = &member.observed.disk;
         let identity = status.map(|s| s.identity).or(disk.wal).or(disk.join);
-        self.voters_told = voters(self.voters_told, identity, list);
+        self.voters = voters(self.voters, identity, list);
         let facts = Facts {
             state,
             status,
             identity,
             list,
             quorum: quorum(member, now),
-            voters: self.voters_told,
+            voters: self.voters,
             maintenance,
             learner_slots,
         };
         metrics.show_seat(seat_phase(state.phase), state.reason, now);
-        metrics.show_voters(self.voters_told);
-        metrics.show_alarm("NOSPACE", member.room.full);
-        metrics.show_alarm("CORRUPT", member.room.corrupt);
+        metrics.show_voters(self.voters);
+        metrics.show_alarm("NOSPACE", member.usage.full);
+        metrics.show_alarm("CORRUPT", member.usage.corrupt);
         metrics.show_difference(maintenance.data_differs_at().is_some());
         let seat = Some(self.seat_status(member, &facts));
         self.publisher.seat.send_if_modified(|entry| replace(entry, seat));
@@ -130,7 +130,7 @@ impl Reporter {
         }
     }
 
-    /// Takes phase, reason and sentence over; a change goes to the log and to the waiting hooks.
+    /// Records the phase, reason and message. A change is logged and sent to the waiting preStop hooks.
     fn note_state(&mut self, member: &LocalMember, decision: &Decision, why: &str) {
         let Some(next) = SeatState::after(self.state.as_ref(), decision, why, wall_clock) else {
             return;
@@ -217,14 +217,14 @@ impl Reporter {
             learner_places: facts.learner_slots,
             // Of an etcd that does not answer, this may have changed.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
-            downgrades: facts.status.is_some() && member.release.goes_back_to.is_some(),
+            downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             settled_voters: self.settled_voters(member),
             defragmentation: facts.maintenance.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),
         }
     }
 
-    /// The number of old members that answer and have a leader; none if there are no old members.
+    /// The number of external members that respond and have a leader; `None` if there are no external members.
     fn old_members_live(&self, member: &LocalMember) -> Option<i32> {
         let list = member
             .observed
@@ -265,7 +265,7 @@ impl Reporter {
         }
     }
 
-    /// The voters that were judged, if none of them is new.
+    /// The voters at the last poll, if none of them is new.
     fn settled_voters(&self, member: &LocalMember) -> Vec<HexId> {
         let (now, since) = (self.ctx.now(), member.observed.voters_since);
         let settled = since.is_some_and(|since| now.since(since) >= timing::TIME_TO_SETTLE);
@@ -274,13 +274,13 @@ impl Reporter {
     }
 }
 
-/// The oldest minor version that can start with the data, now and after whatever etcd does next with it.
+/// The oldest minor version that can start with the data, now and after whatever etcd does with it next.
 fn storage_version(member: &LocalMember) -> Option<MinorVersion> {
     match member.release.minor() {
         // The version of the cluster follows that of its members, unless it is on its way back.
         Some(version) => member
             .release
-            .goes_back_to
+            .downgrade_target
             .and(member.release.storage)
             .or(Some(version)),
         None => member
@@ -294,15 +294,15 @@ fn storage_version(member: &LocalMember) -> Option<MinorVersion> {
     }
 }
 
-/// The alarms of etcd, in its own words.
+/// The raised alarms, under etcd's names.
 fn alarms(member: &LocalMember) -> Vec<String> {
-    let raised = [("NOSPACE", member.room.full), ("CORRUPT", member.room.corrupt)];
+    let raised = [("NOSPACE", member.usage.full), ("CORRUPT", member.usage.corrupt)];
     let raised = raised.into_iter().filter(|(_, raised)| *raised);
     raised.map(|(alarm, _)| alarm.to_owned()).collect()
 }
 
-/// The oldest release whose entries the member would read if it started now: 3.5, or 3.6 for any later one. None while
-/// that is not known.
+/// The oldest version whose WAL entries the member would read if it started now: 3.5, or 3.6 for any later one. `None`
+/// while that is unknown.
 fn log_version(member: &LocalMember) -> Option<&'static str> {
     match member.volume.as_ref()?.identity().log_without_3_5_from {
         Some(ALL) => Some("3.6"),
@@ -310,7 +310,7 @@ fn log_version(member: &LocalMember) -> Option<&'static str> {
     }
 }
 
-/// True if the volume has claimed to found the cluster: then no other seat may take the cluster for lost.
+/// Whether the volume holds a bootstrap claim, in which case no other seat may consider the cluster lost.
 fn has_claimed(member: &LocalMember) -> bool {
     let given_up = member.observed.known_record().and_then(|record| record.abandoned);
     let claim = member

@@ -1,20 +1,21 @@
-//! The state of the seat, for people and machines: nothing is decided by it.
+//! The seat's published state. No decision depends on it.
 
 use muster_membership::{Decision, Phase, Reason};
 
-/// The state by the last decision that names one; an intermediate look does not.
+/// The state as of the last decision that had a phase. A decision that only requests reads has none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SeatState {
     pub(crate) phase: Phase,
     pub(crate) reason: Option<Reason>,
-    /// The cause in one sentence.
+    /// The message.
     pub(crate) why: String,
-    /// The time of day since which phase and sentence have been the same.
+    /// The wall-clock time since which the phase and the message have been unchanged.
     pub(crate) since: String,
 }
 
 impl SeatState {
-    /// The state after `decision`; none if that is an intermediate look, which leaves the state as it is.
+    /// The state after `decision`, with the message `why`. `None` if the decision has no phase, and so leaves the state
+    /// unchanged.
     pub(crate) fn after(
         before: Option<&Self>,
         decision: &Decision,
@@ -32,12 +33,12 @@ impl SeatState {
         Some(next)
     }
 
-    /// True if phase and sentence are the same.
+    /// Whether the phase and the message are the same.
     pub(crate) fn reads_like(&self, other: &Self) -> bool {
         self.phase == other.phase && self.why == other.why
     }
 
-    /// The reason as reports write it.
+    /// The reason's name; empty if there is none.
     pub(crate) fn reason_name(&self) -> String {
         self.reason.map_or(String::new(), |reason| reason.name().to_owned())
     }

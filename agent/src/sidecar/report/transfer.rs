@@ -1,4 +1,5 @@
-//! The progress of a member that receives the database, for people. etcd answers nobody meanwhile, for minutes if it is large.
+//! The progress of a learner that receives the database, for the seat's message. etcd serves no requests meanwhile,
+//! which lasts minutes if the database is large.
 
 use crate::sidecar::member::LocalMember;
 
@@ -7,14 +8,14 @@ use std::time::Duration;
 
 use muster_membership::{Decision, Reason, Time};
 
-/// Time between two measurements: each new sentence is a write at the API server.
+/// The time between two measurements. Each new message is a write to the API server.
 const INTERVAL: Duration = Duration::from_secs(5);
 const MEGABYTE: u64 = 1_000_000;
 
 /// The measurements of one transfer.
 #[derive(Debug, Default)]
 pub(super) struct DatabaseTransfer {
-    /// The time of the last one, and the bytes that were there.
+    /// The time and the byte count of the last measurement.
     last: Option<(Time, u64)>,
     clause: Option<String>,
 }
@@ -33,7 +34,7 @@ impl DatabaseTransfer {
         }
     }
 
-    /// Notes the bytes that are there at `now`, of a database of `whole`; returns the clause about it, once there is a rate.
+    /// Records that `bytes` of `whole` have arrived at `now`. Returns the progress text, once there is a rate.
     fn note(&mut self, now: Time, bytes: u64, whole: u64) -> Option<&str> {
         let (then, before) = *self.last.get_or_insert((now, bytes));
         if now.since(then) >= INTERVAL {
@@ -52,7 +53,7 @@ impl DatabaseTransfer {
     }
 }
 
-/// Bytes of the files in one folder of a member's data, those that are still being received included.
+/// The total size of the files in one directory of a member's data, including those still being received.
 pub(super) fn bytes_in(data: &Path, folder: &str) -> u64 {
     let files = std::fs::read_dir(data.join("member").join(folder));
     let files = files.into_iter().flatten().flatten();

@@ -1,24 +1,24 @@
-//! Figures of a member's volume that its Status lacks, from the metrics of its pod.
+//! Reads a member's free disk space and running snapshots from its pod's metrics, since Status has neither.
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use muster_api::names::{AGENT_PORT, METRICS_PORT};
 
-use super::turn::VolumeFigures;
+use super::turn::VolumeStats;
 use crate::pod_metrics::MetricsPage;
 
-/// The streams of snapshots that a member has begun, and those that have ended.
+/// The counters of started and finished snapshot streams.
 const BEGUN: &str = "grpc_server_started_total";
 const ENDED: &str = "grpc_server_handled_total";
 const SNAPSHOTS: &str = r#"grpc_method="Snapshot""#;
 const FREE: &str = "muster_agent_volume_free_bytes";
 
-/// Asks the agent and the etcd of the pod with this client URL.
+/// Reads the metrics of the agent and the etcd in the pod with this client URL.
 ///
 /// # Errors
-/// One of them does not answer, or the agent cannot measure the volume.
-pub(super) async fn figures(url: &str, within: Duration) -> Result<VolumeFigures> {
+/// One of them does not respond, or the agent cannot measure the volume.
+pub(super) async fn figures(url: &str, within: Duration) -> Result<VolumeStats> {
     let (agent, etcd) = tokio::try_join!(
         MetricsPage::read(url, AGENT_PORT, within),
         MetricsPage::read(url, METRICS_PORT, within)
@@ -26,9 +26,9 @@ pub(super) async fn figures(url: &str, within: Duration) -> Result<VolumeFigures
     read(&agent, &etcd).context("the agent does not say how much room the volume has")
 }
 
-fn read(agent: &MetricsPage, etcd: &MetricsPage) -> Option<VolumeFigures> {
+fn read(agent: &MetricsPage, etcd: &MetricsPage) -> Option<VolumeStats> {
     let snapshots = |name| etcd.sum(name, SNAPSHOTS).unwrap_or(0.0) as u64;
-    Some(VolumeFigures {
+    Some(VolumeStats {
         free: agent.sum(FREE, "")? as u64,
         sends: snapshots(BEGUN).saturating_sub(snapshots(ENDED)),
     })
@@ -53,7 +53,7 @@ mod tests {
             );
             MetricsPage::from(text.as_str())
         };
-        let figures = |free, sends| Some(VolumeFigures { free, sends });
+        let figures = |free, sends| Some(VolumeStats { free, sends });
         assert_eq!(read(agent, &etcd(1)), figures(1_234_567, 1));
         assert_eq!(read(agent, &etcd(2)), figures(1_234_567, 0));
         assert_eq!(read(agent, &"".into()), figures(1_234_567, 0));

@@ -1,4 +1,4 @@
-//! The member whose turn it is to be defragmented, or the reason to wait. No I/O, no clock.
+//! Chooses the next member to defragment, or the reason to wait. No I/O and no clock.
 
 use std::time::Duration;
 
@@ -7,58 +7,58 @@ use muster_api::version::defragmentation_defect;
 use muster_api::window::MaintenanceWindow;
 use muster_membership::MemberId;
 
-use crate::etcd::{DatabaseRoom, StatusAnswer};
+use crate::etcd::{DatabaseUsage, StatusAnswer};
 
-/// Size of a database from which on a defragmentation is worth it, and the share that has to be free, in percent. OpenShift's
-/// operator has had these for years (`minDefragBytes`, `maxFragmentedPercentage`).
+/// The database size from which defragmentation is worthwhile, and the percentage that must be free. OpenShift's
+/// operator has used these values for years (`minDefragBytes`, `maxFragmentedPercentage`).
 const LARGE: u64 = 100 << 20;
 const MOSTLY_FREE: u64 = 45;
-/// The share that is enough when the quota is nearly used up.
+/// The percentage that is enough when the quota is nearly reached.
 const ENOUGH_IF_SCARCE: u64 = 20;
-/// Time between two turns of a member, and between two while the quota is nearly used up: where much is written and forgotten
-/// again, a database is soon as large as before.
+/// The minimum time between two defragmentations of a member, normally and when the quota is nearly reached. With many
+/// writes and compactions, a database soon grows back.
 const REST: Duration = Duration::from_secs(24 * 3_600);
 const REST_IF_SCARCE: Duration = Duration::from_secs(3_600);
-/// Voters of the smallest cluster that does not notice if one of them is silent.
+/// The size of the smallest cluster that tolerates one unresponsive voter.
 const FEWEST: usize = 3;
-/// Entries by which a member may be behind and still count as one that has caught up.
+/// The number of entries by which a member may lag and still count as caught up.
 const MOST_LAG: u64 = 1_000;
-/// Bytes that stay free on a volume beside the copy, for the log and for snapshots.
+/// Bytes that must stay free next to the copy, for the WAL and snapshots.
 const MARGIN: u64 = 256 << 20;
 
 /// A member of the cluster.
 #[derive(Debug, Clone)]
-pub(super) struct Roommate {
+pub(super) struct Candidate {
     pub(super) id: MemberId,
     /// The pod's name.
     pub(super) name: String,
     /// The client URL.
     pub(super) url: String,
-    /// Its Status; none if it did not answer.
+    /// Its Status; `None` if it did not respond.
     pub(super) status: Option<StatusAnswer>,
-    /// The time since its last turn, if it is known to have had one.
+    /// The time since its last defragmentation, if that is known.
     pub(super) rested: Option<Duration>,
-    /// True if it refuses writes, and has forgotten revisions since its last turn. It counts the free space of those with the next
-    /// write only, so its Status still says that there is none.
-    pub(super) forgot: bool,
+    /// Whether it refuses writes and has compacted since its last defragmentation. etcd counts the freed space only at
+    /// the next write, so its Status still shows none.
+    pub(super) compacted: bool,
 }
 
-/// Changes that the cluster is in the middle of.
+/// Changes in progress that postpone defragmentation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(super) struct Occupation {
-    /// True if members belong to no seat of this cluster, and are not known well.
+pub(super) struct Activity {
+    /// There are external members, about which little is known.
     pub(super) elsewhere: bool,
-    /// True if a wanted seat has no vote, or another one is still listed.
+    /// A wanted seat has no vote, or an unwanted one is still a member.
     pub(super) resizes: bool,
-    /// True if pods are not of the newest template.
+    /// A rolling update is in progress.
     pub(super) rolls: bool,
-    /// True if it is on its way back to an earlier version of etcd.
+    /// A downgrade is in progress.
     pub(super) downgrades: bool,
-    /// True if a member has raised the alarm `CORRUPT`.
+    /// A member has raised the `CORRUPT` alarm.
     pub(super) corrupt: bool,
 }
 
-impl Occupation {
+impl Activity {
     fn why(self) -> Option<&'static str> {
         let reasons = [
             (self.corrupt, "the data of a member may be corrupt (alarm CORRUPT)"),
@@ -73,95 +73,99 @@ impl Occupation {
 
 /// The next step.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Turn {
-    /// No database has much to give back.
-    Nobodys,
-    /// One has, and waits for the reason in the sentence.
-    Waits(String),
-    /// This member is defragmented.
+pub(super) enum DefragStep {
+    /// No database has much space to reclaim.
+    Idle,
+    /// A member is due and has to wait. The message says why.
+    Wait(String),
+    /// Defragment this member.
     Defragment(MemberId),
-    /// The leader is the last one, and hands leadership to this member first, as it would be silent for long.
-    HandOn(MemberId),
+    /// Only the leader is left, and would block writes for long: transfer leadership to this member first.
+    TransferLeadership(MemberId),
 }
 
-/// The figures of a member's volume that its Status does not have.
+/// What a member's Status does not say about its volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct VolumeFigures {
+pub(super) struct VolumeStats {
     /// Bytes that are free.
     pub(super) free: u64,
-    /// Snapshots that the member is sending. It would wait for their end, and answer nobody meanwhile.
+    /// The number of snapshots that the member is sending. A defragmentation would wait for them, and block all
+    /// requests meanwhile.
     pub(super) sends: u64,
 }
 
-/// Decides for the agent of the leader, `me`; `brief` is true if a defragmentation is known to be a matter of moments.
-pub(super) fn next(me: MemberId, occupation: Occupation, members: &[Roommate], brief: bool) -> Turn {
+/// Chooses the next step for the leader `me`. `brief` is true if a defragmentation is known to take only moments.
+pub(super) fn next(me: MemberId, activity: Activity, members: &[Candidate], brief: bool) -> DefragStep {
     let answers = members
         .iter()
         .filter_map(|member| Some((member, member.status.as_ref()?)));
     let mut due: Vec<_> = answers
-        .filter(|(member, status)| member.forgot || is_due(status.room, member.rested))
+        .filter(|(member, status)| member.compacted || is_due(status.usage, member.rested))
         .collect();
     due.sort_by_key(|(member, _)| member.id == me);
     let Some((first, status)) = due.first().filter(|_| members.len() >= FEWEST) else {
-        return Turn::Nobodys;
+        return DefragStep::Idle;
     };
-    let why = occupation.why().map(str::to_owned);
+    let why = activity.why().map(str::to_owned);
     let why = why
         .or_else(|| unrest(me, members))
         .or_else(|| defragmentation_defect(&status.release.version));
     if let Some(why) = why {
-        return Turn::Waits(waits(first, &why));
+        return DefragStep::Wait(waits(first, &why));
     }
     // Any other member has had its turn, or needs none.
-    let applied = |member: &&Roommate| member.status.as_ref().map(|status| status.status.applied);
+    let applied = |member: &&Candidate| member.status.as_ref().map(|status| status.status.applied);
     let successor = members.iter().filter(|member| member.id != me).max_by_key(applied);
     match successor {
         // While etcd refuses writes, a leader that is silent keeps nobody from writing.
-        Some(successor) if first.id == me && !brief && !status.room.full => Turn::HandOn(successor.id),
-        _ => Turn::Defragment(first.id),
+        Some(successor) if first.id == me && !brief && !status.usage.full => {
+            DefragStep::TransferLeadership(successor.id)
+        }
+        _ => DefragStep::Defragment(first.id),
     }
 }
 
-/// The sentence about a member that has to wait. It has no figures that change all the time: each new sentence gets into the log.
-pub(super) fn waits(member: &Roommate, why: &str) -> String {
+/// The message for a member that has to wait. It has no changing figures, because each new message is logged.
+pub(super) fn waits(member: &Candidate, why: &str) -> String {
     let name = &member.name;
     format!("the database of {name} has much free space, and is not defragmented yet: {why}")
 }
 
-/// The reason for which a member waits for the window, if it does. While etcd refuses writes, there is no better time to come.
-pub(super) fn untimely(window: &MaintenanceWindow, member: &Roommate, now: Timestamp) -> Option<String> {
-    let full = member.status.as_ref().is_some_and(|status| status.room.full);
+/// The reason to wait for the maintenance window, if any. While etcd refuses writes, waiting gains nothing.
+pub(super) fn untimely(window: &MaintenanceWindow, member: &Candidate, now: Timestamp) -> Option<String> {
+    let full = member.status.as_ref().is_some_and(|status| status.usage.full);
     (!full && !window.is_open(now)).then(|| format!("it waits for its window ({window})"))
 }
 
-/// The reason for which a member's volume cannot take the copy now, if there is one.
-pub(super) fn cramped(room: DatabaseRoom, volume: VolumeFigures) -> Option<String> {
+/// The reason why a member's volume cannot take the copy now, if any.
+pub(super) fn cramped(usage: DatabaseUsage, volume: VolumeStats) -> Option<String> {
     if volume.sends > 0 {
         return Some("it is sending a snapshot, to a backup for instance".into());
     }
     // The pages of the copy are less full than those that were written one by one.
-    let needed = room.used + room.used / 4 + MARGIN;
+    let needed = usage.used + usage.used / 4 + MARGIN;
     (volume.free < needed).then(|| {
         let needed = needed as f64 / f64::from(1 << 30);
         format!("its volume lacks room for the copy, which takes up to {needed:.1} GiB")
     })
 }
 
-/// True if a defragmentation gives back much, or what is needed, and the last one is long ago. A full database does not wait.
-fn is_due(room: DatabaseRoom, rested: Option<Duration>) -> bool {
-    let free = |percent| room.size.saturating_sub(room.used) > room.size / 100 * percent;
+/// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago. A full
+/// database does not wait.
+fn is_due(usage: DatabaseUsage, rested: Option<Duration>) -> bool {
+    let free = |percent| usage.size.saturating_sub(usage.used) > usage.size / 100 * percent;
     let after = |rest| rested.is_none_or(|rested| rested >= rest);
-    let scarce = room.full || room.is_scarce(false);
-    let needs_it = scarce && free(ENOUGH_IF_SCARCE) && (room.full || after(REST_IF_SCARCE));
-    needs_it || (room.size >= LARGE && free(MOSTLY_FREE) && after(REST))
+    let scarce = usage.full || usage.is_nearly_full(false);
+    let needs_it = scarce && free(ENOUGH_IF_SCARCE) && (usage.full || after(REST_IF_SCARCE));
+    needs_it || (usage.size >= LARGE && free(MOSTLY_FREE) && after(REST))
 }
 
-/// The reason for which the cluster cannot spare a member now, if there is one.
-fn unrest(me: MemberId, members: &[Roommate]) -> Option<String> {
+/// The reason why the cluster cannot spare a member now, if any.
+fn unrest(me: MemberId, members: &[Candidate]) -> Option<String> {
     let answers = members.iter().filter_map(|member| member.status.as_ref());
     let newest = answers.map(|status| status.status.applied).max().unwrap_or(0);
     members.iter().find_map(
-        |Roommate { name, status, .. }| match status.as_ref().map(|answer| &answer.status) {
+        |Candidate { name, status, .. }| match status.as_ref().map(|answer| &answer.status) {
             None => Some(format!("{name} does not answer")),
             Some(status) if status.learner => Some(format!("{name} has no vote yet")),
             Some(status) if status.leader != Some(me) => Some(format!("{name} does not follow the same leader")),

@@ -3,12 +3,12 @@
 use muster_membership::{ClusterId, EtcdStatus, Identity};
 
 use super::*;
-use crate::etcd::EtcdRelease;
+use crate::etcd::EtcdVersion;
 
 const MIB: u64 = 1 << 20;
 
 /// A member whose database has this size and so much data, in MiB. The first one leads; the quota is 2 GiB.
-fn member(id: u64, size: u64, used: u64) -> Roommate {
+fn member(id: u64, size: u64, used: u64) -> Candidate {
     let status = StatusAnswer {
         status: EtcdStatus {
             identity: Identity {
@@ -19,64 +19,73 @@ fn member(id: u64, size: u64, used: u64) -> Roommate {
             learner: false,
             applied: 10_000 + id,
         },
-        release: EtcdRelease {
+        release: EtcdVersion {
             version: "3.6.16".into(),
-            ..EtcdRelease::default()
+            ..EtcdVersion::default()
         },
-        room: DatabaseRoom {
+        usage: DatabaseUsage {
             size: size * MIB,
             used: used * MIB,
-            ..DatabaseRoom::default()
+            ..DatabaseUsage::default()
         },
     };
-    Roommate {
+    Candidate {
         id: MemberId(id),
         name: format!("db-{id}"),
         url: String::new(),
         status: Some(status),
         rested: None,
-        forgot: false,
+        compacted: false,
     }
 }
 
-fn large(id: u64) -> Roommate {
+fn large(id: u64) -> Candidate {
     member(id, 1_000, 100)
 }
 
-fn small(id: u64) -> Roommate {
+fn small(id: u64) -> Candidate {
     member(id, 110, 100)
 }
 
-fn turn(members: &[Roommate]) -> Turn {
-    next(MemberId(1), Occupation::default(), members, false)
+fn turn(members: &[Candidate]) -> DefragStep {
+    next(MemberId(1), Activity::default(), members, false)
 }
 
 #[test]
 fn one_member_after_the_other_has_its_turn_and_the_leader_comes_last() {
-    let defragment = |id| Turn::Defragment(MemberId(id));
+    let defragment = |id| DefragStep::Defragment(MemberId(id));
     assert_eq!(turn(&[large(1), large(2), large(3)]), defragment(2));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
     // The one that has the most of the log leads next, and its agent goes on.
-    assert_eq!(turn(&[large(1), small(2), small(3)]), Turn::HandOn(MemberId(3)));
-    assert_eq!(turn(&[small(1), small(2), small(3)]), Turn::Nobodys);
+    assert_eq!(
+        turn(&[large(1), small(2), small(3)]),
+        DefragStep::TransferLeadership(MemberId(3))
+    );
+    assert_eq!(turn(&[small(1), small(2), small(3)]), DefragStep::Idle);
 }
 
 #[test]
 fn a_leader_that_is_silent_for_a_moment_only_keeps_its_place() {
-    let turn = |members: &[Roommate]| next(MemberId(1), Occupation::default(), members, true);
-    assert_eq!(turn(&[large(1), small(2), small(3)]), Turn::Defragment(MemberId(1)));
-    assert_eq!(turn(&[large(1), large(2), small(3)]), Turn::Defragment(MemberId(2)));
+    let turn = |members: &[Candidate]| next(MemberId(1), Activity::default(), members, true);
+    assert_eq!(
+        turn(&[large(1), small(2), small(3)]),
+        DefragStep::Defragment(MemberId(1))
+    );
+    assert_eq!(
+        turn(&[large(1), large(2), small(3)]),
+        DefragStep::Defragment(MemberId(2))
+    );
 }
 
 #[test]
 fn a_database_has_its_turn_when_it_gives_back_much_or_what_is_needed() {
-    let due = |size, used| turn(&[small(1), member(2, size, used), small(3)]) != Turn::Nobodys;
+    let due = |size, used| turn(&[small(1), member(2, size, used), small(3)]) != DefragStep::Idle;
     assert!(due(100, 50) && !due(100, 60) && !due(99, 1));
     // With less than a fifth of the quota left, a fifth of the file is enough.
     assert!(!due(1_600, 1_200) && due(1_700, 1_300) && !due(1_700, 1_400));
     let mut full = member(2, 50, 30);
-    full.status.as_mut().unwrap().room.full = true;
-    assert_eq!(turn(&[small(1), full, small(3)]), Turn::Defragment(MemberId(2)));
+    full.status.as_mut().unwrap().usage.full = true;
+    assert_eq!(turn(&[small(1), full, small(3)]), DefragStep::Defragment(MemberId(2)));
 }
 
 #[test]
@@ -84,8 +93,8 @@ fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
     let due = |size, used, full, hours: u64| {
         let mut member = member(2, size, used);
         member.rested = Some(Duration::from_secs(hours * 3_600));
-        member.status.as_mut().unwrap().room.full = full;
-        turn(&[small(1), member, small(3)]) != Turn::Nobodys
+        member.status.as_mut().unwrap().usage.full = full;
+        turn(&[small(1), member, small(3)]) != DefragStep::Idle
     };
     assert!(!due(1_000, 100, false, 23) && due(1_000, 100, false, 24));
     assert!(!due(1_700, 1_300, false, 0) && due(1_700, 1_300, false, 1));
@@ -94,29 +103,32 @@ fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
 
 #[test]
 fn a_full_database_that_forgot_is_due_whatever_it_says_and_the_leader_keeps_its_place() {
-    let full = |id, forgot| {
+    let full = |id, compacted| {
         let mut member = member(id, 1_900, 1_890);
-        member.status.as_mut().unwrap().room.full = true;
-        Roommate { forgot, ..member }
+        member.status.as_mut().unwrap().usage.full = true;
+        Candidate { compacted, ..member }
     };
-    let defragment = |id| Turn::Defragment(MemberId(id));
+    let defragment = |id| DefragStep::Defragment(MemberId(id));
     assert_eq!(turn(&[full(1, true), full(2, true), full(3, true)]), defragment(2));
     assert_eq!(turn(&[full(1, true), full(2, false), full(3, false)]), defragment(1));
-    assert_eq!(turn(&[full(1, false), full(2, false), full(3, false)]), Turn::Nobodys);
+    assert_eq!(
+        turn(&[full(1, false), full(2, false), full(3, false)]),
+        DefragStep::Idle
+    );
 }
 
 #[test]
 fn a_cluster_that_would_notice_is_left_alone() {
-    assert_eq!(turn(&[large(1)]), Turn::Nobodys);
-    assert_eq!(turn(&[large(1), large(2)]), Turn::Nobodys);
+    assert_eq!(turn(&[large(1)]), DefragStep::Idle);
+    assert_eq!(turn(&[large(1), large(2)]), DefragStep::Idle);
 }
 
 /// The sentence about a cluster that was changed so.
-fn why(change: impl FnOnce(&mut [Roommate; 3], &mut Occupation)) -> String {
-    let (mut members, mut occupation) = ([large(1), large(2), large(3)], Occupation::default());
-    change(&mut members, &mut occupation);
-    match next(MemberId(1), occupation, &members, false) {
-        Turn::Waits(why) => why,
+fn why(change: impl FnOnce(&mut [Candidate; 3], &mut Activity)) -> String {
+    let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
+    change(&mut members, &mut activity);
+    match next(MemberId(1), activity, &members, false) {
+        DefragStep::Wait(why) => why,
         turn => panic!("{turn:?}"),
     }
 }
@@ -133,19 +145,19 @@ fn members_that_are_not_whole_come_first() {
         (|it| it.status.applied += 2_000, "db-1 is behind"),
     ];
     for (change, expected) in cases {
-        let said = why(|members, _| change(members[2].status.as_mut().unwrap()));
-        assert!(said.contains(expected), "{expected}: {said}");
+        let message = why(|members, _| change(members[2].status.as_mut().unwrap()));
+        assert!(message.contains(expected), "{expected}: {message}");
     }
-    let said = why(|members, _| members[2].status = None);
+    let message = why(|members, _| members[2].status = None);
     assert!(
-        said.contains("of db-2 has much") && said.contains("db-3 does not answer"),
-        "{said}"
+        message.contains("of db-2 has much") && message.contains("db-3 does not answer"),
+        "{message}"
     );
 }
 
 #[test]
 fn a_cluster_that_is_changing_comes_first() {
-    type Change = fn(&mut Occupation);
+    type Change = fn(&mut Activity);
     let cases: [(Change, &str); 5] = [
         (|it| it.corrupt = true, "CORRUPT"),
         (|it| it.elsewhere = true, "elsewhere"),
@@ -154,23 +166,26 @@ fn a_cluster_that_is_changing_comes_first() {
         (|it| it.downgrades = true, "earlier version"),
     ];
     for (change, expected) in cases {
-        let said = why(|_, occupation| change(occupation));
-        assert!(said.contains(expected), "{expected}: {said}");
+        let message = why(|_, activity| change(activity));
+        assert!(message.contains(expected), "{expected}: {message}");
     }
 }
 
 #[test]
 fn a_version_that_may_damage_its_data_is_left_alone() {
-    let said = why(|members, _| members[1].status.as_mut().unwrap().release.version = "3.5.21".into());
-    assert!(said.contains("3.5.21 may damage") && said.contains("3.5.23"), "{said}");
+    let message = why(|members, _| members[1].status.as_mut().unwrap().release.version = "3.5.21".into());
+    assert!(
+        message.contains("3.5.21 may damage") && message.contains("3.5.23"),
+        "{message}"
+    );
 }
 
 #[test]
 fn the_volume_has_to_take_the_copy_and_no_snapshot_may_be_on_its_way() {
-    let room = large(2).status.unwrap().room;
+    let usage = large(2).status.unwrap().usage;
     let refusal = |free, sends| {
         let free = free * MIB;
-        cramped(room, VolumeFigures { free, sends }).unwrap_or_default()
+        cramped(usage, VolumeStats { free, sends }).unwrap_or_default()
     };
     assert_eq!(refusal(381, 0), "");
     assert!(refusal(380, 0).contains("0.4 GiB"), "{}", refusal(380, 0));
@@ -183,10 +198,10 @@ fn only_a_full_database_is_defragmented_outside_of_the_window() {
         schedule: "0 2 * * *".into(),
         duration: "1h".into(),
     };
-    let waits = |member: &Roommate, now: &str| untimely(&window, member, now.parse().unwrap()).is_some();
+    let waits = |member: &Candidate, now: &str| untimely(&window, member, now.parse().unwrap()).is_some();
     let mut member = large(2);
     assert!(!waits(&member, "2027-01-01T02:30:00Z"));
     assert!(waits(&member, "2027-01-01T12:00:00Z"));
-    member.status.as_mut().unwrap().room.full = true;
+    member.status.as_mut().unwrap().usage.full = true;
     assert!(!waits(&member, "2027-01-01T12:00:00Z"));
 }
