@@ -27,10 +27,10 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
-use super::programs;
-use super::readiness::{self, Readiness};
+use super::readiness::Readiness;
 use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
+use super::{probes, programs};
 use crate::backoff::Backoff;
 use crate::child::{self, Ended};
 use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
@@ -76,7 +76,7 @@ pub(crate) async fn launch(config: LaunchConfig) -> io::Result<u8> {
         });
     }
     let readiness = watch::Sender::default();
-    tokio::spawn(readiness::serve(readiness.clone(), READINESS_PORT));
+    tokio::spawn(probes::serve(readiness.clone(), READINESS_PORT));
     run(config, LaunchId(rand::random()), signals, readiness).await
 }
 

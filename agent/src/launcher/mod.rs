@@ -11,6 +11,7 @@ pub(crate) mod config;
 pub(crate) mod launch;
 mod link;
 mod liveness;
+mod probes;
 pub(crate) mod program;
 mod programs;
 pub(crate) mod readiness;

@@ -4,26 +4,20 @@
 //! itself knows no such state, so the launcher answers in its place: what etcd says, unless the agent has said that the
 //! pod is drained, or etcd does not run. The launcher is process 1 of the container: no agent is needed for it.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use muster_api::names::METRICS_PORT;
 use muster_http::{Answer, StatusCode};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::liveness::{self, SignsOfLife};
 use crate::http_get::{HttpConnection, ask_for, begin};
 
 /// Interval at which an etcd that is not ready is asked.
 const ASK_SOON: Duration = Duration::from_millis(100);
-/// Time that the kubelet waits for news of an etcd: that it is ready, or has started, or is not ready any more. It would ask again
-/// after a second only, and a member that leaves serves until no Service sends it clients.
-const NEWS: Duration = Duration::from_millis(900);
 /// Time for which what one that is ready has said counts at the least, and at the most.
 const ASK: Duration = Duration::from_millis(900);
 const ASK_LATE: Duration = Duration::from_secs(5);
@@ -31,8 +25,6 @@ const ASK_LATE: Duration = Duration::from_secs(5);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Answers in a row that may be missing: a slow disk is no reason to send all clients away.
 const MISSES: u8 = 2;
-/// Pause before a port that is in use is tried again.
-const BIND_PAUSE: Duration = Duration::from_secs(1);
 
 /// The readiness, and the facts behind it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -69,11 +61,11 @@ impl Readiness {
         }
     }
 
-    fn is_ready(&self) -> bool {
+    pub(super) fn is_ready(&self) -> bool {
         self.runs.is_some() && !self.draining && !self.ends && self.ready
     }
 
-    fn answer(&self) -> Answer {
+    pub(super) fn answer(&self) -> Answer {
         let why = match self {
             Self { runs: None, .. } => "etcd does not run",
             Self { draining: true, .. } => "the pod is drained: its member leaves, or the pod ends",
@@ -85,63 +77,8 @@ impl Readiness {
     }
 }
 
-/// Asks etcd, and answers on `port`, for as long as it is polled.
-pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
-    let answers = readiness.subscribe();
-    let listener = listen(port).await;
-    let probed = Arc::new(Notify::new());
-    let probe = probed.clone();
-    let (life, life_probed) = (watch::Sender::<SignsOfLife>::default(), Arc::new(Notify::new()));
-    let (signs, life_probe) = (life.subscribe(), life_probed.clone());
-    let known_as_ready = Arc::new(AtomicBool::new(false));
-    let answer = move |path: &str| {
-        let (mut answers, mut signs, known_as_ready) = (answers.clone(), signs.clone(), known_as_ready.clone());
-        let asked = path.to_owned();
-        match path {
-            "/livez" => life_probe.notify_one(),
-            _ => probe.notify_one(),
-        }
-        async move {
-            match asked.as_str() {
-                "/livez" => signs.borrow().answer(answers.borrow().runs.is_some(), Instant::now()),
-                "/startz" => {
-                    _ = timeout(NEWS, signs.wait_for(SignsOfLife::has_started)).await;
-                    signs.borrow().answer_start()
-                }
-                _ => {
-                    let known = known_as_ready.load(Ordering::Relaxed);
-                    _ = timeout(NEWS, answers.wait_for(|now| now.is_ready() != known)).await;
-                    known_as_ready.store(answers.borrow().is_ready(), Ordering::Relaxed);
-                    answers.borrow().answer()
-                }
-            }
-        }
-    };
-    tokio::select! {
-        () = liveness::watch(readiness.subscribe(), &life, &life_probed) => {}
-        () = ask(readiness, &probed) => {}
-        never = muster_http::serve_in_time(listener, answer) => match never {},
-    }
-}
-
-/// Listens on every address, of both families where there are two.
-async fn listen(port: u16) -> TcpListener {
-    let mut said = false;
-    loop {
-        for address in [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()] {
-            match TcpListener::bind(SocketAddr::new(address, port)).await {
-                Ok(listener) => return listener,
-                Err(error) if !said => tracing::error!(%error, "port {port} cannot be listened on"),
-                Err(_) => {}
-            }
-        }
-        said = true;
-        sleep(BIND_PAUSE).await;
-    }
-}
-
 /// Asks etcd, for as long as it is polled.
-async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
+pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
     let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut changes = readiness.subscribe();
     let mut kept = None;
@@ -193,12 +130,16 @@ async fn ask_etcd(etcd: SocketAddr, path: &str, kept: &mut Option<HttpConnection
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::AtomicUsize;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use tokio::net::TcpListener;
 
     use super::*;
     use crate::http_get::HttpConnection;
+    use crate::launcher::probes::serve;
 
-    fn is_ready(readiness: &Readiness) -> bool {
+    pub(super) fn is_ready(readiness: &Readiness) -> bool {
         assert_eq!(readiness.answer().status == StatusCode::OK, readiness.is_ready());
         readiness.is_ready()
     }

@@ -1,0 +1,74 @@
+//! The launcher's HTTP server for the kubelet's startup, readiness and liveness probes.
+
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::net::TcpListener;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::liveness::{self, SignsOfLife};
+use super::readiness::{self, Readiness};
+
+/// How long a probe is held open for a change: etcd becoming started, ready or not ready. The kubelet would probe again
+/// only after 1 s, and a leaving member serves until no Service sends it clients.
+const NEWS: Duration = Duration::from_millis(900);
+/// The interval before binding a port that is in use is retried.
+const BIND_PAUSE: Duration = Duration::from_secs(1);
+
+/// Polls etcd and serves the probes on `port`, until the future is dropped.
+pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
+    let answers = readiness.subscribe();
+    let listener = listen(port).await;
+    let probed = Arc::new(Notify::new());
+    let probe = probed.clone();
+    let (life, life_probed) = (watch::Sender::<SignsOfLife>::default(), Arc::new(Notify::new()));
+    let (signs, life_probe) = (life.subscribe(), life_probed.clone());
+    let known_as_ready = Arc::new(AtomicBool::new(false));
+    let answer = move |path: &str| {
+        let (mut answers, mut signs, known_as_ready) = (answers.clone(), signs.clone(), known_as_ready.clone());
+        let asked = path.to_owned();
+        match path {
+            "/livez" => life_probe.notify_one(),
+            _ => probe.notify_one(),
+        }
+        async move {
+            match asked.as_str() {
+                "/livez" => signs.borrow().answer(answers.borrow().runs.is_some(), Instant::now()),
+                "/startz" => {
+                    _ = timeout(NEWS, signs.wait_for(SignsOfLife::has_started)).await;
+                    signs.borrow().answer_start()
+                }
+                _ => {
+                    let known = known_as_ready.load(Ordering::Relaxed);
+                    _ = timeout(NEWS, answers.wait_for(|now| now.is_ready() != known)).await;
+                    known_as_ready.store(answers.borrow().is_ready(), Ordering::Relaxed);
+                    answers.borrow().answer()
+                }
+            }
+        }
+    };
+    tokio::select! {
+        () = liveness::watch(readiness.subscribe(), &life, &life_probed) => {}
+        () = readiness::ask(readiness, &probed) => {}
+        never = muster_http::serve_in_time(listener, answer) => match never {},
+    }
+}
+
+/// Listens on every address, of both families where there are two.
+async fn listen(port: u16) -> TcpListener {
+    let mut said = false;
+    loop {
+        for address in [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()] {
+            match TcpListener::bind(SocketAddr::new(address, port)).await {
+                Ok(listener) => return listener,
+                Err(error) if !said => tracing::error!(%error, "port {port} cannot be listened on"),
+                Err(_) => {}
+            }
+        }
+        said = true;
+        sleep(BIND_PAUSE).await;
+    }
+}
