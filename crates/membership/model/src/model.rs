@@ -335,6 +335,19 @@ impl Model {
         look::look(view, &mut self.looks, &mut self.pools, self.settings.bug).why
     }
 
+    /// Makes `id` the leader. With `keeps`, its log has what the last leader had proposed.
+    fn elect(&self, s: &mut State, id: Id, keeps: bool) -> Option<()> {
+        if s.leader == Some(id) || !etcd::may_lead(s, &self.pools, id) {
+            return None;
+        }
+        if etcd::working_leader(s, &self.pools).is_some() {
+            s.faults = s.faults.checked_sub(1)?;
+        }
+        s.leader = Some(id);
+        s.pending = s.pending.filter(|_| keeps);
+        Some(())
+    }
+
     fn event(&mut self, s: &mut State, m: Move) -> Option<()> {
         if is_fault(m) {
             s.faults = s.faults.checked_sub(1)?;
@@ -381,16 +394,7 @@ impl Model {
                 let free = s.seats[i].pod == Pod::Gone && !s.deleting && i < usize::from(s.replicas);
                 free.then(|| s.seats[i].pod = Pod::Up)?;
             }
-            Move::Elect(id, keeps) => {
-                if s.leader == Some(id) || !etcd::may_lead(s, &self.pools, id) {
-                    return None;
-                }
-                if etcd::working_leader(s, &self.pools).is_some() {
-                    s.faults = s.faults.checked_sub(1)?;
-                }
-                s.leader = Some(id);
-                s.pending = s.pending.filter(|_| keeps);
-            }
+            Move::Elect(id, keeps) => self.elect(s, id, keeps)?,
             Move::StepDown => {
                 s.leader?;
                 etcd::working_leader(s, &self.pools)
