@@ -75,12 +75,29 @@ pub enum VolumeError {
         /// The log segment, or the directory of segments.
         path: PathBuf,
         /// The defect of the file, in words.
-        why: super::wal::Malformed,
+        why: Malformed,
     },
 }
 
 /// The result of work on the volume.
 pub type Result<T> = std::result::Result<T, VolumeError>;
+
+/// The defect of a log segment that could not be understood.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Malformed {
+    /// The segment ends before its metadata record does.
+    #[error("it ends before its metadata record does")]
+    Short,
+    /// A frame or a record is not what etcd writes.
+    #[error("it does not begin with the records that etcd writes")]
+    Garbled,
+    /// The checksum of the metadata record is wrong.
+    #[error("the checksum of its metadata record is wrong")]
+    Checksum,
+    /// An ID is zero, which etcd never uses.
+    #[error("its metadata record names no member or no cluster")]
+    NoIdentity,
+}
 
 impl VolumeError {
     pub(crate) fn io<'a>(what: &'static str, path: &'a Path) -> impl FnOnce(io::Error) -> Self + 'a {

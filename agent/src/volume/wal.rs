@@ -15,6 +15,7 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
+use super::error::Malformed;
 use super::{Result, VolumeError};
 
 /// The identity that a write-ahead log holds.
@@ -24,23 +25,6 @@ pub struct Metadata {
     pub node_id: u64,
     /// The ID of the cluster.
     pub cluster_id: u64,
-}
-
-/// The defect of a log segment that could not be understood.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Malformed {
-    /// The segment ends before its metadata record does.
-    #[error("it ends before its metadata record does")]
-    Short,
-    /// A frame or a record is not what etcd writes.
-    #[error("it does not begin with the records that etcd writes")]
-    Garbled,
-    /// The checksum of the metadata record is wrong.
-    #[error("the checksum of its metadata record is wrong")]
-    Checksum,
-    /// An ID is zero, which etcd never uses.
-    #[error("its metadata record names no member or no cluster")]
-    NoIdentity,
 }
 
 /// Enough for both records: they are some 50 bytes together.
