@@ -141,15 +141,22 @@ pub(crate) fn grace(life: Duration) -> Duration {
     (life / 3).min(LONGEST_GRACE)
 }
 
+impl Step {
+    /// A step after which the Secrets are checked again at once.
+    fn new(change: Change, issue: Vec<Certificate>, now: Timestamp) -> Self {
+        Self {
+            change,
+            issue,
+            next_check: now,
+            stuck: Vec::new(),
+        }
+    }
+}
+
 /// Decides the next step. `life` is the validity period of new certificates.
 pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
     let grace = grace(life);
-    let step = |change, issue: Vec<Certificate>| Step {
-        change,
-        issue,
-        next_check: now,
-        stuck: Vec::new(),
-    };
+    let step = |change, issue| Step::new(change, issue, now);
     let all = Certificate::ALL.to_vec();
     let signer = seen.signer.as_ref().filter(|signer| now < signer.life.ends);
     let holds = seen.hold == Some(RotationHold::BeforeSigning) && seen.useless(now).is_empty();
