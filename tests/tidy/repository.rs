@@ -1,21 +1,8 @@
 //! The repository as text: its files, and the rules that look at several of them.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
-
-/// Folders of the product, in which no two types share a name.
-const PRODUCT: &[&str] = &[
-    "crates/reasons/src/",
-    "crates/membership/src/",
-    "crates/api/src/",
-    "agent/src/",
-    "operator/src/",
-    "plugin/src/",
-    "backup/src/",
-    "crates/snapshot/src/",
-];
 
 /// A file of the repository.
 pub(crate) struct File {
@@ -79,24 +66,6 @@ fn has_identifier(code: &str, name: &str) -> bool {
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
     let mut words = lines.flat_map(|line| line.split(|letter: char| letter != '_' && !letter.is_alphanumeric()));
     words.any(|word| word == name)
-}
-
-/// Types of the product that share a name. Associated types, which are indented, have no name of their own.
-pub(crate) fn twins(sources: &[File]) -> Vec<String> {
-    let mut homes: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for file in sources.iter().filter(|file| file.is_in(PRODUCT)) {
-        for (at, line) in file.product_lines().filter(|(_, line)| !line.starts_with(' ')) {
-            let words = line.split([' ', '<', '(', ')', ';', '{', ':']);
-            let mut words = words.skip_while(|word| ["", "pub", "crate", "super"].contains(word));
-            if let (Some("struct" | "enum" | "trait" | "type"), Some(name)) = (words.next(), words.next()) {
-                homes.entry(name).or_default().push(format!("{}:{at}", file.path));
-            }
-        }
-    }
-    let twice = homes.into_iter().filter(|(_, homes)| homes.len() > 1);
-    twice
-        .map(|(name, homes)| format!("{}: the type name `{name}` is taken twice", homes.join(", ")))
-        .collect()
 }
 
 /// Dependencies that no file of their package names, and workspace dependencies that no package has.

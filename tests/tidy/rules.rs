@@ -8,12 +8,10 @@ const LINES_OF_A_FILE: usize = 500;
 const LINES_OF_A_FUNCTION: usize = 70;
 /// Functions that may be longer, each with its reason. Empty is best.
 const LONG_FUNCTIONS: &[(&str, &str)] = &[];
-/// First words of a doc comment that begin a clause where a noun or a verb should stand.
-const RIDDLES: &[&str] = &["What", "How", "Whether", "Who", "Why", "Where", "Since", "When"];
 
-/// A wall: texts that the code of a folder may not contain.
+/// Texts that the code of some folders may not contain.
 struct Wall {
-    folder: &'static str,
+    folders: &'static [&'static str],
     /// The one file of the folder that may contain them.
     except: Option<&'static str>,
     texts: &'static [&'static str],
@@ -31,60 +29,47 @@ const FOR_AGENTS: &[&str] = &[
 
 const WALLS: &[Wall] = &[
     Wall {
-        folder: "crates/membership/src/",
+        folders: &["crates/membership/src/"],
         except: None,
         texts: &["kube::", "k8s_openapi", "tokio::"],
         why: "the core is pure",
     },
     Wall {
-        folder: "crates/membership/src/",
+        folders: &["crates/membership/src/"],
         except: Some("advice.rs"),
         texts: &["kubectl"],
         why: "commands are advice",
     },
     Wall {
-        folder: "agent/src/launcher/",
+        folders: &["agent/src/launcher/", "agent/src/socket/", "agent/src/hook/"],
         except: None,
         texts: FOR_AGENTS,
-        why: "each pod has a copy of the launcher, which is to be small",
+        why: "each pod has a copy of the launcher, which has to stay small",
     },
     Wall {
-        folder: "agent/src/socket/",
+        folders: &["agent/src/sidecar/maintenance/", "agent/src/sidecar/metrics/"],
         except: None,
-        texts: FOR_AGENTS,
-        why: "the launcher needs the socket, and is to be small",
+        texts: &["agent::"],
+        why: "a task has its own state and a read-only view of the member",
     },
     Wall {
-        folder: "agent/src/hook/",
-        except: None,
-        texts: FOR_AGENTS,
-        why: "the hook is a part of the launcher, which is to be small",
-    },
-    Wall {
-        folder: "operator/src/cluster/plan/",
+        folders: &[
+            "operator/src/cluster/spec/",
+            "operator/src/cluster/desired/",
+            "operator/src/cluster/plan/",
+            "operator/src/cluster/build/",
+            "operator/src/pki/",
+        ],
         except: None,
         texts: &["kube::Client", "Api<", ".await"],
-        why: "a plan is pure",
-    },
-    Wall {
-        folder: "operator/src/cluster/build/",
-        except: None,
-        texts: &["kube::Client", "Api<", ".await"],
-        why: "building is pure",
+        why: "this stage is pure",
     },
 ];
 
 pub(crate) type Complaints = Vec<(usize, String)>;
 
-pub(crate) const RULES: &[fn(&File) -> Complaints] = &[
-    header,
-    file_length,
-    function_length,
-    doc_heads,
-    home_of_tests,
-    reasons,
-    walls,
-];
+pub(crate) const RULES: &[fn(&File) -> Complaints] =
+    &[header, file_length, function_length, home_of_tests, reasons, walls];
 
 pub(crate) fn header(file: &File) -> Complaints {
     match file.text.starts_with("//! ") {
@@ -123,26 +108,6 @@ pub(crate) fn function_length(file: &File) -> Complaints {
         if length > LINES_OF_A_FUNCTION && !one_line && !may {
             complaints.push((at + 1, format!("`{name}` has {length} lines: cut it along an idea")));
         }
-    }
-    complaints
-}
-
-pub(crate) fn doc_heads(file: &File) -> Complaints {
-    let mut complaints = vec![];
-    let mut inside = false;
-    for (at, line) in file.text.lines().enumerate() {
-        let line = line.trim_start();
-        let doc = line.strip_prefix("///").or_else(|| line.strip_prefix("//!"));
-        let first = doc
-            .and_then(|doc| doc.split([' ', ',', ':']).nth(1))
-            .unwrap_or_default();
-        if !inside && RIDDLES.contains(&first) {
-            complaints.push((
-                at + 1,
-                format!("a doc comment begins with `{first}`: begin with a noun or a verb"),
-            ));
-        }
-        inside = doc.is_some();
     }
     complaints
 }
@@ -190,14 +155,21 @@ fn code(file: &File) -> impl Iterator<Item = (usize, String)> {
     })
 }
 
+/// Whether `line` contains `text`, other than as the beginning of a longer identifier.
+fn names(line: &str, text: &str) -> bool {
+    let in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let mut rests = line.match_indices(text).map(|(at, _)| &line[at + text.len()..]);
+    rests.any(|rest| !(text.ends_with(in_word) && rest.starts_with(in_word)))
+}
+
 pub(crate) fn walls(file: &File) -> Complaints {
     let mut complaints = vec![];
-    for wall in WALLS.iter().filter(|wall| file.path.starts_with(wall.folder)) {
+    for wall in WALLS.iter().filter(|wall| file.is_in(wall.folders)) {
         if wall.except.is_some_and(|except| file.path.ends_with(except)) {
             continue;
         }
         for (at, line) in code(file) {
-            let text = wall.texts.iter().find(|text| line.contains(**text));
+            let text = wall.texts.iter().find(|text| names(&line, text));
             complaints.extend(text.map(|text| (at, format!("names `{text}`: {}", wall.why))));
         }
     }

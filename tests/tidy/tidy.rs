@@ -3,11 +3,13 @@
 //! CONTRIBUTING.md tells the rules with their reasons. `each_rule_can_fail` shows that they find what they are for.
 
 mod documents;
+mod imports;
+mod layers;
 mod repository;
 mod rules;
 
 use documents::{dead_links, dead_paths, pages_without_a_place};
-use repository::{File, read, twins, unused_dependencies};
+use repository::{File, read, unused_dependencies};
 use rules::{Complaints, RULES};
 
 #[test]
@@ -21,7 +23,7 @@ fn the_repository_is_tidy() {
             complaints.push(format!("{}:{line}: {what}", source.path));
         }
     }
-    complaints.extend(twins(&sources));
+    complaints.extend(layers::violations(&sources));
     complaints.extend(unused_dependencies(&read(&root, &names, "Cargo.toml"), &sources));
     let folders = names.iter().filter_map(|name| name.split_once('/'));
     let folders: Vec<_> = folders.map(|(folder, _)| folder).collect();
@@ -56,11 +58,6 @@ fn each_rule_can_fail() {
         (rules::header, ("a.rs", "use a;\n"), ("a.rs", "//! A file.\n")),
         (rules::file_length, ("a.rs", &lines(501)), ("a.rs", &lines(500))),
         (rules::function_length, ("a.rs", &function(71)), ("a.rs", &function(70))),
-        (
-            rules::doc_heads,
-            ("a.rs", "/// How it is.\n"),
-            ("a.rs", "/// The state.\n/// How it is.\n"),
-        ),
         (rules::home_of_tests, ("a/src/b_tests.rs", ""), ("a/src/b/tests.rs", "")),
         (
             rules::home_of_tests,
@@ -95,6 +92,19 @@ fn each_rule_can_fail() {
             ("operator/src/cluster/plan/a.rs", "a.await\n"),
             ("operator/src/cluster/apply/a.rs", "a.await\n"),
         ),
+        (
+            rules::walls,
+            ("operator/src/pki/a.rs", "a.await?;\n"),
+            ("operator/src/pki/a.rs", "a.awaits_auth()\n"),
+        ),
+        (
+            rules::walls,
+            (
+                "agent/src/sidecar/maintenance/a.rs",
+                "use crate::sidecar::agent::Agent;\n",
+            ),
+            ("agent/src/sidecar/run.rs", "use super::agent::Agent;\n"),
+        ),
     ];
     for (at, (rule, bad, good)) in cases.iter().enumerate() {
         assert_eq!(rule(&file(bad.0, bad.1)).len(), 1, "case {at}");
@@ -104,13 +114,6 @@ fn each_rule_can_fail() {
 
 #[test]
 fn each_rule_about_several_files_can_fail() {
-    let twice = [
-        file("crates/api/src/a.rs", "pub struct Seat(u32);\n"),
-        file("agent/src/b.rs", "pub(crate) enum Seat {\n"),
-    ];
-    assert_eq!((twins(&twice).len(), twins(&twice[..1]).len()), (1, 0));
-    let associated = file("crates/api/src/a.rs", "    type Err = ();\n    type Err = ();\n");
-    assert!(twins(&[associated]).is_empty());
     let manifests = [
         file("Cargo.toml", "[workspace.dependencies]\nserde = \"1\"\nclap = \"4\"\n"),
         file("a/Cargo.toml", "[dependencies]\nserde.workspace = true\n"),
