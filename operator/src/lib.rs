@@ -1,15 +1,7 @@
-//! The operator: it turns an `EtcdCluster` into a StatefulSet and a few
-//! objects around it, and sizes it. It talks to the API server and to nobody
-//! else; membership is the agents' business.
+//! The operator. It turns an `EtcdCluster` into a StatefulSet and the objects around it, and runs backups as Jobs.
 //!
-//! ```text
-//!   dereference ─▶ validate ─▶ plan ─▶ build ─▶ apply ─▶ status
-//!      reads        pure      pure    pure    writes   writes
-//! ```
-//!
-//! Backups have a queue and a pipeline of their own (`backup`).
-//!
-//! A cluster of which the watches say that nothing is to be done does not get that far (`watched`, `rest`).
+//! It connects to the API server only, never to etcd: the agents manage membership. ARCHITECTURE.md describes the modules
+//! and the order in which they may import each other.
 
 mod backup;
 pub mod cli;

@@ -3,9 +3,9 @@
 //! ```text
 //!   EtcdBackupSchedule ─▶ CronJob ─▶ Job ─▶ an EtcdBackup of the Job's name
 //!   EtcdBackup ─▶ observe ─▶ plan ─▶ job ─▶ status          ended: it gets a label, and is not watched any more
-//!   EtcdCluster before a minor upgrade ─▶ a Job of its schedule, which is waited for
-//!   EtcdCluster with spec.bootstrap.restore ─▶ Job NAME-restore, as long as it is not formed
 //! ```
+//!
+//! The cluster controller uses the same Jobs for a restore and for the backup before an upgrade.
 //!
 //! The store belongs to `muster-backup`: nothing here talks to it, and nothing here deletes a snapshot.
 

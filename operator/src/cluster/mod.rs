@@ -1,4 +1,13 @@
-//! The EtcdCluster controller.
+//! The EtcdCluster controller. Start reading at [`reconcile`](mod@reconcile), which runs the pipeline:
+//!
+//! ```text
+//!   observe ─▶ spec ─▶ desired ─▶ plan ─▶ build ─▶ apply ─▶ status
+//!    reads     pure     pure      pure    pure     writes   writes
+//! ```
+//!
+//! [`watch`] fills the [`cache`] and the queue of the [`controller`]. [`steady`] skips a cluster that needs no write.
+//!
+//! The sizing path is `plan/size_input.rs`, `plan/size.rs` and `build/stateful_set.rs`.
 
 pub(crate) mod apply;
 pub(crate) mod build;
