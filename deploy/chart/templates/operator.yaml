@@ -14,7 +14,7 @@ metadata:
   {{- end }}
   labels:
     {{- include "muster.labels" . | nindent 4 }}
-{{- /* A Role in each watched namespace, or a ClusterRole if the operator watches all namespaces. */ }}
+{{- /* A Role in each watched namespace, or a ClusterRole if the operator watches all namespaces. */}}
 {{- range $namespace := .Values.watchNamespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
