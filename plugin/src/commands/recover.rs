@@ -8,7 +8,7 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{DeleteParams, Patch, PatchParams};
 use muster_api::HexId;
-use muster_api::birth::{BirthRecord, Founding, key};
+use muster_api::birth::{BirthRecord, Claim, Founding, key};
 use serde_json::json;
 
 use super::replace::delete;
@@ -181,6 +181,14 @@ fn shown(survivors: &[Survivor], silent: &[String]) -> String {
     table(&rows)
 }
 
+/// The bootstrap claim of a recovery that has been ordered and not given up.
+fn recovery_in_progress(record: &BirthRecord) -> Option<&Claim> {
+    match &record.phase {
+        Founding::Claimed(claim) if !record.predecessors.is_empty() && !record.is_given_up() => Some(claim),
+        _ => None,
+    }
+}
+
 /// Writes the order into the birth record; returns the ID of the cluster in it that has formed.
 async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, force: bool) -> Result<Option<HexId>> {
     let record = record(kubernetes, look).await?;
@@ -189,7 +197,7 @@ async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, fo
         _ => None,
     };
     let mut data = json!({ key::RECOVER: chosen.outage });
-    if let (Founding::Claimed(claim), false) = (&record.phase, record.predecessors.is_empty()) {
+    if let Some(claim) = recovery_in_progress(&record) {
         let founder = look.names.pod(claim.seat);
         if founder == chosen.seat {
             return Ok(before);
@@ -273,5 +281,23 @@ db-2   9         7
 db-3   ?         ?
 ";
         assert_eq!(shown, expected);
+    }
+
+    #[test]
+    fn a_recovery_that_was_given_up_needs_a_new_order() {
+        let claim = Claim {
+            token: "t".into(),
+            seat: 0,
+            volume: Some("v".into()),
+            cluster_id: HexId(2),
+        };
+        let mut record = BirthRecord {
+            phase: Founding::Claimed(claim),
+            predecessors: vec![HexId(1)],
+            ..BirthRecord::formed("u", HexId(1))
+        };
+        assert!(recovery_in_progress(&record).is_some());
+        record.abandoned = Some(HexId(2));
+        assert!(recovery_in_progress(&record).is_none());
     }
 }
