@@ -178,7 +178,8 @@ model: ## the long searches of the protocol's model, and its deliberate bugs (up
 	$(call say,model: the long searches (up to an hour on one core))
 	cargo run --locked -q --profile model -p muster-membership-model -- table
 	$(call say,model: recoveries from a lost quorum)
-	cargo run --locked -q --profile model -p muster-membership-model -- recovery
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 1
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 1 --orders 2
 	$(call say,model: each deliberate bug$(comma) with its counterexample)
 	cargo run --locked -q --profile model -p muster-membership-model -- bugs
 

@@ -49,6 +49,11 @@ pub(crate) fn restore_or_give_up(cluster: ClusterId) -> String {
     format!("restore the record, or give the old cluster up by setting abandoned={cluster} in it")
 }
 
+/// The two ways out if the last copy of the data is that of an abandoned recovery.
+pub(crate) fn resume_or_discard() -> &'static str {
+    "if no member is left, remove the key abandoned from the birth record to resume it, or delete this seat's PVC and pod to start without the data"
+}
+
 /// The two ways out of a record that is claimed and names no cluster.
 pub(crate) fn complete_the_record() -> &'static str {
     "restore its clusterID, or set phase to unclaimed if the cluster never was"

@@ -47,6 +47,13 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
             let attested = birth.no_older_volumes && birth.abandoned.is_none() && !birth.adopts;
             bootstrap(observed, birth, attested, now)
         }
+        _ if observed.holds_abandoned_recovery() => {
+            let why = format!(
+                "this volume has the data of a recovery that was given up: {}",
+                advice::resume_or_discard()
+            );
+            Err(wait_to_bootstrap(Reason::OlderDataPossible, &why))
+        }
         _ if given_up => bootstrap(observed, birth, false, now),
         (BirthPhase::Claimed, None) if bootstrap_claim::is_free(observed, birth) => {
             bootstrap_claim::take_over(observed, birth, now)

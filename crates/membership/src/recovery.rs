@@ -135,6 +135,18 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
     }
 }
 
+impl Observed {
+    /// Whether this volume claimed a recovery that has been given up, and that no other one has replaced. Even without a WAL,
+    /// the volume then has the database that was kept for it, which may be the last copy of the data.
+    #[must_use]
+    pub fn holds_abandoned_recovery(&self) -> bool {
+        self.known_record().is_some_and(|birth| {
+            let is_recovery = birth.phase == BirthPhase::Claimed && !birth.predecessors.is_empty();
+            is_recovery && birth.is_given_up() && self.disk.claimed == birth.cluster
+        })
+    }
+}
+
 /// True if etcd has had no leader for a while. What it has applied is in its database within a tenth of a second, and nothing new is
 /// agreed to without a leader. One that has just started may yet find one.
 fn is_left_alone(observed: &Observed, now: Time) -> bool {

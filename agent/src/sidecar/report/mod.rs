@@ -318,6 +318,7 @@ fn has_claimed(member: &LocalMember) -> bool {
         .as_ref()
         .and_then(|volume| volume.identity().claim.as_ref());
     claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id)) != given_up)
+        || member.observed.holds_abandoned_recovery()
 }
 
 /// The quorum as the local etcd sees it.

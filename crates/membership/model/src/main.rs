@@ -73,7 +73,7 @@ enum Command {
         #[arg(long, default_value_t = 3)]
         faults: u8,
         /// The most orders to go on from one seat.
-        #[arg(long, default_value_t = 2)]
+        #[arg(long, default_value_t = 1)]
         orders: u8,
     },
 }

@@ -1,6 +1,6 @@
 //! Every order of steps, faults and orders around a recovery, within these bounds; `make model` goes further.
 
-use muster_membership_model::recovery::{World, search};
+use muster_membership_model::recovery::{OLD, Record, SeatVolume, World, search};
 
 fn ends_in_one_cluster(faults: u8, orders: u8) {
     match search(World::serving(faults, orders)) {
@@ -18,4 +18,41 @@ fn two_faults_and_an_order_end_in_one_cluster() {
 #[test]
 fn a_fault_and_two_orders_end_in_one_cluster() {
     ends_in_one_cluster(1, 2);
+}
+
+/// A recovery from seat 0 that was given up, after which the volumes of `lost` are gone. It takes three faults to get here.
+fn abandoned_recovery(lost: &[usize]) -> World {
+    let mut world = World::serving(0, 0);
+    (world.clusters, world.volumes) = (OLD + 1, 6);
+    world.seats[0].volume.claim = OLD + 1;
+    world.record = Record {
+        formed: false,
+        cluster: OLD + 1,
+        predecessor: OLD,
+        abandoned: OLD + 1,
+        ..world.record
+    };
+    for seat in lost {
+        world.seats[*seat].running = false;
+        world.seats[*seat].volume = SeatVolume {
+            name: 3 + *seat as u8,
+            ..SeatVolume::default()
+        };
+    }
+    world
+}
+
+#[test]
+fn an_abandoned_recovery_can_be_ordered_again_or_ends_empty_once_all_volumes_are_lost() {
+    for lost in [&[1, 2][..], &[0, 1, 2]] {
+        search(abandoned_recovery(lost)).unwrap();
+    }
+}
+
+#[test]
+fn the_kept_database_of_an_abandoned_recovery_keeps_an_empty_cluster_from_starting() {
+    let mut world = abandoned_recovery(&[1, 2]);
+    let seat = &mut world.seats[0];
+    (seat.running, seat.volume.data, seat.volume.kept) = (false, 0, OLD + 1);
+    search(world).unwrap();
 }

@@ -233,6 +233,20 @@ impl World {
         !self.record.formed && before > 0 && (0..SEATS).any(serves)
     }
 
+    /// True if a successor was given up for the cluster before it, which has since lost its quorum for good, and the successor's
+    /// volume still has the data. The user then takes the giving up back.
+    fn is_worth_resuming(&self) -> bool {
+        let Record {
+            cluster,
+            abandoned,
+            predecessor,
+            ..
+        } = self.record;
+        let has_data = |seat: &RecoveringSeat| [seat.volume.data, seat.volume.kept].contains(&cluster);
+        let old_members = self.seats.iter().filter(|seat| seat.volume.data == predecessor).count();
+        abandoned == cluster && predecessor > 0 && old_members < 2 && self.seats.iter().any(has_data)
+    }
+
     /// A person gives up a successor that has lost its volumes, or that nobody needs any more, and orders to go on from a seat
     /// without a leader, if there is one.
     fn orders(&self) -> Vec<Self> {
@@ -245,9 +259,14 @@ impl World {
             after.record.abandoned = self.record.cluster;
             return vec![after];
         }
+        if self.is_worth_resuming() {
+            after.record.abandoned = 0;
+            return vec![after];
+        }
         if self.is_lost(self.record) {
             after.record.abandoned = self.record.cluster;
-        } else if !self.record.formed {
+        } else if !self.record.formed && self.record.abandoned != self.record.cluster {
+            // A successor that is under way and has not been given up needs no further order.
             return vec![];
         }
         let order = |seat: usize| {
@@ -295,13 +314,14 @@ impl World {
         false
     }
 
+    /// The data of a withdrawn recovery is only in the archive, from which the user restores it like any other snapshot.
     fn is_at_its_end(&self) -> bool {
         let first = self.seats[0].volume.data;
         (0..SEATS).all(|seat| self.seats[seat].volume.data == first && self.serves(seat, first))
             || self
                 .seats
                 .iter()
-                .all(|seat| seat.volume.data == 0 && seat.volume.kept == 0)
+                .all(|seat| seat.volume.data == 0 && seat.volume.kept != self.record.cluster)
     }
 
     /// Each seat takes as many steps as it can, and a person orders what they wait for.
@@ -322,7 +342,7 @@ impl World {
             .record
             .recover
             .is_some_and(|(seat, outage)| world.seats[usize::from(seat)].outage == outage);
-        if (served && !lost) || waits {
+        if !world.is_worth_resuming() && ((served && !lost) || waits) {
             return world;
         }
         world.orders().into_iter().next().unwrap_or(world)

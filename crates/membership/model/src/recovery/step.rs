@@ -86,7 +86,7 @@ impl World {
         let idle = !self.seats[seat].running;
         let old = self.seats[seat].volume.data;
         match &plan.action {
-            Action::ClaimBirth { .. } => return Err(Broken("an empty cluster is to be founded".into())),
+            Action::ClaimBirth { .. } => self.may_start_empty(read)?,
             Action::ClaimRecovery { .. } => {
                 let cluster = self.clusters + 1;
                 // The note on the volume comes first, and stays if the write fails.
@@ -137,6 +137,18 @@ impl World {
             _ => {}
         }
         Ok(())
+    }
+
+    /// An empty cluster starts only if the user has given the last one up and no volume has data. The model ends there.
+    fn may_start_empty(&self, read: Record) -> Result<(), Broken> {
+        let all_empty = self
+            .seats
+            .iter()
+            .all(|seat| seat.volume.data == 0 && seat.volume.kept == 0);
+        ensure(
+            all_empty && read.abandoned == read.cluster,
+            "an empty cluster is to be founded",
+        )
     }
 
     /// Makes the record that of the old cluster again, and forgets the claim and the order.

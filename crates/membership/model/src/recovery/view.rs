@@ -149,8 +149,11 @@ impl World {
         let peer = |other: usize| {
             let there = self.reach(seat, other);
             let volume = self.seats[other].volume;
+            // An abandoned claim counts only while it is that of the recovery in the record.
+            let in_record = !self.record.formed && volume.claim == self.record.cluster;
+            let claims = volume.claim > 0 && (volume.claim != self.record.abandoned || in_record);
             let report = AgentReport {
-                has_data: volume.data > 0 || volume.claim > 0,
+                has_data: volume.data > 0 || claims,
                 snapshot_bytes: 0,
                 join_attempts: 0,
                 cut_off: false,
