@@ -5,7 +5,7 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{DynamicObject, ListParams, Patch, PatchParams, PostParams};
+use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
@@ -22,7 +22,7 @@ use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{as_operator, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -93,10 +93,7 @@ async fn record(
     jobs.sort_by_key(|job| job.creation_timestamp.clone());
     let mut refusal = None;
     for backup in jobs.iter().filter_map(recorded) {
-        let parameters = PostParams {
-            field_manager: Some(OPERATOR_MANAGER.into()),
-            ..PostParams::default()
-        };
+        let parameters = as_operator();
         let what = format!("create EtcdBackup {}", backup.name_any());
         match backups.create(&parameters, &Lenient(backup)).await {
             Err(kube::Error::Api(status)) if status.is_already_exists() => {}

@@ -55,10 +55,7 @@ pub(crate) fn as_operator() -> PostParams {
 /// Creates a Job. Succeeds if a Job of that name already exists.
 pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Result<(), ReconcileError> {
     let jobs: Api<Lenient<Job>> = Api::namespaced(client.clone(), namespace);
-    let parameters = PostParams {
-        field_manager: Some(OPERATOR_MANAGER.into()),
-        ..PostParams::default()
-    };
+    let parameters = as_operator();
     let what = format!("create Job {}", job.name_any());
     match jobs.create(&parameters, &Lenient(job)).await {
         Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),

@@ -11,7 +11,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{PartialObjectMeta, Patch, PatchParams, PostParams};
+use kube::api::{PartialObjectMeta, Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::birth::key;
 use muster_api::cluster::EtcdCluster;
@@ -27,7 +27,7 @@ use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, ClusterIdentity};
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{as_operator, merging};
 use crate::k8s::template_digest;
 
 mod adopt;
@@ -212,10 +212,7 @@ impl Target<'_> {
         match write {
             RecordWrite::None => Ok(()),
             RecordWrite::Create(record) => {
-                let parameters = PostParams {
-                    field_manager: Some(OPERATOR_MANAGER.into()),
-                    ..PostParams::default()
-                };
+                let parameters = as_operator();
                 let what = format!("create ConfigMap {}", record.name_any());
                 records
                     .create(&parameters, &Lenient(record))

@@ -1,9 +1,9 @@
 //! Writes to PVCs: their metadata, creation and expansion. Also removes the owner references of retained data.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::api::{PartialObjectMeta, Patch, PostParams};
+use kube::api::{PartialObjectMeta, Patch};
 use kube::{Api, ResourceExt};
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, CLUSTER_LABEL};
 use serde_json::{Value, json};
 
 use super::Target;
@@ -12,7 +12,7 @@ use crate::cluster::plan::pvcs::PvcUpdate;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{as_operator, merging};
 
 impl Target<'_> {
     /// A metadata-only client for the namespace's PVCs.
@@ -41,10 +41,7 @@ impl Target<'_> {
     /// A request failed for another reason than a rejection or an existing PVC.
     pub(super) async fn create_pvcs(&self, pvcs: Vec<PersistentVolumeClaim>) -> Result<(), ReconcileError> {
         let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(self.client.clone(), self.namespace);
-        let parameters = PostParams {
-            field_manager: Some(OPERATOR_MANAGER.into()),
-            ..PostParams::default()
-        };
+        let parameters = as_operator();
         for pvc in pvcs {
             let name = pvc.name_any();
             let made = api.create(&parameters, &Lenient(pvc)).await;
