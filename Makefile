@@ -80,7 +80,7 @@ fix: generate ## format the code and write the generated files
 	cargo fmt --all
 
 .PHONY: generate
-generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and the list of reasons in docs/operations.md
+generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and the list of reasons in docs/reference/
 	@$(call program,muster-operator)
 	target/debug/muster-operator generate --dir deploy
 

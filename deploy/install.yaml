@@ -150,7 +150,7 @@ spec:
                   join:
                     description: |-
                       Etcd cluster that runs elsewhere, and that this one joins and takes over
-                      (docs/moving-in.md). Default: the cluster is one of its own.
+                      (docs/guides/migration.md). Default: the cluster is one of its own.
                     nullable: true
                     properties:
                       endpoints:
@@ -317,7 +317,7 @@ spec:
                             x-kubernetes-validations:
                             - message: >-
                                 settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                                others (docs/backup.md); everything else goes into the Secret
+                                others (docs/guides/backup.md); everything else goes into the Secret
                               rule: >-
                                 self.all(name,
                                 name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
@@ -4033,7 +4033,7 @@ spec:
               reason:
                 description: |-
                   Cause of what is out of order, in one CamelCase word of a fixed list
-                  (docs/operations.md), for example Unschedulable or ImagePullBackOff;
+                  (docs/reference/conditions-and-reasons.md), for example Unschedulable or ImagePullBackOff;
                   absent while nothing is. The condition Degraded or Stalled has the
                   sentence.
                 nullable: true
@@ -4158,7 +4158,7 @@ spec:
                       description: |-
                         Name of the time for which the seat's member has known no leader, while
                         it lasts. An order to go on from this seat's data names it
-                        (docs/recovery.md).
+                        (docs/troubleshooting/disaster-recovery.md).
                       nullable: true
                       type: string
                     phase:
@@ -4175,7 +4175,7 @@ spec:
                     reason:
                       description: |-
                         Reason for the phase, in one CamelCase word of a fixed list
-                        (docs/operations.md). Empty or unknown with an agent of another release.
+                        (docs/reference/conditions-and-reasons.md). Empty or unknown with an agent of another release.
                       type: string
                     storageVersion:
                       description: |-
@@ -4450,7 +4450,7 @@ spec:
                     x-kubernetes-validations:
                     - message: >-
                         settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                        others (docs/backup.md); everything else goes into the Secret
+                        others (docs/guides/backup.md); everything else goes into the Secret
                       rule: >-
                         self.all(name,
                         name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
@@ -4502,7 +4502,7 @@ spec:
               reason:
                 description: |-
                   Cause for which the backup waits or has failed, in one CamelCase word of a
-                  fixed list (docs/operations.md), for example StoreRefused.
+                  fixed list (docs/reference/conditions-and-reasons.md), for example StoreRefused.
                 nullable: true
                 type: string
               snapshot:
@@ -4824,7 +4824,7 @@ spec:
                         x-kubernetes-validations:
                         - message: >-
                             settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                            others (docs/backup.md); everything else goes into the Secret
+                            others (docs/guides/backup.md); everything else goes into the Secret
                           rule: >-
                             self.all(name,
                             name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
@@ -5021,7 +5021,7 @@ spec:
   - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && (has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete' || has(oldObject.spec.storage.retention) && oldObject.spec.storage.retention == 'Delete')) || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
     message: "the volumes would be deleted, although storage.whenDeleted is Retain: the operator has not acted on that yet. Try again when status.whenDeleted is Retain; without an operator, --cascade=orphan deletes the EtcdCluster alone"
   - expression: "!(!(namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) && !(has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')) || !(has(oldObject.spec.bootstrap) && has(oldObject.spec.bootstrap.join) && has(oldObject.status) && has(oldObject.status.members)) || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() == 0 || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() > oldObject.status.members.filter(member, member.role == 'Voter' && member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size()"
-    message: "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, and wait until the other seats have left (docs/moving-in.md, \"The way back\"). If both are to go, or the old members are gone already: delete it with --cascade=orphan, and then its StatefulSet"
+    message: "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, and wait until the other seats have left (docs/guides/migration.md, \"The way back\"). If both are to go, or the old members are gone already: delete it with --cascade=orphan, and then its StatefulSet"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has krew install the plugin, as docs/plugin.md says, into a folder that goes again.
+# Has krew install the plugin, as docs/reference/kubectl-plugin.md says, into a folder that goes again.
 #
 #   hack/krew.sh BINARY
 set -euo pipefail

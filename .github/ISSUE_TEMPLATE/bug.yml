@@ -6,7 +6,7 @@ body:
     attributes:
       value: |
         A vulnerability is not reported here: SECURITY.md has the private way.
-        `kubectl muster why NAME` may know the cause, and docs/failure-modes.md what to do.
+        `kubectl muster why NAME` may know the cause, and docs/troubleshooting/failure-modes.md what to do.
   - type: textarea
     id: what
     attributes:

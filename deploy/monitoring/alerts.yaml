@@ -1,6 +1,6 @@
 # The alerts, as a rules file for Prometheus. `make generate` makes the PrometheusRule and the chart's copy from it.
-# docs/monitoring.md explains each alert and the labels that the queries expect. `failure_mode` is the title of a row in
-# docs/failure-modes.md.
+# docs/guides/monitoring.md explains each alert and the labels that the queries expect. `failure_mode` is the title of a row in
+# docs/troubleshooting/failure-modes.md.
 groups:
 
 # The alerts of etcd's own mixin, under its names, so that runbooks and silences for them fit.

@@ -1,4 +1,4 @@
-# Generated from alerts.yaml, which Prometheus takes without its operator. docs/monitoring.md explains the alerts.
+# Generated from alerts.yaml, which Prometheus takes without its operator. docs/guides/monitoring.md explains the alerts.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

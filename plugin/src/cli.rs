@@ -61,7 +61,7 @@ Examples:
   kubectl muster completion zsh > ~/.zfunc/_kubectl-muster
 
 It completes `kubectl-muster`. For `kubectl muster`, also put a program called
-kubectl_complete-muster into the PATH: docs/plugin.md has its two lines.")]
+kubectl_complete-muster into the PATH: docs/reference/kubectl-plugin.md has its two lines.")]
     Completion {
         /// The shell
         shell: clap_complete::Shell,

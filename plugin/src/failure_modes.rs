@@ -1,11 +1,11 @@
-//! `docs/failure-modes.md` as the answer to "what now?". The document itself is compiled in, so that the two cannot differ.
+//! `docs/troubleshooting/failure-modes.md` as the answer to "what now?". The document itself is compiled in, so that the two cannot differ.
 //!
 //! A reason leads to a row by the row's bold title. Each reason is in one of the lists below: whoever adds one to the table
 //! decides here if a person has anything to read about it.
 
 use muster_api::{Reason, Reason as R};
 
-const DOCUMENT: &str = include_str!("../../docs/failure-modes.md");
+const DOCUMENT: &str = include_str!("../../docs/troubleshooting/failure-modes.md");
 
 /// A row of the document, as plain text.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -257,7 +257,7 @@ fn plain(text: &str) -> String {
         let (target, after) = after.split_once(')').unwrap_or((after, ""));
         shown.push_str(before);
         match target.split_once('#') {
-            Some(("", _)) => shown.push_str("docs/failure-modes.md"),
+            Some(("", _)) => shown.push_str("docs/troubleshooting/failure-modes.md"),
             Some((file, _)) if words != "below" => shown.push_str(&format!("{words} (docs/{file})")),
             _ => shown.push_str(words),
         }
@@ -317,7 +317,7 @@ mod tests {
     fn links_become_words() {
         assert_eq!(
             plain("first: see [below](#every-volume)."),
-            "first: see docs/failure-modes.md."
+            "first: see docs/troubleshooting/failure-modes.md."
         );
         assert_eq!(
             plain("read [what must fit](operations.md#a)"),

@@ -1,4 +1,4 @@
-//! The fixtures of released commits in `releases/COMMIT/`, for the tests of each program: see `docs/compatibility.md`.
+//! The fixtures of released commits in `releases/COMMIT/`, for the tests of each program: see `docs/reference/compatibility.md`.
 //!
 //! Lists of names (`*.txt`) may only grow. `RELEASE=COMMIT cargo test --workspace released` writes those of a new release. Its
 //! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made.

@@ -1,5 +1,5 @@
-//! Alerts and dashboards against what they speak of: metrics that are exported, rows of `docs/failure-modes.md`, and
-//! `docs/monitoring.md`. promtool plays the alerts: `make monitoring-tests`.
+//! Alerts and dashboards against what they speak of: metrics that are exported, rows of `docs/troubleshooting/failure-modes.md`, and
+//! `docs/guides/monitoring.md`. promtool plays the alerts: `make monitoring-tests`.
 
 mod queries;
 
@@ -111,7 +111,7 @@ fn each_query_asks_for_metrics_that_are_exported() {
 
 #[test]
 fn each_alert_names_a_row_of_the_failure_modes() {
-    let document = read("docs/failure-modes.md");
+    let document = read("docs/troubleshooting/failure-modes.md");
     for alert in alerts() {
         let title = alert["annotations"]["failure_mode"].as_str().unwrap_or_default();
         let begins = format!("| **{title}**");
@@ -129,11 +129,11 @@ fn each_alert_of_etcds_mixin_is_here() {
 
 #[test]
 fn each_alert_is_explained_and_played() {
-    let (document, stories) = (read("docs/monitoring.md"), read_all("tests/monitoring/alerts").concat());
+    let (document, stories) = (read("docs/guides/monitoring.md"), read_all("tests/monitoring/alerts").concat());
     for name in names(&alerts()) {
         assert!(
             document.contains(&format!("| `{name}` |")),
-            "docs/monitoring.md does not explain {name}"
+            "docs/guides/monitoring.md does not explain {name}"
         );
         assert!(
             stories.contains(&format!("alertname: {name}\n")),

@@ -1,4 +1,4 @@
-//! Fields and labels of format version 1 that later releases renamed. They keep working: see `docs/compatibility.md`.
+//! Fields and labels of format version 1 that later releases renamed. They keep working: see `docs/reference/compatibility.md`.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 

@@ -32,7 +32,7 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
     /// Cause of what is out of order, in one CamelCase word of a fixed list
-    /// (docs/operations.md), for example Unschedulable or ImagePullBackOff;
+    /// (docs/reference/conditions-and-reasons.md), for example Unschedulable or ImagePullBackOff;
     /// absent while nothing is. The condition Degraded or Stalled has the
     /// sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -185,7 +185,7 @@ pub struct SeatStatus {
     #[schemars(with = "String")]
     pub phase: SeatPhase,
     /// Reason for the phase, in one CamelCase word of a fixed list
-    /// (docs/operations.md). Empty or unknown with an agent of another release.
+    /// (docs/reference/conditions-and-reasons.md). Empty or unknown with an agent of another release.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
     /// Reason for the phase, in one sentence.
@@ -241,7 +241,7 @@ pub struct SeatStatus {
     pub differs_at: Option<i64>,
     /// Name of the time for which the seat's member has known no leader, while
     /// it lasts. An order to go on from this seat's data names it
-    /// (docs/recovery.md).
+    /// (docs/troubleshooting/disaster-recovery.md).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<String>,
     /// Number of the old members of a migration that answer this seat and have a

@@ -2,7 +2,7 @@
 //!
 //! A sentence is for people and may change; its reason is for machines, and is part of the
 //! interface. Conditions, Events, `status.seats` and metrics all take their words from here, and
-//! the list in `docs/operations.md` is made from here. The crate has no dependency, so that the membership
+//! the list in `docs/reference/conditions-and-reasons.md` is made from here. The crate has no dependency, so that the membership
 //! core, which knows no Kubernetes, and the API types, which know nothing else, share it.
 
 use std::fmt;
@@ -46,7 +46,7 @@ macro_rules! reasons {
                 match self { $( Self::$name => &[ $( Place::$place, )+ ], )+ }
             }
 
-            /// The meaning, in one sentence for `docs/operations.md`.
+            /// The meaning, in one sentence for `docs/reference/conditions-and-reasons.md`.
             #[must_use]
             pub fn meaning(self) -> &'static str {
                 match self { $( Self::$name => $meaning, )+ }

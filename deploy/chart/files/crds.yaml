@@ -140,7 +140,7 @@ spec:
                   join:
                     description: |-
                       Etcd cluster that runs elsewhere, and that this one joins and takes over
-                      (docs/moving-in.md). Default: the cluster is one of its own.
+                      (docs/guides/migration.md). Default: the cluster is one of its own.
                     nullable: true
                     properties:
                       endpoints:
@@ -307,7 +307,7 @@ spec:
                             x-kubernetes-validations:
                             - message: >-
                                 settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                                others (docs/backup.md); everything else goes into the Secret
+                                others (docs/guides/backup.md); everything else goes into the Secret
                               rule: >-
                                 self.all(name,
                                 name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
@@ -4023,7 +4023,7 @@ spec:
               reason:
                 description: |-
                   Cause of what is out of order, in one CamelCase word of a fixed list
-                  (docs/operations.md), for example Unschedulable or ImagePullBackOff;
+                  (docs/reference/conditions-and-reasons.md), for example Unschedulable or ImagePullBackOff;
                   absent while nothing is. The condition Degraded or Stalled has the
                   sentence.
                 nullable: true
@@ -4148,7 +4148,7 @@ spec:
                       description: |-
                         Name of the time for which the seat's member has known no leader, while
                         it lasts. An order to go on from this seat's data names it
-                        (docs/recovery.md).
+                        (docs/troubleshooting/disaster-recovery.md).
                       nullable: true
                       type: string
                     phase:
@@ -4165,7 +4165,7 @@ spec:
                     reason:
                       description: |-
                         Reason for the phase, in one CamelCase word of a fixed list
-                        (docs/operations.md). Empty or unknown with an agent of another release.
+                        (docs/reference/conditions-and-reasons.md). Empty or unknown with an agent of another release.
                       type: string
                     storageVersion:
                       description: |-
@@ -4440,7 +4440,7 @@ spec:
                     x-kubernetes-validations:
                     - message: >-
                         settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                        others (docs/backup.md); everything else goes into the Secret
+                        others (docs/guides/backup.md); everything else goes into the Secret
                       rule: >-
                         self.all(name,
                         name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
@@ -4492,7 +4492,7 @@ spec:
               reason:
                 description: |-
                   Cause for which the backup waits or has failed, in one CamelCase word of a
-                  fixed list (docs/operations.md), for example StoreRefused.
+                  fixed list (docs/reference/conditions-and-reasons.md), for example StoreRefused.
                 nullable: true
                 type: string
               snapshot:
@@ -4814,7 +4814,7 @@ spec:
                         x-kubernetes-validations:
                         - message: >-
                             settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                            others (docs/backup.md); everything else goes into the Secret
+                            others (docs/guides/backup.md); everything else goes into the Secret
                           rule: >-
                             self.all(name,
                             name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))

@@ -1,4 +1,4 @@
-//! The reference of the API, `docs/api.md`: a table for each object of the definitions, with the words of
+//! The reference of the API, `docs/reference/api.md`: a table for each object of the definitions, with the words of
 //! `kubectl explain`.
 
 use std::fmt::Write as _;

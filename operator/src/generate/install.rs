@@ -11,7 +11,7 @@ Generated. The namespace, the definitions, the admission policies and the operat
 Never delete by this file: with the definitions go all etcd clusters. operator.yaml has the objects that may go.";
 
 const KUSTOMIZATION: &str = "\
-Generated. The same objects as in install.yaml, for an overlay with the names of your images: docs/install.md has one.";
+Generated. The same objects as in install.yaml, for an overlay with the names of your images: docs/getting-started/install.md has one.";
 
 /// The manifest with all objects.
 pub(super) fn text() -> anyhow::Result<String> {

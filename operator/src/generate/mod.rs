@@ -110,10 +110,10 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
         manifest("monitoring/pod-monitors.yaml", monitoring::pod_monitors()?),
         manifest("monitoring/prometheus-rule.yaml", monitoring::prometheus_rule(&alerts)?),
         File {
-            path: docs.join("api.md"),
+            path: docs.join("reference/api.md"),
             text: api_reference::text(),
         },
-        operations(docs)?,
+        reasons_page(docs)?,
     ];
     let chart = chart::files(&alerts)?.into_iter();
     files.extend(chart.map(|(path, text)| manifest(&format!("chart/{path}"), text)));
@@ -121,8 +121,8 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
 }
 
 /// The page of the documentation that has the list of reasons.
-fn operations(docs: &Path) -> anyhow::Result<File> {
-    let path = docs.join("operations.md");
+fn reasons_page(docs: &Path) -> anyhow::Result<File> {
+    let path = docs.join("reference/conditions-and-reasons.md");
     let page = fs::read_to_string(&path)
         .with_context(|| format!("cannot read {}: name its folder with --docs", path.display()))?;
     let text = reasons::page(&page).with_context(|| format!("in {}", path.display()))?;

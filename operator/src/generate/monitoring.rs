@@ -20,7 +20,7 @@ Generated. Has the Prometheus of a Prometheus Operator ask etcd, agents and oper
   kubectl apply --server-side -f pod-monitors.yaml -f prometheus-rule.yaml";
 
 const ALERTS: &str = "\
-Generated from alerts.yaml, which Prometheus takes without its operator. docs/monitoring.md explains the alerts.";
+Generated from alerts.yaml, which Prometheus takes without its operator. docs/guides/monitoring.md explains the alerts.";
 
 /// The rules file in the folder `dir` of the manifests.
 ///

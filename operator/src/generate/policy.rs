@@ -98,7 +98,7 @@ fn quorum_elsewhere(deletes_the_pods: &str) -> Validation {
     validation(
         format!("!({deletes_the_pods}) || !({has}) || {others} == 0 || {others} > {seats}"),
         "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, \
-         and wait until the other seats have left (docs/moving-in.md, \"The way back\"). If both are to go, or the old members \
+         and wait until the other seats have left (docs/guides/migration.md, \"The way back\"). If both are to go, or the old members \
          are gone already: delete it with --cascade=orphan, and then its StatefulSet",
     )
 }

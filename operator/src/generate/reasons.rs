@@ -1,4 +1,4 @@
-//! The list of reasons in `docs/operations.md`: one table for each place where reasons are told, between two comments.
+//! The list of reasons in `docs/reference/conditions-and-reasons.md`: one table for each place where reasons are told, between two comments.
 
 use anyhow::Context;
 use muster_api::reasons::{Place, Reason};

@@ -96,7 +96,7 @@ fn choose(all: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> R
         (Some(only), true) => Ok(only),
         (Some(_), false) => bail!("{cluster} has several schedules: choose one with --schedule: {names}"),
         (None, _) => bail!(
-            "{cluster} has no EtcdBackupSchedule, so nobody knows where to: apply an EtcdBackup, or a schedule (docs/backup.md)"
+            "{cluster} has no EtcdBackupSchedule, so nobody knows where to: apply an EtcdBackup, or a schedule (docs/guides/backup.md)"
         ),
     }
 }

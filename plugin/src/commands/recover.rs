@@ -31,7 +31,7 @@ const LOOKS: usize = 60;
 ///
 /// Try to bring a missing volume or node back first: one more member may be enough, and then nothing is lost. This command has
 /// the cluster go on from the data of one seat. Writes that were acknowledged in the last moment may be
-/// lost. The other seats join anew. Old data stays on each volume, in `archive/`. docs/recovery.md has more.
+/// lost. The other seats join anew. Old data stays on each volume, in `archive/`. docs/troubleshooting/disaster-recovery.md has more.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -238,7 +238,7 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
         );
         ensure!(
             record.recover.is_none() || ignored < LOOKS,
-            "{seat} does not follow. It says: {why}. docs/recovery.md has more"
+            "{seat} does not follow. It says: {why}. docs/troubleshooting/disaster-recovery.md has more"
         );
         ignored += 1;
         tokio::time::sleep(PAUSE).await;
@@ -249,7 +249,7 @@ async fn record(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<BirthRecor
     let name = look.names.birth_record();
     let found = ask("read the birth record", kubernetes.api::<ConfigMap>().get_opt(&name)).await?;
     let found =
-        found.with_context(|| format!("the ConfigMap {name} is missing: docs/failure-modes.md says what to do"))?;
+        found.with_context(|| format!("the ConfigMap {name} is missing: docs/troubleshooting/failure-modes.md says what to do"))?;
     BirthRecord::from_data(&found.data.unwrap_or_default()).with_context(|| format!("the ConfigMap {name}"))
 }
 

@@ -19,7 +19,7 @@ pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
 /// Tell what a cluster or a seat waits for, since when, and what would help
 ///
-/// The advice is that of docs/failure-modes.md.
+/// The advice is that of docs/troubleshooting/failure-modes.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -97,7 +97,7 @@ pub(crate) fn waits(waits: &[Waiting], now: Timestamp) -> String {
                 text.push_str(&paragraph("  What to do:             ", &row.what_to_do));
                 text.push_str(&paragraph(
                     "  More:                   ",
-                    &format!("docs/failure-modes.md, \"{}\"", row.title),
+                    &format!("docs/troubleshooting/failure-modes.md, \"{}\"", row.title),
                 ));
             }
             None => text.push_str(&paragraph("  Meaning:                ", reason.meaning())),

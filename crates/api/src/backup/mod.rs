@@ -107,7 +107,7 @@ pub struct EtcdBackupStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<BackupPhase>,
     /// Cause for which the backup waits or has failed, in one CamelCase word of a
-    /// fixed list (docs/operations.md), for example StoreRefused.
+    /// fixed list (docs/reference/conditions-and-reasons.md), for example StoreRefused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// The same in a sentence, with what to do.

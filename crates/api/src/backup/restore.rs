@@ -18,7 +18,7 @@ pub struct Bootstrap {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
     /// Etcd cluster that runs elsewhere, and that this one joins and takes over
-    /// (docs/moving-in.md). Default: the cluster is one of its own.
+    /// (docs/guides/migration.md). Default: the cluster is one of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join: Option<Migration>,
     /// Set, as {}, if the PVCs of the cluster's name hold the data of another etcd

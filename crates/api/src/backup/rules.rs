@@ -59,7 +59,7 @@ pub(crate) fn one_store() -> Rule {
 pub(crate) fn setting_names() -> Rule {
     rule(
         format!("self.all(name, name.matches('{SETTING}'))"),
-        "settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (docs/backup.md); everything else goes into the Secret",
+        "settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (docs/guides/backup.md); everything else goes into the Secret",
     )
 }
 

@@ -101,7 +101,7 @@ pub(crate) enum Invalid {
     /// The birth record shows a migration that the spec omits or gives other endpoints for. The seats would remain
     /// members of the other cluster unnoticed.
     #[error(
-        "the ConfigMap {0} says that the seats are members of an etcd cluster that runs elsewhere: set spec.bootstrap.join as it was. docs/moving-in.md says how the seats leave that cluster again"
+        "the ConfigMap {0} says that the seats are members of an etcd cluster that runs elsewhere: set spec.bootstrap.join as it was. docs/guides/migration.md says how the seats leave that cluster again"
     )]
     Joined(String),
     /// A value of `spec.tls` is invalid.

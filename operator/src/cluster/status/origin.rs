@@ -69,7 +69,7 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
     };
     (is_other || is_inherited(object)).then(|| {
         format!(
-            "Nothing was restored from {wanted} for this EtcdCluster: it continues with the data that was on its volumes. To get the snapshot, create an EtcdCluster with another name, or discard this one's data first (docs/restore.md). Otherwise remove spec.bootstrap."
+            "Nothing was restored from {wanted} for this EtcdCluster: it continues with the data that was on its volumes. To get the snapshot, create an EtcdCluster with another name, or discard this one's data first (docs/guides/restore.md). Otherwise remove spec.bootstrap."
         )
     })
 }

@@ -101,7 +101,7 @@ fn operator(examined: &Examined<'_>) -> Vec<Diagnosis> {
     match (seen, examined.cluster.metadata.generation) {
         (None, Some(_)) => vec![Diagnosis::problem(
             "No operator has looked at this EtcdCluster yet.",
-            "See if the operator runs, and if it watches this namespace: docs/install.md.",
+            "See if the operator runs, and if it watches this namespace: docs/getting-started/install.md.",
         )],
         (Some(seen), Some(latest)) if seen < latest => vec![Diagnosis::warning(
             "The operator has not acted on the latest change of the spec.",
@@ -261,7 +261,7 @@ fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
         let sentence = format!("A certificate ended on {}.", end.strftime("%Y-%m-%d"));
         Diagnosis::problem(
             sentence,
-            "See why the operator does not renew it: docs/operations.md, Certificates.",
+            "See why the operator does not renew it: docs/guides/tls.md.",
         )
     });
     ended.into_iter().collect()

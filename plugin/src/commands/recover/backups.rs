@@ -74,7 +74,7 @@ fn warning(
         None => format!("{seat} does not report its revision"),
     };
     Some(format!(
-        "EtcdBackup {} of {} has revision {saved}, and {survivor}. Restore that backup (docs/restore.md), or pass --yes --force to \
+        "EtcdBackup {} of {} has revision {saved}, and {survivor}. Restore that backup (docs/guides/restore.md), or pass --yes --force to \
          recover from {seat} without those writes",
         best.name, best.taken_at
     ))

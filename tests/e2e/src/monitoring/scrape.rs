@@ -32,7 +32,7 @@ pub(crate) fn of_pod_monitors(manifest: &str, folder: &Path, namespace: &str) ->
     Ok(configs)
 }
 
-/// The settings that `docs/monitoring.md` has for a Prometheus without its operator. Only where pods are looked for is changed.
+/// The settings that `docs/guides/monitoring.md` has for a Prometheus without its operator. Only where pods are looked for is changed.
 pub(crate) fn of_document(document: &str, folder: &Path, namespaces: &[&str]) -> Result<Vec<Value>> {
     let lines = document.lines().skip_while(|line| *line != "    scrape_configs:");
     let lines = lines.map_while(|line| line.strip_prefix("    "));
@@ -96,7 +96,7 @@ fn in_words_of_prometheus(rule: &Map<String, Value>) -> Value {
 fn both_ways_to_find_the_pods_can_be_read() {
     let monitors = include_str!("../../../../deploy/monitoring/pod-monitors.yaml");
     let monitors = of_pod_monitors(monitors, Path::new("out"), "here").unwrap();
-    let document = include_str!("../../../../docs/monitoring.md");
+    let document = include_str!("../../../../docs/guides/monitoring.md");
     let document = of_document(document, Path::new("out"), &["here"]).unwrap();
     assert_eq!((monitors.len(), document.len()), (3, 3));
     let cluster =

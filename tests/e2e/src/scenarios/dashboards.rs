@@ -57,8 +57,8 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
     })
     .await?;
 
-    cx.step("another Prometheus, by the settings in docs/monitoring.md, which has not seen how members came and went");
-    let document = read(cx, "docs/monitoring.md")?;
+    cx.step("another Prometheus, by the settings in docs/guides/monitoring.md, which has not seen how members came and went");
+    let document = read(cx, "docs/guides/monitoring.md")?;
     let by_document = scrape::of_document(&document, &pods, &[&cx.namespace, SYSTEM])?;
     let other = start(cx, "by-document", by_document).await?;
     until("it to find the same pods", secs(60), async || {

@@ -57,7 +57,7 @@ pub(super) const HARD: &[Scenario] = &[
     .within(600),
     scenario!(
         "move-in-undone",
-        "the seats are taken out again, as docs/moving-in.md says: the old members serve on as they were",
+        "the seats are taken out again, as docs/guides/migration.md says: the old members serve on as they were",
         undone
     ),
 ];
@@ -108,7 +108,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     new.converged(3, secs(120)).await.map(drop)
 }
 
-/// The whole way, as docs/moving-in.md has it.
+/// The whole way, as docs/guides/migration.md has it.
 async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
     let before = begin(old, &[]).await?;
     let (writer, watch) = (Writer::start(old).await?, watch_all(old).await?);

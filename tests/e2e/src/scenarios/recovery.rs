@@ -195,7 +195,7 @@ async fn lost_for_good(cx: &Ctx) -> Result<()> {
     cluster.reported(&after).await
 }
 
-/// Orders it as docs/recovery.md says.
+/// Orders it as docs/troubleshooting/disaster-recovery.md says.
 async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let outage = outage(cluster, seat).await?;
     cluster.cx.watch.recovered(cluster.name());

@@ -133,7 +133,7 @@ async fn users(cx: &Ctx) -> Result<()> {
         .run_line("exec demo-0 -c etcd -- etcdctl user add somebody:secret")
         .await?;
     back_up(cx).await?;
-    // As docs/restore.md has it.
+    // As docs/guides/restore.md has it.
     let password = cx.kubectl.get("secret/demo-etcd-root").await?.context("no password")?;
     cx.kubectl
         .apply(&json!({

@@ -1,4 +1,4 @@
-//! The samples for backups, as docs/backup.md has a user apply them.
+//! The samples for backups, as docs/guides/backup.md has a user apply them.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -13,7 +13,7 @@ use crate::wait::{secs, until};
 /// The scenarios of this file.
 pub(super) const HARD: &[Scenario] = &[scenario!(
     "backup-samples",
-    "the samples of a backup, a schedule and a restore, and a backup of the schedule right now: as docs/backup.md has them",
+    "the samples of a backup, a schedule and a restore, and a backup of the schedule right now: as docs/guides/backup.md has them",
     samples
 )
 .within(600)];

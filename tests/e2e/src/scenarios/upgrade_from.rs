@@ -171,7 +171,7 @@ async fn install_earlier(cx: &Ctx, deploy: &str) -> Result<()> {
         .map(drop)
 }
 
-/// Upgrades as docs/install.md says.
+/// Upgrades as docs/getting-started/install.md says.
 async fn install_present(root: &Path) -> Result<()> {
     let (system, root) = (Kubectl::new(SYSTEM), root.display());
     system

@@ -58,7 +58,7 @@ impl HealthInput<'_> {
             )
         } else {
             format!(
-                "The members have different data up to revision {revision}, and none is like most: {} differ. docs/failure-modes.md says what to do.",
+                "The members have different data up to revision {revision}, and none is like most: {} differ. docs/troubleshooting/failure-modes.md says what to do.",
                 names.join(" and ")
             )
         })
