@@ -24,14 +24,18 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db}
       exp_annotations:
-        summary: Members of an etcd cluster are down.
-        description: 1 members of shop/db have been down for 20 minutes.
+        summary: etcd members are down.
+        description: >-
+          1 member(s) of shop/db have been down for 20 minutes. Find the cause with: kubectl muster why db --namespace shop
         failure_mode: A pod does not run
+        runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
     - exp_labels: {severity: warning, namespace: bank, cluster: db}
       exp_annotations:
-        summary: Members of an etcd cluster are down.
+        summary: etcd members are down.
+        description: >-
+          1 member(s) of bank/db have been down for 20 minutes. Find the cause with: kubectl muster why db --namespace bank
         failure_mode: A pod does not run
-        description: 1 members of bank/db have been down for 20 minutes.
+        runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
 - name: the quorum is that of the member list, also if some pods are not there at all
   interval: 1m
@@ -75,19 +79,28 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: lone}
       exp_annotations:
-        summary: An etcd cluster has fewer members than a quorum.
-        description: 'Only 0 members of shop/lone can be reached, fewer than a quorum: nobody can write.'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd cluster has too few members for quorum.
+        description: >-
+          shop/lone cannot accept writes: only 0 member(s) are reachable, which is less than quorum. Bring the missing members
+          back.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
     - exp_labels: {severity: critical, namespace: shop, cluster: old}
       exp_annotations:
-        summary: An etcd cluster has fewer members than a quorum.
-        description: 'Only 1 members of shop/old can be reached, fewer than a quorum: nobody can write.'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd cluster has too few members for quorum.
+        description: >-
+          shop/old cannot accept writes: only 1 member(s) are reachable, which is less than quorum. Bring the missing members
+          back.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
     - exp_labels: {severity: critical, namespace: shop, cluster: db}
       exp_annotations:
-        summary: An etcd cluster has fewer members than a quorum.
-        description: 'Only 1 members of shop/db can be reached, fewer than a quorum: nobody can write.'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd cluster has too few members for quorum.
+        description: >-
+          shop/db cannot accept writes: only 1 member(s) are reachable, which is less than quorum. Bring the missing members
+          back.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
 
 - name: a member without a leader, and elections that no restart explains
   interval: 1m
@@ -117,19 +130,22 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: A member of an etcd cluster sees no leader.
-        description: 'shop/db-0 sees no leader: its clients can neither write nor read.'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd member has no leader.
+        description: >-
+          shop/db-0 has no leader, so it cannot serve writes or linearizable reads. Check the other members and the network.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
   - alertname: etcdHighNumberOfLeaderChanges
     eval_time: 25m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: slow}
       exp_annotations:
-        summary: The leader of an etcd cluster changes often.
+        summary: An etcd cluster changes its leader frequently.
         description: >-
-          shop/slow has had 7.5 elections within 15 minutes that no restart explains. Slow disks, a slow network or too little
-          CPU are the usual causes.
-        failure_mode: The disk of a member, or of all, is slow
+          shop/slow had 7.5 leader changes in 15 minutes that were not caused by restarts. Check for slow disks, network latency
+          or too little CPU.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
 
 - name: requests that fail
   interval: 1m
@@ -158,14 +174,18 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0, grpc_service: etcdserverpb.KV, grpc_method: Put}
       exp_annotations:
-        summary: Requests to an etcd cluster fail.
-        description: 3 % of the Put requests to shop/db-0 fail.
-        failure_mode: Requests fail or take long
+        summary: gRPC requests to etcd are failing.
+        description: >-
+          3% of Put requests to shop/db-0 are failing. Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0, grpc_service: etcdserverpb.KV, grpc_method: Txn}
       exp_annotations: &all
-        summary: Requests to an etcd cluster fail.
-        failure_mode: Requests fail or take long
-        description: 100 % of the Txn requests to shop/db-0 fail.
+        summary: gRPC requests to etcd are failing.
+        description: >-
+          100% of Txn requests to shop/db-0 are failing. Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
     - exp_labels: {severity: critical, namespace: shop, cluster: db, pod: db-0, grpc_service: etcdserverpb.KV, grpc_method: Txn}
       exp_annotations: *all
   - alertname: etcdHighNumberOfFailedProposals
@@ -173,9 +193,11 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: Writes to an etcd cluster fail.
-        description: 10 proposals of shop/db-0 fail each second.
-        failure_mode: Requests fail or take long
+        summary: etcd proposals are failing.
+        description: >-
+          10 proposals per second are failing on shop/db-0. Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
 - name: slow requests, by the measurements of either release
   interval: 1m
@@ -198,14 +220,20 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: old, pod: old-0, grpc_method: Put}
       exp_annotations:
-        summary: Requests to an etcd cluster are slow.
-        description: One in a hundred Put requests to shop/old-0 takes longer than 298ms.
-        failure_mode: Requests fail or take long
+        summary: gRPC requests to etcd are slow.
+        description: >-
+          The 99th percentile latency of Put requests to shop/old-0 is 298ms. Check disk latency, network latency, CPU and
+          client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
     - exp_labels: {severity: critical, namespace: shop, cluster: new, pod: new-0, type: Range, grpc_method: Range}
       exp_annotations:
-        summary: Requests to an etcd cluster are slow.
-        failure_mode: Requests fail or take long
-        description: One in a hundred Range requests to shop/new-0 takes longer than 298ms.
+        summary: gRPC requests to etcd are slow.
+        description: >-
+          The 99th percentile latency of Range requests to shop/new-0 is 298ms. Check disk latency, network latency, CPU and
+          client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
 - name: slow disks, and a slow network
   interval: 1m
@@ -234,9 +262,11 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations: &disk
-        summary: The disk of an etcd member is slow.
-        description: One in a hundred syncs of the log of shop/db-0 takes longer than 1.99s.
-        failure_mode: The disk of a member, or of all, is slow
+        summary: etcd WAL fsyncs are slow.
+        description: >-
+          The 99th percentile WAL fsync duration of shop/db-0 is 1.99s. Check what else uses the disk.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
     - exp_labels: {severity: critical, namespace: shop, cluster: db, pod: db-0}
       exp_annotations: *disk
   - alertname: etcdHighCommitDurations
@@ -244,17 +274,21 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The disk of an etcd member is slow.
-        failure_mode: The disk of a member, or of all, is slow
-        description: One in a hundred commits of the database of shop/db-0 takes longer than 1.99s.
+        summary: etcd backend commits are slow.
+        description: >-
+          The 99th percentile backend commit duration of shop/db-0 is 1.99s. Check what else uses the disk.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
   - alertname: etcdMemberCommunicationSlow
     eval_time: 20m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0, To: c2}
       exp_annotations:
-        summary: Members of an etcd cluster are slow to reach each other.
-        description: The way from shop/db-0 to member c2 and back takes 1.99s.
-        failure_mode: Requests fail or take long
+        summary: Communication between etcd members is slow.
+        description: >-
+          The 99th percentile round-trip time from shop/db-0 to member c2 is 1.99s. Check the network between their nodes.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
 - name: a database that fills, one that grows, and one that is mostly free
   interval: 1m
@@ -273,18 +307,22 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The database of an etcd cluster grows fast.
+        summary: An etcd database is growing quickly.
         description: >-
-          If it grows on as in the last four hours, the database of shop/db-0 reaches its quota within four hours.
-        failure_mode: The database comes near its quota
+          At the growth rate of the last 4 hours, the database of shop/db-0 will reach its space quota within 4 hours. Check
+          client writes and compaction.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
   - alertname: etcdDatabaseHighFragmentationRatio
     eval_time: 100m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The database of an etcd cluster is mostly free space.
-        description: 'Only 31.25% of the database of shop/db-0 is in use: defragment it.'
-        failure_mode: The database comes near its quota
+        summary: An etcd database is fragmented.
+        description: >-
+          Only 31.25% of the database of shop/db-0 is in use. Defragment it with: kubectl muster defrag db --namespace shop
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
   - alertname: etcdDatabaseQuotaLowSpace
     eval_time: 150m
     exp_alerts: []
@@ -293,6 +331,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The database of an etcd cluster is nearly full.
-        description: The database of shop/db-0 has reached 102.5% of its quota. When it is full, etcd refuses writes.
-        failure_mode: The database comes near its quota
+        summary: An etcd database has almost reached its space quota.
+        description: >-
+          The database of shop/db-0 uses 102.5% of its space quota. At the quota, etcd rejects writes. Compact and defragment
+          it, or raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota

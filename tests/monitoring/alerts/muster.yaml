@@ -21,10 +21,11 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-1}
       exp_annotations:
-        summary: A seat of an etcd cluster has waited for a quarter of an hour.
+        summary: An etcd pod has been waiting for 15 minutes.
         description: >-
-          shop/db-1 waits: NoMemberAnswers. The sentence is in the answer of kubectl muster why db --namespace shop
-        failure_mode: A seat waits for long
+          shop/db-1 is waiting with reason NoMemberAnswers. For details, run: kubectl muster why db --namespace shop
+        failure_mode: A seat is stuck waiting
+        runbook: docs/troubleshooting/failure-modes.md#a-seat-is-stuck-waiting
 
 - name: seats that wait for a person
   interval: 1m
@@ -39,17 +40,21 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-1, reason: WrongCluster}
       exp_annotations:
-        summary: A seat of an etcd cluster does not start what is on its volume.
-        description: shop/db-1 waits for a person, with the reason WrongCluster.
-        failure_mode: A volume of another cluster
+        summary: An agent refuses to start etcd on its volume.
+        description: >-
+          shop/db-1 does not start etcd, with reason WrongCluster. For the fix, run: kubectl muster why db --namespace shop
+        failure_mode: A volume holds foreign data
+        runbook: docs/troubleshooting/failure-modes.md#a-volume-holds-foreign-data
   - alertname: MusterClusterLost
     eval_time: 6m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: gone}
       exp_annotations:
-        summary: No volume holds the data of an etcd cluster.
-        description: 'shop/gone does not start: none of its volumes has its data.'
-        failure_mode: Every volume is gone
+        summary: An etcd cluster has lost all of its volumes.
+        description: >-
+          shop/gone cannot start because none of its volumes holds its data. Bring a volume back, or restore a backup.
+        failure_mode: All volumes are lost
+        runbook: docs/troubleshooting/failure-modes.md#all-volumes-are-lost
 
 - name: conditions of clusters, by the operator that holds the Lease
   interval: 1m
@@ -68,27 +73,31 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical}
       exp_annotations:
-        summary: etcd clusters have no quorum.
-        description: '2 EtcdClusters have no quorum. Their names: kubectl get etcdcluster --all-namespaces'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd cluster has lost quorum.
+        description: >-
+          2 EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster --all-namespaces
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
   - alertname: MusterClusterStalled
     eval_time: 6m
     exp_alerts:
     - exp_labels: {severity: warning, reason: InvalidSpec}
       exp_annotations:
-        summary: EtcdClusters wait for a person.
+        summary: An EtcdCluster needs manual intervention.
         description: >-
-          1 EtcdClusters are Stalled with the reason InvalidSpec. Their names: kubectl get etcdcluster --all-namespaces
-        failure_mode: A spec that cannot work
+          1 EtcdCluster(s) are Stalled with reason InvalidSpec. List them with: kubectl get etcdcluster --all-namespaces
+        failure_mode: The spec is invalid
+        runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
   - alertname: MusterClusterDegraded
     eval_time: 20m
     exp_alerts:
     - exp_labels: {severity: warning, reason: Unschedulable}
       exp_annotations:
-        summary: Something that should work in an EtcdCluster does not.
+        summary: An EtcdCluster is degraded.
         description: >-
-          3 EtcdClusters are Degraded with the reason Unschedulable. Their names: kubectl get etcdcluster --all-namespaces
+          3 EtcdCluster(s) are Degraded with reason Unschedulable. List them with: kubectl get etcdcluster --all-namespaces
         failure_mode: A pod does not run
+        runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
 - name: certificates by the part of their life that is left
   interval: 1m
@@ -114,9 +123,12 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, certificate: peer}
       exp_annotations: &ends
-        summary: A certificate of an etcd cluster ends soon, and was not renewed.
-        description: The certificate peer of shop/db ends in 23h 48m 0s. Members and clients refuse each other then.
+        summary: An etcd certificate expires soon.
+        description: >-
+          The peer certificate of shop/db expires in 23h 48m 0s and has not been renewed. Peer and client connections will then
+          fail. Check the operator, or renew the certificate if you provide it.
         failure_mode: Certificates are not renewed
+        runbook: docs/troubleshooting/failure-modes.md#certificates-are-not-renewed
     - exp_labels: {severity: critical, namespace: shop, cluster: db, certificate: peer}
       exp_annotations: *ends
 
@@ -143,25 +155,34 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The database of an etcd cluster comes near its quota.
-        description: The database of shop/db-0 has reached 85% of its quota. When it is full, etcd refuses writes.
-        failure_mode: The database comes near its quota
+        summary: An etcd database is approaching its space quota.
+        description: >-
+          The database of shop/db-0 uses 85% of its space quota. At the quota, etcd rejects writes. Compact and defragment it,
+          or raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
   - alertname: MusterDatabaseFull
     eval_time: 12m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: full}
       exp_annotations:
-        summary: The database of an etcd cluster is full.
-        description: 'etcd refuses writes to shop/full: a database has reached its quota (alarm NOSPACE).'
-        failure_mode: The database comes near its quota
+        summary: An etcd database is full.
+        description: >-
+          shop/full rejects writes because a database has reached its space quota (NOSPACE alarm). Compact and defragment it, or
+          raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
   - alertname: MusterMembersDiffer
     eval_time: 12m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, cluster: torn}
       exp_annotations:
-        summary: The members of an etcd cluster have different data.
-        description: Clients of shop/torn may read what is wrong. With its alarm CORRUPT, etcd refuses them.
-        failure_mode: Members have different data
+        summary: etcd members have inconsistent data.
+        description: >-
+          Members of shop/torn have inconsistent data. Reads may be wrong, and with the CORRUPT alarm etcd rejects all clients.
+          Find the members to replace with: kubectl muster why torn --namespace shop
+        failure_mode: Members have inconsistent data
+        runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
 
 - name: backups that fail for an hour
   interval: 1m
@@ -179,11 +200,12 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: An etcd cluster lacks backups.
+        summary: etcd backups are failing.
         description: >-
-          2 EtcdClusters lack a backup for an hour: the last one has failed, or a schedule brings none. The causes:
+          The latest backup of 2 EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the cause with:
           kubectl get etcdbackups,etcdbackupschedules --all-namespaces
         failure_mode: A backup fails
+        runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 
 - name: a CA rotation with a day left, and one that is held for a month
   interval: 1m
@@ -198,11 +220,12 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db}
       exp_annotations:
-        summary: The clients of an etcd cluster must reload their certificates.
+        summary: etcd clients must reload their certificates.
         description: >-
-          The CA of shop/db is being rotated. Clients that have not reloaded their
-          certificates by 1970-01-02 00:00:00 +0000 UTC are refused. The condition CARotation says what to do.
+          The CA of shop/db is being rotated. Clients that have not reloaded their certificates by 1970-01-02 00:00:00 +0000 UTC
+          will be rejected. Follow the message in the CARotation condition.
         failure_mode: The CA is being rotated
+        runbook: docs/troubleshooting/failure-modes.md#the-ca-is-being-rotated
 
 - name: a full disk, and an agent that does not answer
   interval: 1m
@@ -219,17 +242,21 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
       exp_annotations:
-        summary: The disk of an etcd member is nearly full.
-        description: Only 5% of the volume of shop/db-0 is free.
-        failure_mode: The disk of a member is full
+        summary: An etcd volume is almost full.
+        description: >-
+          Only 5% of the volume of shop/db-0 is free. Raise spec.storage.size.
+        failure_mode: A volume is full
+        runbook: docs/troubleshooting/failure-modes.md#a-volume-is-full
   - alertname: MusterAgentDown
     eval_time: 12m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-1}
       exp_annotations:
-        summary: The agent of an etcd member does not answer.
-        description: The agent in shop/db-1 does not answer. etcd does not need it to serve.
+        summary: A Muster agent is down.
+        description: >-
+          The agent in shop/db-1 cannot be scraped. etcd can serve without it. Check the log of the agent container.
         failure_mode: An agent is down
+        runbook: docs/troubleshooting/failure-modes.md#an-agent-is-down
 
 - name: an operator that stands by, sees nothing and fails
   interval: 1m
@@ -248,23 +275,31 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: No operator works.
-        description: No operator holds the Lease, or none can be scraped. etcd clusters run on, and nobody changes them.
+        summary: The Muster operator is down.
+        description: >-
+          No operator holds the Lease, or none can be scraped. etcd clusters keep running, but spec changes have no effect.
+          Check the operator Deployment.
         failure_mode: The operator is down
+        runbook: docs/troubleshooting/failure-modes.md#the-operator-is-down
   - alertname: MusterOperatorUnwatched
     eval_time: 6m
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: The operator does not see changes.
-        description: In 2 namespaces the API server does not let the operator watch, or does not answer.
-        failure_mode: The operator may not watch
+        summary: The Muster operator cannot watch resources.
+        description: >-
+          The operator misses changes in 2 namespace(s) because its watches are denied or time out. Check its RBAC permissions
+          and the API server.
+        failure_mode: The operator cannot watch resources
+        runbook: docs/troubleshooting/failure-modes.md#the-operator-cannot-watch-resources
   - alertname: MusterReconciliationsFail
     eval_time: 30m
     exp_alerts:
     - exp_labels: {severity: warning, result: write}
       exp_annotations:
-        summary: The operator fails again and again.
+        summary: Reconciliation keeps failing.
         description: >-
-          Reconciliations have failed for a quarter of an hour, with the result write. The operator's log names the clusters.
-        failure_mode: The operator fails for a cluster
+          Reconciliations have been failing for 15 minutes with result write. Check the operator log for the affected clusters
+          and the error.
+        failure_mode: Reconciliation keeps failing
+        runbook: docs/troubleshooting/failure-modes.md#reconciliation-keeps-failing

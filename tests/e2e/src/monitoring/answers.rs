@@ -11,10 +11,10 @@ use super::scale::in_words;
 const CHARTS: [&str; 6] = [
     "Requests",
     "Proposals",
-    "Slowest of a hundred syncs of the log",
-    "Changes of the membership",
-    "Memory of etcd",
-    "Processor time of etcd",
+    "WAL fsync duration (p99)",
+    "Membership changes",
+    "etcd memory",
+    "etcd CPU usage",
 ];
 
 async fn answer(prometheus: &Prometheus, query: &Query, span: Span) -> Result<Vec<Series>> {
