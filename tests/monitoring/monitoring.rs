@@ -1,5 +1,5 @@
-//! Alerts and dashboards against what they speak of: metrics that are exported, rows of `docs/troubleshooting/failure-modes.md`, and
-//! `docs/guides/monitoring.md`. promtool plays the alerts: `make monitoring-tests`.
+//! Alerts and dashboards against what they speak of: metrics that are exported, `docs/troubleshooting/failure-modes.md`, and
+//! `docs/reference/metrics-and-alerts.md`. promtool plays the alerts: `make monitoring-tests`.
 
 mod queries;
 
@@ -110,13 +110,16 @@ fn each_query_asks_for_metrics_that_are_exported() {
 }
 
 #[test]
-fn each_alert_names_a_row_of_the_failure_modes() {
-    let document = read("docs/troubleshooting/failure-modes.md");
+fn each_alert_links_to_a_failure_mode() {
+    let page = "docs/troubleshooting/failure-modes.md";
+    let document = read(page);
     for alert in alerts() {
         let title = alert["annotations"]["failure_mode"].as_str().unwrap_or_default();
-        let begins = format!("| **{title}**");
-        let rows = document.lines().filter(|line| line.starts_with(&begins)).count();
-        assert_eq!(rows, 1, "{}: rows about {title:?}", alert["alert"]);
+        let heading = format!("### {title}");
+        let headings = document.lines().filter(|line| *line == heading).count();
+        assert_eq!(headings, 1, "{}: headings {title:?}", alert["alert"]);
+        let runbook = format!("{page}#{}", title.to_lowercase().replace(' ', "-"));
+        assert_eq!(alert["annotations"]["runbook"], runbook, "{}", alert["alert"]);
     }
 }
 
@@ -129,11 +132,12 @@ fn each_alert_of_etcds_mixin_is_here() {
 
 #[test]
 fn each_alert_is_explained_and_played() {
-    let (document, stories) = (read("docs/guides/monitoring.md"), read_all("tests/monitoring/alerts").concat());
+    let document = read("docs/reference/metrics-and-alerts.md");
+    let stories = read_all("tests/monitoring/alerts").concat();
     for name in names(&alerts()) {
         assert!(
             document.contains(&format!("| `{name}` |")),
-            "docs/guides/monitoring.md does not explain {name}"
+            "docs/reference/metrics-and-alerts.md does not explain {name}"
         );
         assert!(
             stories.contains(&format!("alertname: {name}\n")),

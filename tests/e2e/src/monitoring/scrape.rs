@@ -34,8 +34,8 @@ pub(crate) fn of_pod_monitors(manifest: &str, folder: &Path, namespace: &str) ->
 
 /// The settings that `docs/guides/monitoring.md` has for a Prometheus without its operator. Only where pods are looked for is changed.
 pub(crate) fn of_document(document: &str, folder: &Path, namespaces: &[&str]) -> Result<Vec<Value>> {
-    let lines = document.lines().skip_while(|line| *line != "    scrape_configs:");
-    let lines = lines.map_while(|line| line.strip_prefix("    "));
+    let lines = document.lines().skip_while(|line| *line != "scrape_configs:");
+    let lines = lines.take_while(|line| *line != "```");
     let settings: Value = serde_saphyr::from_str(&lines.collect::<Vec<_>>().join("\n"))?;
     let mut configs = settings["scrape_configs"].as_array().context("no settings")?.clone();
     for config in configs.iter_mut().filter_map(Value::as_object_mut) {
