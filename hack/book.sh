@@ -6,7 +6,7 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 VERSION=0.5.2
-CACHED=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}/bin/mdbook-$VERSION
+CACHED=$CACHE/bin/mdbook-$VERSION
 PATH=$PATH:$CACHED/bin
 
 if ! command -v mdbook >/dev/null; then

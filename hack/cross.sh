@@ -29,6 +29,12 @@ for_platform() {
 	export "CARGO_TARGET_${triple^^}_LINKER=$linker" "CC_$triple=$linker" GOARCH="${PLATFORM#*/}"
 }
 
+# static_flags: RUSTFLAGS for a binary that needs no C library. Panics name source files, so this machine's folders get fixed names.
+static_flags() {
+	echo "-C target-feature=+crt-static --remap-path-prefix=$(realpath -m "${CARGO_TARGET_DIR:-target}")=/muster/target" \
+		"--remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo"
+}
+
 no_platform() {
 	printf '%s: %s\n' "${0##*/}" "$*" >&2
 	exit 1

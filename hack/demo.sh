@@ -62,7 +62,7 @@ watch_until() {
 		if ((SECONDS - start >= DEADLINE)); then
 			kd get etcdcluster,statefulset,pods -o wide >&2 || true
 			kd get events --sort-by .lastTimestamp 2>/dev/null | tail -n 15 >&2 || true
-			die "after $DEADLINE s the cluster does not have $size voters; the bed is left up, so that you can look"
+			die "after $DEADLINE s the cluster does not have $size voters; the test cluster is left running for inspection"
 		fi
 		sleep 0.5
 	done
@@ -84,8 +84,11 @@ scale() {
 	evidence
 }
 
-hack/prerequisites.sh
-hack/install.sh
+stage "checking this machine"
+hack/prerequisites.sh demo
+hack/install.sh --minimal
+
+stage "creating an etcd cluster of 3, and scaling it to 5 and back"
 
 k create namespace "$NAMESPACE" --dry-run=client -o yaml | k apply -f - >/dev/null
 command_line "kubectl -n $NAMESPACE apply -f $SAMPLE"
@@ -95,19 +98,22 @@ evidence
 scale 5
 scale 3
 
+stage "done"
 cat <<TEXT
 
-The cluster is yours. To look around, in this folder:
+The cluster keeps running. To explore it, from this folder:
 
-  eval "\$($TESTBED env)"                    # kubectl talks to this Kubernetes
+  eval "\$($TESTBED env)"                    # points kubectl at this Kubernetes
   kubectl -n $NAMESPACE get etcdcluster,statefulset,pods,pvc
-  kubectl -n $NAMESPACE get etcdcluster $NAME -o yaml      # status: members, seats, conditions
+  kubectl -n $NAMESPACE get etcdcluster $NAME -o yaml      # members, seats and conditions
   kubectl -n $NAMESPACE exec $NAME-0 -c etcd -- etcdctl member list -w table
-  kubectl -n $NAMESPACE logs $NAME-1 -c agent              # what it decided, and why
+  kubectl -n $NAMESPACE logs $NAME-1 -c agent              # the agent's decisions
   kubectl -n $NAMESPACE scale etcdcluster $NAME --replicas=1
-  kubectl -n $NAMESPACE delete pod $NAME-0                 # comes back as the same member
+  kubectl -n $NAMESPACE delete pod $NAME-0                 # it returns as the same member
 
-To stop, and leave nothing behind:
+Next: docs/getting-started/tutorial.md. For backups and other etcd versions, run make bed-up first.
+
+To remove the local Kubernetes:
 
   make clean-up
 TEXT

@@ -6,10 +6,20 @@ ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034 # for those who source this
 TESTBED=tests/testbed/testbed
 cd "$ROOT" || exit 1
+CACHE=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}
+# shellcheck disable=SC2034 # for those who source this
+VERSION=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
+export MUSTER_STARTED=${MUSTER_STARTED:-$EPOCHSECONDS}
 # The linker's pass over a whole program makes it a fifth smaller, and takes as long as all the rest: release images have it.
 export CARGO_PROFILE_RELEASE_LTO=${CARGO_PROFILE_RELEASE_LTO:-off}
 
 say() { printf '==> %s\n' "$*" >&2; }
+
+# A line of progress, with the time since the outermost script started.
+stage() {
+	local elapsed=$((EPOCHSECONDS - MUSTER_STARTED))
+	say "$(printf '[%d:%02d]' $((elapsed / 60)) $((elapsed % 60))) $*"
+}
 
 die() {
 	printf '%s: %s\n' "${0##*/}" "$*" >&2
@@ -20,7 +30,7 @@ die() {
 # Its own package is the last one.
 go_program() {
 	local name=$1 version=$2 package modules
-	local cached=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}/bin/$name-$version${GOARCH:+-$GOARCH}
+	local cached=$CACHE/bin/$name-$version${GOARCH:+-$GOARCH}
 	if [[ ! -x $cached/$name ]]; then
 		command -v go >/dev/null || die "Go is missing, which builds $name: install it (https://go.dev/dl)"
 		say "building $name $version"
@@ -39,6 +49,16 @@ go_program() {
 }
 
 k() { "$TESTBED" kubectl "$@"; }
+
+# operator_manifests FOLDER KUBECTL: prints kubectl's options for the operator, and for its admission policies unless the cluster
+# is Kubernetes 1.29, which does not have them.
+operator_manifests() {
+	local resources
+	# Not knowing must not drop the policies.
+	resources=$("$2" get --raw /apis/admissionregistration.k8s.io/v1) || resources=validatingadmissionpolicies
+	[[ $resources != *validatingadmissionpolicies* ]] || echo "--filename=$1/policy.yaml"
+	echo "--filename=$1/operator.yaml"
+}
 
 # await SECONDS WHAT COMMAND...: until the command succeeds
 await() {

@@ -27,7 +27,7 @@ put_back() {
 trap put_back EXIT
 trap 'exit 130' INT TERM
 
-hack/prerequisites.sh
+hack/prerequisites.sh tests
 say "the end-to-end program"
 cargo build --locked -q --workspace --bin muster-e2e
 # Here and not where it is used: inside the bed there is no way to the modules.

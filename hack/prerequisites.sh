@@ -1,82 +1,95 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that building needs, if it may; otherwise, and
-# for the rest, names what is missing. The test bed looks after its own.
+# Installs the Debian packages that a job needs, if it runs as root, and names everything else that is missing.
+#
+#   hack/prerequisites.sh [images|release|demo|checks|tests]     default: checks
+#
+# images   compiling Muster, and building its images
+# release  that, and the linker for the other architecture
+# demo     images, and a minimal test cluster
+# checks   images, and the linters
+# tests    checks, and the complete test cluster
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-PACKAGES=(
-	make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler
-	buildah:buildah shellcheck:shellcheck jq:jq git:git
-)
+JOB=${1:-checks}
 GO=1.26
+# command:package
+PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler buildah:buildah jq:jq git:git)
+case $JOB in
+images | demo) ;;
+checks | tests) PACKAGES+=(shellcheck:shellcheck) ;;
+release)
+	if [[ $(uname -m) == aarch64 ]]; then
+		PACKAGES+=("x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross")
+	else
+		PACKAGES+=("aarch64-linux-gnu-gcc:gcc-aarch64-linux-gnu libc6-dev-arm64-cross")
+	fi
+	;;
+*) die "usage: prerequisites.sh [images|release|demo|checks|tests]" ;;
+esac
 
 have() { command -v "$1" >/dev/null; }
 
 missing_packages() {
 	local entry
 	for entry in "${PACKAGES[@]}"; do
-		have "${entry%%:*}" || echo "${entry#*:}"
+		have "${entry%%:*}" || tr ' ' '\n' <<<"${entry#*:}"
 	done
-	# The compiler of protocol buffers does without, etcd's definitions do not.
+	# etcd's protobuf definitions import this file.
 	[[ -f /usr/include/google/protobuf/descriptor.proto ]] || echo libprotobuf-dev
-}
-
-install_packages() {
-	local log
-	say "installing Debian packages: $*"
-	log=$(mktemp)
-	if ! { apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } \
-		>"$log" 2>&1 </dev/null; then
-		tail -n 20 "$log" >&2
-		rm -f "$log"
-		die "apt-get could not install: $*"
-	fi
-	rm -f "$log"
 }
 
 # at_least WANTED HAVE
 at_least() { [[ $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]; }
 
-# Go from 1.21 on fetches a newer one by itself, unless that is forbidden.
+# Go 1.21 and later download a newer toolchain by themselves, unless GOTOOLCHAIN forbids it.
 go_will_do() {
 	local version
 	version=$(go env GOVERSION) && version=${version#go}
 	at_least "$GO" "$version" || { at_least 1.21 "$version" && [[ $(go env GOTOOLCHAIN) != local* ]]; }
 }
 
-mapfile -t wanted < <(missing_packages)
-if ((${#wanted[@]})) && ((EUID == 0)) && have apt-get; then
-	install_packages "${wanted[@]}"
-	mapfile -t wanted < <(missing_packages)
-fi
+missing_toolchains() {
+	local rust
+	rust=$(sed -n 's/^channel = "\(.*\)"$/\1/p' rust-toolchain.toml)
+	if ! have cargo; then
+		echo "cargo in PATH: install rustup (https://rustup.rs), which installs Rust $rust"
+	elif ! cargo --version >/dev/null 2>&1; then
+		echo "Rust $rust: run 'rustup toolchain install $rust'"
+	fi
+	if ! have go; then
+		echo "go in PATH: install Go $GO or newer (https://go.dev/dl)"
+	elif ! go_will_do; then
+		echo "Go $GO or newer (https://go.dev/dl): this is $(go env GOVERSION)"
+	fi
+}
 
-lacks=()
-if ((${#wanted[@]})); then
-	lacks+=("these packages, by their names in Debian (as root they are installed for you): ${wanted[*]}")
-fi
+missing_linters() {
+	if have cargo && ! { cargo fmt --version && cargo clippy --version; } >/dev/null 2>&1; then
+		echo "rustfmt and clippy: run 'rustup component add rustfmt clippy'"
+	fi
+	hack/prometheus.sh promtool >/dev/null || echo "promtool: it comes with Prometheus (https://prometheus.io/download)"
+}
 
-rust=$(sed -n 's/^channel = "\(.*\)"$/\1/p' rust-toolchain.toml)
-if ! have cargo; then
-	lacks+=("cargo: install rustup (https://rustup.rs); it brings Rust $rust as rust-toolchain.toml asks")
-elif ! cargo --version >/dev/null 2>&1; then
-	lacks+=("Rust $rust: 'cargo --version' fails in this folder; try 'rustup toolchain install $rust'")
-elif ! cargo fmt --version >/dev/null 2>&1 || ! cargo clippy --version >/dev/null 2>&1; then
-	lacks+=("rustfmt and clippy: rustup component add rustfmt clippy")
+mapfile -t packages < <(missing_packages)
+if ((${#packages[@]} && EUID == 0)) && have apt-get; then
+	hack/apt-install.sh "${packages[@]}" || true
+	mapfile -t packages < <(missing_packages)
 fi
-
-if ! have go; then
-	lacks+=("go $GO or newer (https://go.dev/dl): the test bed builds Kubernetes and etcd with it")
-elif ! go_will_do; then
-	lacks+=("go $GO or newer (https://go.dev/dl): here is $(go env GOVERSION), and GOTOOLCHAIN forbids it to fetch another")
-fi
-
-if [[ -z $(hack/prometheus.sh promtool) ]]; then
-	lacks+=("promtool, which plays the alerts: it comes with Prometheus (https://prometheus.io/download)")
-fi
-
+mapfile -t lacks < <(
+	((${#packages[@]} == 0)) || echo "these packages, by their Debian names (root installs them automatically): ${packages[*]}"
+	missing_toolchains
+	[[ $JOB != checks && $JOB != tests ]] || missing_linters
+)
+status=0
 if ((${#lacks[@]})); then
 	echo "This machine lacks:" >&2
 	printf '  - %s\n' "${lacks[@]}" >&2
-	exit 1
+	status=1
 fi
+case $JOB in
+demo) "$TESTBED" check --minimal || status=1 ;;
+tests) "$TESTBED" check || status=1 ;;
+esac
+exit "$status"

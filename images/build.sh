@@ -10,6 +10,8 @@
 # BUILDER     buildah or docker          default: what is there
 # PLATFORM    linux/amd64 or linux/arm64 default: this machine's; the archives of another one are in a folder of their own,
 #             such as out/images/arm64
+# OUT         the folder for the archives instead
+# PROFILE     cargo's profile            default: release
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -32,6 +34,8 @@ fail() {
 source hack/cross.sh
 for_platform "${PLATFORM:-}"
 [ -z "$FOREIGN" ] || out=$out/${PLATFORM#*/}
+out=${OUT:-$out}
+profile=${PROFILE:-release}
 
 builder() {
 	if [ -n "${BUILDER:-}" ]; then
@@ -45,14 +49,11 @@ builder() {
 	fi
 }
 
-# A binary without a C library beside it: the image has none. Panics name source files: this machine's folders get the same
-# names everywhere.
+# Static binaries: the images have no C library.
 compile() {
-	local packages=() flags="-C target-feature=+crt-static"
+	local packages=()
 	for part in "${parts[@]}"; do packages+=(-p "muster-$part"); done
-	flags+=" --remap-path-prefix=$(realpath "$binaries")=/muster/target"
-	flags+=" --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo"
-	RUSTFLAGS=$flags cargo build --locked --release --target "$TARGET" "${packages[@]}"
+	RUSTFLAGS=$(static_flags) cargo build --locked --profile "$profile" --target "$TARGET" "${packages[@]}"
 }
 
 # The programs of an image.
@@ -68,7 +69,7 @@ programs() {
 built() {
 	case $1 in
 	age) hack/age.sh ;;
-	*) echo "$binaries/$TARGET/release/$1" ;;
+	*) echo "$binaries/$TARGET/$profile/$1" ;;
 	esac
 }
 

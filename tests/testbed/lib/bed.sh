@@ -4,12 +4,13 @@
 # up [--nodes N] [--dns MODE]. Every step makes only what is missing, so this
 # also completes what a killed run left.
 up() {
-	local nodes='' dns='' start
+	local nodes='' dns='' start version
 	while (($#)); do
 		case $1 in
 		--nodes) nodes=${2:?--nodes needs a number} && shift ;;
 		--dns) dns=${2:?--dns needs modern or classic} && shift ;;
-		*) die "usage: up [--nodes N] [--dns modern|classic]" ;;
+		--minimal) MINIMAL=yes ;;
+		*) die "usage: up [--nodes N] [--dns modern|classic] [--minimal]" ;;
 		esac
 		shift
 	done
@@ -19,6 +20,8 @@ up() {
 	build_all
 	start=$EPOCHREALTIME
 	mkdir -p "$STATE" "$RUN" "$LOGS" "$CONF" "$FAULTS"
+	[[ -f $STATE/kubernetes ]] || { version=$(kubernetes_minor) && echo "$version" >"$STATE/kubernetes"; }
+	say "starting Kubernetes $(kubernetes_minor)"
 	choose_size "$nodes"
 	remember_sysctls
 	make_network
@@ -29,28 +32,28 @@ up() {
 	build_store
 	wait_for_api 60
 	start_nodes
+	add_missing_images
 	k apply -f "$MANIFESTS/storageclass.yaml" >/dev/null
 	apply_dns "${dns:-$(cat "$STATE/dns" 2>/dev/null || echo modern)}"
 	wait_for_nodes
 	ensure cp-proxy launch_cp_proxy
 	say "$(node_count) nodes Ready after $(seconds_since "$start") s"
 	wait_for_dns
+	need_proxies
 	say "up after $(seconds_since "$start") s (DNS: $(cat "$STATE/dns")); now: eval \"\$($0 env)\""
 }
 
 # build_all [TARGET...]: what the bed needs, or the named targets
 build_all() {
-	build_missing "$@"
-	(($#)) || build_images
-}
-
-need_machine() {
-	need_root
-	need_packages
-	need_cgroups
-	case $STATE/ in /run/* | /var/run/* | /var/log/* | /proc/* | /sys/*)
-		die "the state folder cannot be $STATE: each node has a /run and a /var/log of its own" ;;
-	esac
+	if (($#)); then
+		build_missing "$@"
+		return
+	fi
+	local targets
+	need_kubernetes
+	mapfile -t targets < <(bed_images | cut -d' ' -f2)
+	build_missing provisioner "${targets[@]}"
+	build_images
 }
 
 choose_size() {

@@ -78,13 +78,13 @@ bin() {
 	die "nothing here builds '$1'"
 }
 
-# build_missing [TARGET...]: all targets, or the named ones, that the cache lacks
+# build_missing TARGET...: those of them that the cache lacks
 build_missing() {
 	local name module expected dir entry index=0 missing=()
 	while read -r name module expected; do
-		(($# == 0)) || [[ " $* " == *" $name "* ]] || continue
+		[[ " $* " == *" $name "* ]] || continue
 		[[ -d $(target_dir "$name" "$module") ]] || missing+=("$name $module $expected")
-	done < <(build_targets && { (($# == 0)) || optional_targets; })
+	done < <(build_targets && optional_targets)
 	((${#missing[@]})) || return 0
 	need_go
 	mkdir -p "$CACHE/bin" "$CACHE/locks"

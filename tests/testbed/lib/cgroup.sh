@@ -19,12 +19,18 @@ placing_hierarchies() {
 	fi
 }
 
-need_cgroups() {
+cgroup_problems() {
 	local controller
-	cgroup_v2 && return
+	if cgroup_v2; then
+		[[ -w $CGROUPS/cgroup.subtree_control ]] || echo "write access to $CGROUPS: use a virtual machine or a privileged container"
+		for controller in pids cpu cpuset memory; do
+			grep -qw "$controller" "$CGROUPS/cgroup.controllers" ||
+				echo "the cgroup controller $controller: it is not in $CGROUPS/cgroup.controllers"
+		done
+		return
+	fi
 	for controller in pids freezer cpu cpuset memory devices; do
-		[[ -d $CGROUPS/$controller/ ]] ||
-			die "no cgroup controller '$controller' under $CGROUPS: it needs cgroup v2, or v1 with every controller mounted there"
+		[[ -d $CGROUPS/$controller/ ]] || echo "the cgroup controller $controller: mount it at $CGROUPS/$controller, or use cgroup v2"
 	done
 }
 

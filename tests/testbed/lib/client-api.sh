@@ -27,7 +27,7 @@ launch_client_api() {
 	# shellcheck disable=SC2016 # expands in the inner shell
 	launch_cp client-api unshare --mount --propagation private \
 		bash -c 'mount --bind "$0" "$(realpath /etc/resolv.conf)" && exec "$@"' "$CONF/resolv.cluster" \
-		"$(bin kubernetes)/kube" apiserver --etcd-servers="$1" "${tls[@]}" --service-cluster-ip-range=10.97.0.0/16 \
+		"$(kubernetes_dir)/kube" apiserver --etcd-servers="$1" "${tls[@]}" --service-cluster-ip-range=10.97.0.0/16 \
 		--advertise-address="$CONTROL_PLANE_IP" --bind-address=0.0.0.0 --secure-port="$CLIENT_API_PORT" \
 		--tls-cert-file="$PKI/api.crt" --tls-private-key-file="$PKI/api.key" \
 		--client-ca-file="$PKI/ca.crt" --token-auth-file="$PKI/tokens.csv" \

@@ -5,7 +5,7 @@
 in_cp() { nsenter --net="$(netns_file cp)" "$@"; }
 
 # k ARGUMENTS...: kubectl as the administrator, from inside
-k() { without_proxy nsenter --net="$(netns_file cp)" "$(bin kubernetes)/kubectl" --kubeconfig "$CONF/admin.kubeconfig" "$@"; }
+k() { without_proxy nsenter --net="$(netns_file cp)" "$(kubernetes_dir)/kubectl" --kubeconfig "$CONF/admin.kubeconfig" "$@"; }
 
 launch_cp() {
 	local name=$1
@@ -32,8 +32,12 @@ launch_etcd() {
 }
 
 launch_apiserver() {
+	local features=()
+	if kubernetes_at_least 1.34; then
+		features=(--feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true)
+	fi
 	audit_policy >"$CONF/audit-policy.yaml"
-	launch_cp apiserver "$(bin kubernetes)/kube" apiserver \
+	launch_cp apiserver "$(kubernetes_dir)/kube" apiserver \
 		--etcd-servers=http://127.0.0.1:2379 --service-cluster-ip-range="$(both "$SERVICE_CIDR" "$SERVICE_CIDR6")" \
 		--advertise-address="$CONTROL_PLANE_IP" --bind-address=0.0.0.0 --secure-port="$API_PORT" \
 		--tls-cert-file="$PKI/api.crt" --tls-private-key-file="$PKI/api.key" \
@@ -42,7 +46,7 @@ launch_apiserver() {
 		--service-account-signing-key-file="$PKI/service-accounts.key" \
 		--service-account-issuer=https://kubernetes.default.svc \
 		--authorization-mode=Node,RBAC --enable-admission-plugins=NodeRestriction --allow-privileged=true \
-		--feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true \
+		"${features[@]}" \
 		--kubelet-client-certificate="$PKI/kubelet-client.crt" --kubelet-client-key="$PKI/kubelet-client.key" \
 		--kubelet-preferred-address-types=InternalIP --enable-aggregator-routing=true \
 		--audit-policy-file="$CONF/audit-policy.yaml" --audit-log-path="$AUDIT_LOG" \
@@ -57,7 +61,7 @@ launch_elected() {
 	shift
 	# shellcheck disable=SC2016 # expands in the inner shell
 	launch_cp "$name" bash -c 'while :; do "$@"; sleep 1; done' "$name" \
-		"$(bin kubernetes)/kube" "$name" "$@" --leader-elect=true
+		"$(kubernetes_dir)/kube" "$name" "$@" --leader-elect=true
 }
 
 launch_controller_manager() {
@@ -79,7 +83,7 @@ launch_provisioner() {
 # node1's will do, as only the rules for node-local traffic depend on it.
 launch_cp_proxy() {
 	proxy_config node1 >"$CONF/cp-proxy.yaml"
-	launch_cp cp-proxy "$(bin kubernetes)/kube" proxy --config="$CONF/cp-proxy.yaml"
+	launch_cp cp-proxy "$(kubernetes_dir)/kube" proxy --config="$CONF/cp-proxy.yaml"
 }
 
 proxy_config() {
@@ -125,6 +129,7 @@ cluster_resolv_conf() {
 # The mount namespace is for /etc/resolv.conf alone.
 run_inside() {
 	cluster_resolv_conf >"$CONF/resolv.cluster"
+	PATH=$(kubernetes_dir):$PATH
 	export KUBECONFIG=$CONF/admin.kubeconfig
 	# shellcheck disable=SC2016 # expands in the inner shell
 	exec env -u http_proxy -u https_proxy -u no_proxy -u all_proxy \

@@ -7,7 +7,7 @@ bed_images() {
 	local version
 	echo "$PAUSE_IMAGE pause"
 	echo "$COREDNS_IMAGE coredns"
-	for version in $(etcd_versions); do
+	for version in $(if [[ -n $MINIMAL ]]; then newest_etcd; else etcd_versions; fi); do
 		echo "$ETCD_IMAGE:$version etcd-$version"
 	done
 }
@@ -79,11 +79,13 @@ etcd_root() {
 # oci_archive REFERENCE ROOT CONFIG LAYOUT ARCHIVE
 oci_archive() {
 	local image=$1 root=$2 config=$3 layout=$4 archive=$5 layer digest
-	local oci=application/vnd.oci.image
+	local oci=application/vnd.oci.image architecture
+	# On a line of its own: a failure within a command's arguments would go unnoticed, and the broken image be cached.
+	architecture=$(go env GOARCH)
 	mkdir -p "$layout/blobs/sha256"
 	tar -C "$root" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -cf "$layout/layer" .
 	layer=$(add_blob "$layout" "$layout/layer" "$oci.layer.v1.tar")
-	jq -n --slurpfile c "$config" --arg digest "$(jq -r .digest <<<"$layer")" --arg arch "$(go env GOARCH)" \
+	jq -n --slurpfile c "$config" --arg digest "$(jq -r .digest <<<"$layer")" --arg arch "$architecture" \
 		'{architecture: $arch, os: "linux", config: $c[0], rootfs: {type: "layers", diff_ids: [$digest]}}' >"$layout/config"
 	digest=$(add_blob "$layout" "$layout/config" "$oci.config.v1+json")
 	jq -n --argjson layer "$layer" --argjson config "$digest" --arg type "$oci.manifest.v1+json" \
@@ -149,6 +151,17 @@ copy_store() {
 		cp --remove-destination "$from/$database" "$to.making/$database"
 	done
 	mv "$to.making" "$to"
+}
+
+# Nodes that were started with --minimal get the other etcd versions.
+add_missing_images() {
+	local node present image target
+	for node in $(node_names); do
+		present=$(node_ctr "$node" images list --quiet)
+		while read -r image target; do
+			grep -qxF "$image" <<<"$present" || import_on "$node" "$(image_archive "$target")"
+		done < <(bed_images)
+	done
 }
 
 # load_images ARCHIVE...: into every running node at once

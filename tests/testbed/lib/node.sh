@@ -56,7 +56,7 @@ make_node() {
 
 start_node() {
 	local node=$1 folder=$NODES/$1 kube
-	kube=$(bin kubernetes)/kube
+	kube=$(kubernetes_dir)/kube
 	cgroup_thaw "$node"
 	if ! runs "$node-init"; then
 		cgroup_kill "$node"
@@ -106,6 +106,18 @@ wait_for_nodes() {
 	done
 }
 
+# Nodes are Ready without kube-proxy, so its exit would show only as Services that do not answer.
+need_proxies() {
+	local name
+	for name in cp $(node_names); do
+		wait_for 30 "kube-proxy on $name to write its rules" has_service_rules "$name" && runs "$name-proxy" && continue
+		show_log "$name-proxy"
+		die "kube-proxy does not work on $name"
+	done
+}
+
+has_service_rules() { [[ $(in_net "$1" iptables -w -t nat -S KUBE-SERVICES) == *"$API_SERVICE_IP/32"* ]]; }
+
 # containerd_config ROOT STATE SOCKET FOLDER
 containerd_config() {
 	cat <<-TOML
@@ -122,6 +134,8 @@ containerd_config() {
 		  restrict_oom_score_adj = true
 		  [plugins."io.containerd.grpc.v1.cri".containerd]
 		    snapshotter = "overlayfs"
+		  [plugins."io.containerd.grpc.v1.cri".registry]
+		    config_path = "$CONF/registries"
 		  [plugins."io.containerd.grpc.v1.cri".cni]
 		    bin_dir = "$STATE/cni/bin"
 		    conf_dir = "$4/cni"
@@ -151,7 +165,7 @@ make_cni() {
 
 kubelet_config() {
 	local folder=$NODES/$1
-	# Images never age out: nothing here could pull one again.
+	# Images never age out: most were loaded, and cannot be pulled again.
 	cat <<-YAML
 		apiVersion: kubelet.config.k8s.io/v1beta1
 		kind: KubeletConfiguration
@@ -162,9 +176,7 @@ kubelet_config() {
 		containerRuntimeEndpoint: unix://$folder/containerd.sock
 		cgroupDriver: cgroupfs
 		cgroupRoot: /$PREFIX/$1
-		failCgroupV1: false
 		failSwapOn: false
-		podLogsDir: $folder/pod-logs
 		staticPodPath: $folder/manifests
 		volumePluginDir: $folder/plugins
 		resolvConf: $CONF/resolv.node
@@ -175,4 +187,6 @@ kubelet_config() {
 		registryPullQPS: 0
 		syncFrequency: 10s
 	YAML
+	if kubernetes_at_least 1.30; then echo "podLogsDir: $folder/pod-logs"; fi
+	if kubernetes_at_least 1.31; then echo "failCgroupV1: false"; fi
 }

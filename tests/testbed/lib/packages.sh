@@ -1,45 +1,28 @@
 # shellcheck shell=bash
-# What the machine must bring: Linux, root, Debian packages, Go.
+# The programs that the test cluster needs: Debian packages, and Go.
 
-# command:package of everything the bed calls
+# command:package
 NEEDED=(
-	containerd:containerd runc:runc iptables:iptables ipset:ipset conntrack:conntrack
-	socat:socat strace:strace jq:jq openssl:openssl ip:iproute2 nsenter:util-linux
-	flock:util-linux mount:mount sysctl:procps xxd:xxd tar:tar
+	containerd:containerd runc:runc iptables:iptables conntrack:conntrack socat:socat jq:jq openssl:openssl
+	ip:iproute2 nsenter:util-linux flock:util-linux mount:mount sysctl:procps modprobe:kmod tar:tar
 )
+# Only faults and scenarios use these.
+NEEDED_BY_TESTS=(ipset:ipset strace:strace xxd:xxd)
 
-need_root() {
-	[[ $(uname -s) == Linux ]] || die "this needs Linux: it is made of network namespaces and cgroups"
-	((EUID == 0)) || die "this needs root (namespaces, mounts, cgroups): run it with sudo -E"
+missing_packages() {
+	local entry entries=("${NEEDED[@]}")
+	[[ -n $MINIMAL ]] || entries+=("${NEEDED_BY_TESTS[@]}")
+	for entry in "${entries[@]}"; do
+		command -v "${entry%%:*}" >/dev/null || echo "${entry#*:}"
+	done
+	cni_plugins >/dev/null || echo containernetworking-plugins
 }
 
-need_packages() {
-	local entry missing=()
-	for entry in "${NEEDED[@]}"; do
-		command -v "${entry%%:*}" >/dev/null || missing+=("${entry#*:}")
-	done
-	cni_plugins >/dev/null || missing+=(containernetworking-plugins)
-	((${#missing[@]})) || return 0
-	install_packages "${missing[@]}"
-	for entry in "${NEEDED[@]}"; do
-		command -v "${entry%%:*}" >/dev/null || die "still no command '${entry%%:*}' after installing ${entry#*:}"
-	done
-	cni_plugins >/dev/null || die "still no CNI plugins (bridge, host-local, portmap) after installing containernetworking-plugins"
-}
-
-install_packages() {
-	local log
-	command -v apt-get >/dev/null ||
-		die "missing here, and there is no apt-get to install them with (Debian's names): $*"
-	say "installing Debian packages: $*"
-	log=$(mktemp)
-	if ! { apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } \
-		>"$log" 2>&1 </dev/null 9>&-; then
-		tail -n 20 "$log" >&2
-		rm -f "$log"
-		die "apt-get could not install: $*"
-	fi
-	rm -f "$log"
+# Without apt-get it does nothing, and the caller names what is missing.
+install_missing_packages() {
+	local missing
+	mapfile -t missing < <(missing_packages)
+	if ((${#missing[@]})) && command -v apt-get >/dev/null; then "$HACK/apt-install.sh" "${missing[@]}" 9>&- || true; fi
 }
 
 # The folder of the CNI plugins: Debian's, or upstream's usual one.
@@ -52,11 +35,19 @@ cni_plugins() {
 }
 
 # Go's own rules say whether this Go can build the modules.
-need_go() {
+go_problems() {
 	local answer module
-	command -v go >/dev/null ||
-		die "Go is missing: install Go 1.26 or newer (Debian 12's golang package is too old)"
+	if ! command -v go >/dev/null; then
+		echo "go in PATH: install Go 1.26 or newer (https://go.dev/dl); Debian 12's package is too old"
+		return
+	fi
 	for module in "$BUILD_SOURCES"/kube "$BUILD_SOURCES"/etcd/v*/; do
-		answer=$(cd "$module" && go list -m 2>&1) || die "this Go cannot build $module: $answer"
+		answer=$(cd "$module" && go list -m 2>&1) || { echo "Go 1.26 or newer (https://go.dev/dl): $answer" && return; }
 	done
+}
+
+need_go() {
+	local problem
+	problem=$(go_problems)
+	[[ -z $problem ]] || die "missing: $problem"
 }

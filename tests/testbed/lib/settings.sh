@@ -3,11 +3,17 @@
 # below STATE or CACHE, so that `down` can find it all without remembering it.
 
 PREFIX=muster
+# The version that build/kube compiles, and conda-forge's releases, oldest first.
 KUBERNETES_VERSION=v1.35.4
+PACKAGED_KUBERNETES=(1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3)
 COREDNS_VERSION=v1.14.7
 
 BUILD_SOURCES=$BED/build
 MANIFESTS=$BED/manifests
+HACK=$BED/../../hack
+
+# Set by --minimal: only what the demo needs is installed and built.
+MINIMAL=
 
 # Binaries and images, by content; shared by all clones on this machine.
 CACHE=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}
