@@ -15,6 +15,11 @@
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: for machines with another processor than this one
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
+# KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 is built from source
+#                        (default: 1.34 with micromamba, else 1.35)
+# REGISTRY=host/path     deploy, release, images: where the images are pushed
+# PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image
+# URL=address            release, plugin-archive: where the archives will be published
 # CHECKS="bans licenses sources"  deny: what it can check without a network (default: all, with the advisories)
 # BED=keep|down          after e2e, bench, churn: leave the bed, or remove it
 #                        (default: as it was found; `make test` removes it)
@@ -59,7 +64,8 @@ demo: ## a local Kubernetes, and a cluster of 3 scaled to 5 and back to 3 (Linux
 	@hack/demo.sh
 
 .PHONY: test
-test: prerequisites ## verify, unit, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+test: ## verify, unit, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
 	@$(MAKE) bed-build
@@ -67,6 +73,20 @@ test: prerequisites ## verify, unit, faults-quick, the e2e suite ci, 3 minutes o
 	@$(MAKE) faults-quick
 	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=3; } \
 		|| { $(testbed) down; exit 1; }
+
+##@ Install and release
+
+.PHONY: deploy
+deploy: ## build, push and install the operator into the current kubectl context (REGISTRY= PULL_SECRET=)
+	@hack/deploy.sh install
+
+.PHONY: undeploy
+undeploy: ## remove the operator from the current kubectl context; etcd clusters keep running
+	@hack/deploy.sh remove
+
+.PHONY: release
+release: ## push multi-arch images and the chart; write manifests, plugin archives, SBOMs and checksums to out/release (REGISTRY= URL=)
+	@hack/release.sh
 
 ##@ While you work
 
@@ -94,7 +114,7 @@ golden: ## write the golden texts of the core, of certificates and of the plugin
 ##@ Checks that change nothing
 
 .PHONY: verify
-verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell book ## format, clippy, style, links, generated files, shell scripts, the book
+verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell verify-workflows book ## format, clippy, style, links, generated files, scripts, workflows, the book
 
 .PHONY: verify-format
 verify-format:
@@ -127,10 +147,15 @@ verify-generated:
 .PHONY: verify-shell
 verify-shell:
 	$(call say,verify: shell scripts)
-	cd tests/testbed && shellcheck -x testbed lib/cni-bridge
-	shellcheck -x hack/*.sh images/*.sh tests/monitoring/*.sh .ci/run
+	cd tests/testbed && shellcheck -x testbed lib/cni-bridge lib/kube
+	shellcheck -x hack/*.sh images/*.sh tests/monitoring/*.sh tests/release/*.sh .ci/run
 	@twice=$$(sed -n 's/^\([a-z_]*\)() {.*/\1/p' tests/testbed/testbed tests/testbed/lib/*.sh | sort | uniq -d); \
 		[ -z "$$twice" ] || { echo "tests/testbed: two functions of one name, and the later one wins:" $$twice >&2; exit 1; }
+
+.PHONY: verify-workflows
+verify-workflows:
+	$(call say,verify: workflows)
+	"$$(hack/actionlint.sh)" .github/workflows/*.yml
 
 .PHONY: deny
 deny: ## licences, versions and advisories of the dependencies, by deny.toml (CHECKS=; needs cargo-deny)
@@ -226,6 +251,10 @@ churn: ## random scaling and faults; the clients' history is checked afterwards 
 drill: ## random disasters; the data is checked against the status and the acknowledged writes (SEED= STEPS= ETCD=)
 	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) $(MAKE) e2e SCENARIO=drill
 
+.PHONY: release-test
+release-test: ## deploy, undeploy and release, with a password-protected registry that a new test cluster pulls from (Linux, root)
+	@tests/release/run.sh
+
 .PHONY: skew
 skew: ## upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
 	$(call say,skew: $(or $(BASE),each released commit))
@@ -239,7 +268,7 @@ bench: ## the time of each step, beside the same pods without Muster
 	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: bench-readme
-bench-readme: ## write the times of the last `make bench` into README.md
+bench-readme: ## write the times of the last `make bench` into docs/reference/performance.md
 	@$(call program,muster-e2e)
 	@$(e2e) bench-readme
 
@@ -278,16 +307,17 @@ book: ## build out/book/: the pages of docs/ as a book; the style check follows 
 	@hack/book.sh
 
 .PHONY: sbom
-sbom: ## write what the images are made of: out/images/*.cdx.json (CycloneDX; needs cargo-cyclonedx)
+sbom: ## write the SBOMs of the images and the plugin: out/images/*.cdx.json (CycloneDX)
 	images/sbom.sh
 
 .PHONY: bed-build
-bed-build: ## build the test bed's Kubernetes and etcd from source, once for this machine
-	$(call say,the test bed's programs (a first build takes a quarter of an hour on 2 cores))
+bed-build: ## install or build the test cluster's Kubernetes and etcd, once for this machine (KUBERNETES=)
+	$(call say,the test cluster's programs)
 	@$(testbed) build
 
 .PHONY: bed-up
-bed-up: prerequisites ## start a local Kubernetes, load the images and run the operator
+bed-up: ## start a local Kubernetes, load the images and run the operator (KUBERNETES=)
+	@hack/prerequisites.sh demo
 	@hack/install.sh
 
 .PHONY: bed-down

@@ -20,7 +20,7 @@ source hack/cross.sh
 # A binary without a C library beside it, as the images have.
 build() {
 	for_platform "$1"
-	RUSTFLAGS="-C target-feature=+crt-static" cargo build --locked --release --target "$TARGET" -p muster-plugin >&2
+	RUSTFLAGS=$(static_flags) cargo build --locked --release --target "$TARGET" -p muster-plugin >&2 || exit 1
 	echo "${PLATFORM/\//-}=${CARGO_TARGET_DIR:-target}/$TARGET/release/kubectl-muster"
 }
 
@@ -42,11 +42,11 @@ metadata:
 spec:
   version: v$version
   homepage: $url
-  shortDescription: See and look after etcd clusters
+  shortDescription: Inspect and maintain etcd clusters
   description: |
-    Shows the etcd clusters that Muster runs, tells what each one waits for and
-    what would help, and takes snapshots, defragments databases, moves the
-    leader and collects reports. Everything goes through the API server.
+    Shows the etcd clusters that Muster runs and explains why one is not ready.
+    Takes snapshots, defragments members, transfers leadership and collects
+    support reports. It needs access to the API server only.
   platforms:
 END
 for binary in "${binaries[@]}"; do

@@ -28,9 +28,8 @@ jobs:
             command: make faults
           - name: yesterday's release beside this one
             command: make skew BASE="$(git rev-list --max-count=1 --before=yesterday HEAD)"
-          - name: images for arm64
-            packages: gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-            command: make images PLATFORM=linux/arm64
+          - name: deploy and release
+            command: make release-test
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
     timeout-minutes: 350
@@ -48,9 +47,6 @@ jobs:
 
       - name: Install the Rust of rust-toolchain.toml
         run: rustup toolchain install
-
-      - if: matrix.packages
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends ${{ matrix.packages }}
 
       # The test workflow keeps it.
       - uses: actions/cache/restore@v5

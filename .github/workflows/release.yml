@@ -1,0 +1,77 @@
+# `make release` for a tag vX.Y.Z: images and chart go to the repository's packages, and the files to a GitHub release.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  macos-plugin:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+
+      - name: Build the plugin
+        run: |
+          brew install protobuf
+          rustup toolchain install
+          mkdir plugins
+          for platform in arm64:aarch64 amd64:x86_64; do
+            target=${platform#*:}-apple-darwin
+            rustup target add "$target"
+            cargo build --locked --release --target "$target" -p muster-plugin
+            cp "target/$target/release/kubectl-muster" "plugins/darwin-${platform%:*}"
+          done
+
+      - uses: actions/upload-artifact@v6
+        with:
+          name: plugins
+          path: plugins
+
+  release:
+    needs: macos-plugin
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v6
+
+      - name: Check that the tag is the workspace's version
+        run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+
+      - uses: actions/download-artifact@v7
+        with:
+          name: plugins
+          path: out/plugins
+
+      - name: Install the tools
+        run: |
+          rustup toolchain install
+          sudo --preserve-env env "HOME=$HOME" "PATH=$PATH" hack/prerequisites.sh release
+
+      - name: Log in to the registry
+        run: |
+          buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
+          helm registry login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
+
+      - name: make release
+        run: |
+          make release "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" \
+            "URL=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME" \
+            PLUGINS="darwin-arm64=out/plugins/darwin-arm64 darwin-amd64=out/plugins/darwin-amd64"
+
+      - name: Publish the files
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file CHANGELOG.md out/release/*

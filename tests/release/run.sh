@@ -1,0 +1,162 @@
+#!/usr/bin/env bash
+# Runs `make deploy`, `make undeploy` and `make release` as docs/getting-started/install.md describes them, against a registry with
+# TLS and a password. The test cluster is new and is given no image of Muster, so its nodes must pull them.
+set -euo pipefail
+# shellcheck source=hack/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../hack/lib.sh"
+
+USER_NAME=muster
+PASSWORD=muster-secret
+RELEASE=out/release
+
+# refused MESSAGE COMMAND...: the command must fail, and say this
+refused() {
+	local output
+	if output=$("${@:2}" 2>&1); then die "'${*:2}' succeeded"; fi
+	[[ $output == *"$1"* ]] || die "'${*:2}' did not say '$1': $output"
+}
+
+# same WHAT EXPECTED FOUND
+same() { [[ $2 == "$3" ]] || die "$1: expected '$2', found '$3'"; }
+
+pull_secret() {
+	kubectl create namespace "$1"
+	kubectl -n "$1" create secret docker-registry registry --docker-server="$host" --docker-username="$USER_NAME" --docker-password="$PASSWORD"
+}
+
+etcdctl() { kubectl -n "$1" exec etcd-0 -c etcd -- etcdctl "${@:2}"; }
+
+has_members() {
+	kubectl -n "$1" get etcdcluster etcd -o json |
+		jq -e --argjson size "$2" '.status | .phase == "Ready" and .readyReplicas == $size and .replicas == $size' &&
+		etcdctl "$1" member list -w json | jq -e --argjson size "$2" '.members | length == $size and all(.isLearner | not)'
+}
+
+# create_and_scale NAMESPACE: a cluster of 3, scaled to 5 and back, that keeps a key
+create_and_scale() {
+	local size
+	pull_secret "$1"
+	kubectl -n "$1" apply -f - <<<'{"apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "etcd"},
+		"spec": {"size": 3, "imagePullSecrets": [{"name": "registry"}]}}'
+	await 180 "3 members in $1" has_members "$1" 3
+	etcdctl "$1" put key "$1"
+	for size in 5 3; do
+		kubectl -n "$1" scale etcdcluster etcd --replicas="$size"
+		await 180 "$size members in $1" has_members "$1" "$size"
+	done
+	same "the key" "$1" "$(etcdctl "$1" get key --print-value-only)"
+}
+
+# pulled NAMESPACE PART: a kubelet reports that it pulled this image from the registry
+pulled() {
+	kubectl -n "$1" get events --field-selector reason=Pulled -o json |
+		jq -e --arg start "Successfully pulled image \"$REGISTRY/$2:" 'any(.items[]; .message | startswith($start))' >/dev/null ||
+		die "no node pulled $REGISTRY/$2 for $1"
+}
+
+pod_uids() { kubectl -n "$1" get pods -l etcd.etcd.io/cluster=etcd -o 'jsonpath={.items[*].metadata.uid}'; }
+
+no_operator() { [[ -z $(kubectl -n muster-system get pods -o name) ]]; }
+
+# from_registry PATH
+from_registry() {
+	curl --silent --show-error --fail --location --noproxy localhost --user "$USER_NAME:$PASSWORD" --cacert "$ca" \
+		--header 'Accept: application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json' "https://$host/v2/muster/$1"
+}
+
+test_deploy() {
+	local pods
+	refused "set REGISTRY" make deploy REGISTRY=
+	refused "without https://" make deploy "REGISTRY=https://$REGISTRY"
+	refused "must name a Secret" make deploy "REGISTRY=$REGISTRY" PULL_SECRET=registry
+	refused "buildah login $host" make deploy "REGISTRY=$REGISTRY"
+	buildah login --username "$USER_NAME" --password-stdin "$host" <<<"$PASSWORD"
+	refused "set PULL_SECRET" make deploy "REGISTRY=$REGISTRY" TIMEOUT=15s
+	kubectl -n muster-system create secret docker-registry registry \
+		--docker-server="$host" --docker-username="$USER_NAME" --docker-password="$PASSWORD"
+	make deploy "REGISTRY=$REGISTRY" PULL_SECRET=registry
+	pulled muster-system operator
+	create_and_scale deployed
+	pulled deployed agent
+
+	stage "a backup, whose Job pulls the third image"
+	kubectl -n deployed apply -f deploy/samples/backup-volume.yaml
+	kubectl -n deployed wait etcdbackup/once --for=jsonpath='{.status.phase}'=Completed --timeout=120s
+	pulled deployed backup
+
+	stage "make undeploy"
+	pods=$(pod_uids deployed)
+	make undeploy
+	await 60 "the operator to terminate" no_operator
+	same "the etcd pods after make undeploy" "$pods" "$(pod_uids deployed)"
+	etcdctl deployed put key "without an operator"
+}
+
+# check_image PART: install.yaml has the digest of an index, whose images hold programs for their platforms
+check_image() {
+	local index digest entry architecture layer
+	index=$(from_registry "$1/manifests/$VERSION")
+	digest=$(from_registry "$1/manifests/$VERSION" | sha256sum | cut -d' ' -f1)
+	grep -qF "$REGISTRY/$1:$VERSION@sha256:$digest" "$RELEASE/install.yaml" || die "install.yaml lacks the digest of $1"
+	for entry in amd64:X86-64 arm64:AArch64; do
+		architecture=${entry%:*}
+		digest=$(jq -er --arg wanted "$architecture" '.manifests[] | select(.platform.architecture == $wanted) | .digest' <<<"$index")
+		layer=$(from_registry "$1/manifests/$digest" | jq -er '.layers[0].digest')
+		from_registry "$1/blobs/$layer" | tar -xz -C "$work"
+		[[ $(readelf --file-header "$work/muster-$1") == *"${entry#*:}"* ]] || die "the $architecture image of $1 has another program"
+	done
+	jq -e 'any(.components[]; .name == "rustls")' "$RELEASE/$1.cdx.json" >/dev/null || die "the SBOM of $1 lacks rustls"
+}
+
+test_release() {
+	local part
+	"$helm" registry login --username "$USER_NAME" --password-stdin "$host" <<<"$PASSWORD"
+	make release "REGISTRY=$REGISTRY" URL=https://example.com/muster
+	(cd "$RELEASE" && sha256sum --check --quiet SHA256SUMS)
+	same "the number of checksums" "$(($(find "$RELEASE" -type f | wc -l) - 1))" "$(wc -l <"$RELEASE/SHA256SUMS")"
+	if grep -l registry.invalid "$RELEASE"/*.yaml; then die "these manifests name a placeholder image"; fi
+	for part in agent operator backup; do check_image "$part"; done
+	grep -qF pkg:golang/filippo.io/age@ "$RELEASE/backup.cdx.json" || die "the SBOM of backup lacks age"
+	grep -qF https://example.com/muster/kubectl-muster-linux-arm64.tar.gz "$RELEASE/muster.yaml" || die "the krew manifest lacks arm64"
+
+	stage "install.yaml takes over the cluster that was left without an operator"
+	kubectl apply --server-side -f "$RELEASE/install.yaml"
+	kubectl -n muster-system patch deployment muster-operator --patch '{"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"registry"}]}}}}'
+	kubectl -n deployed scale etcdcluster etcd --replicas=1
+	await 180 "1 member in deployed" has_members deployed 1
+	tar -xzf "$RELEASE/kubectl-muster-linux-$(go env GOARCH).tar.gz" -C "$work"
+	"$work/kubectl-muster" -n deployed status etcd
+	make undeploy
+}
+
+test_helm() {
+	kubectl delete etcdclusters --all --all-namespaces
+	kubectl delete -f "$RELEASE/crd.yaml"
+	"$helm" install muster "oci://$REGISTRY/charts/muster" --version "$VERSION" --namespace muster-system \
+		--set 'imagePullSecrets[0].name=registry' --wait --timeout 3m
+	create_and_scale helm
+	pulled helm agent
+	refused "helm uninstall" make undeploy
+}
+
+if "$TESTBED" status >/dev/null 2>&1; then die "this test needs a new test cluster: run 'make bed-down' first"; fi
+hack/prerequisites.sh demo
+helm=$(command -v helm || hack/helm.sh)
+work=$(mktemp -d)
+trap 'rm -rf "$work"; [[ ${BED:-} == keep ]] || "$TESTBED" down' EXIT
+"$TESTBED" up --minimal
+eval "$("$TESTBED" env)"
+registry=$("$TESTBED" registry up)
+read -r host ca <<<"$registry"
+REGISTRY=$host/muster
+# Credentials and trust for this run only. Downloads still need the machine's own CAs.
+cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$ca" >"$work/ca.crt"
+export SSL_CERT_FILE=$work/ca.crt REGISTRY_AUTH_FILE=$work/buildah.json HELM_REGISTRY_CONFIG=$work/helm.json
+
+stage "make deploy"
+test_deploy
+stage "make release"
+test_release
+stage "Helm, from oci://"
+test_helm
+stage "passed"
