@@ -27,7 +27,7 @@ enum Command {
     Run(Run),
     /// Measure the steps of scaling, beside the same pods without Muster.
     Bench(bench::Plan),
-    /// Write the times of a benchmark into README.md.
+    /// Write the times of a benchmark into docs/reference/performance.md.
     BenchReadme {
         /// The results.
         #[arg(default_value = bench::RESULTS)]

@@ -29,6 +29,7 @@ mod kubectl;
 mod monitoring;
 mod namespace;
 mod operator_traffic;
+mod page;
 mod plain;
 mod pods;
 mod procs;

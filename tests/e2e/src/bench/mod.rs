@@ -22,7 +22,9 @@ pub(crate) use report::Subject;
 
 /// The file with the results of a run, in the repository.
 pub(crate) const RESULTS: &str = "out/bench.json";
-/// The line before the table in README.
+/// The page with the table of times.
+const PAGE: &str = "docs/reference/performance.md";
+/// The line before that table.
 const TABLE: &str = "<!-- make bench-readme -->";
 
 /// The plan of a benchmark.
@@ -72,17 +74,17 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Writes the times in these results into README's table.
+/// Writes the times in these results into the table of the performance page.
 pub(crate) fn write_readme(root: &Path, results: &Path) -> Result<()> {
     let read = |file: &Path| std::fs::read_to_string(root.join(file)).with_context(|| file.display().to_string());
     let results = Results::read(&serde_json::from_str(&read(results)?)?)?;
-    let readme = read(Path::new("README.md"))?;
+    let readme = read(Path::new(PAGE))?;
     let (before, rest) = readme
         .split_once(TABLE)
-        .context("README.md has no place for the table")?;
-    let (_, after) = rest.split_once("\n\n").context("the table in README.md has no end")?;
+        .context("the page has no place for the table")?;
+    let (_, after) = rest.split_once("\n\n").context("the table has no end")?;
     let text = format!("{before}{TABLE}\n{}\n{after}", results.readme());
-    std::fs::write(root.join("README.md"), text).context("README.md")
+    std::fs::write(root.join(PAGE), text).context(PAGE)
 }
 
 async fn measure(world: &Rc<World>, plan: &Plan, results: &mut Results) -> Result<()> {

@@ -110,7 +110,7 @@ impl Results {
         text
     }
 
-    /// The table of README: a column for each version.
+    /// The table of the performance page: a column for each version.
     pub(super) fn readme(&self) -> String {
         let columns: Vec<_> = self.columns().into_iter().filter(|(_, dns)| *dns == "modern").collect();
         let line = |first: &str, cells: Vec<String>| format!("| {first} | {} |\n", cells.join(" | "));

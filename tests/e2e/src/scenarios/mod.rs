@@ -26,6 +26,7 @@ mod joining;
 mod leaving;
 mod lifecycle;
 mod maintenance;
+mod manual;
 mod mistakes;
 mod moving;
 mod network;
@@ -75,6 +76,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     cycles::SCENARIOS,
     tls::MAIN,
     bad_input::SCENARIOS,
+    manual::SCENARIOS,
 ];
 
 /// The hard ones: what breaks at the worst moment.

@@ -33,7 +33,7 @@ pub(super) const HARD: &[Scenario] = &[scenario!(
 pub(super) struct Plugin<'a> {
     cx: &'a Ctx,
     /// Folders with programs, that of the plugin first.
-    path: OsString,
+    pub(super) path: OsString,
     /// The folder for the files that it writes.
     pub(super) folder: PathBuf,
 }

@@ -1,5 +1,5 @@
 //! Times that a cluster of three takes to recover from each fault: until it takes writes again, and until it is whole.
-//! Nothing is asserted about the times: README has them.
+//! Nothing is asserted about the times: docs/reference/performance.md has them.
 
 use std::time::{Duration, Instant};
 
