@@ -5,23 +5,22 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Authentication of clients by etcd's users and roles.
+/// Client authentication with etcd users and roles.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Auth {
-    /// True to have etcd ask each client for its user. A client's user is the
-    /// common name of its certificate; the one in the Secret NAME-client-tls is
-    /// root, who may do everything. The Secret NAME-etcd-root has root's password.
-    /// Other users, roles and their permissions are yours to make, with etcdctl.
+    /// Enables etcd authentication. A client's user name is the common name of its
+    /// certificate. The certificate in the Secret NAME-client-tls authenticates as
+    /// root, which has full access, and the root password is in the Secret
+    /// NAME-etcd-root. Create other users, roles and permissions yourself with etcdctl.
     pub enabled: bool,
 }
 
-/// State of etcd's authentication, as the agent beside the leader publishes it.
+/// State of etcd authentication, as reported by the leader's agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AuthStatus {
-    /// True if etcd asks each client for its user.
+    /// Whether etcd authentication is enabled.
     pub enabled: bool,
-    /// Steps that are left or cannot be made, in one sentence; absent if there
-    /// are none.
+    /// Describes the steps that are pending or blocked. Absent if there are none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
 }

@@ -33,7 +33,7 @@ use crate::tls::Tls;
     shortname = "etcd",
     category = "all",
     namespaced,
-    doc = "An etcd cluster. The agent in each pod adds its member to the cluster and removes it again.",
+    doc = "An etcd cluster. An agent in each pod adds and removes that pod's member.",
     derive = "PartialEq",
     status = "EtcdClusterStatus",
     scale(
@@ -42,12 +42,12 @@ use crate::tls::Tls;
         label_selector_path = ".status.selector"
     ),
     printcolumn(name = "Size", type_ = "integer", json_path = ".spec.size", description = "Desired number of members"),
-    printcolumn(name = "Ready", type_ = "integer", json_path = ".status.readyReplicas", description = "Number of pods that are ready"),
-    printcolumn(name = "Leader", type_ = "string", json_path = ".status.leader", description = "Pod of the member that leads the cluster"),
-    printcolumn(name = "Version", type_ = "string", json_path = ".status.version", description = "etcd version that the members run"),
-    printcolumn(name = "Target", type_ = "string", json_path = ".status.targetVersion", priority = 1, description = "etcd version that the members are to run, while it is another one"),
-    printcolumn(name = "Status", type_ = "string", json_path = ".status.phase", description = "State of the cluster in one word, for example Ready, Growing or QuorumLost"),
-    printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Cause of what is out of order in one word, for example Unschedulable; empty while nothing is"),
+    printcolumn(name = "Ready", type_ = "integer", json_path = ".status.readyReplicas", description = "Number of ready pods"),
+    printcolumn(name = "Leader", type_ = "string", json_path = ".status.leader", description = "Pod that runs the etcd leader"),
+    printcolumn(name = "Version", type_ = "string", json_path = ".status.version", description = "etcd version that the members are running"),
+    printcolumn(name = "Target", type_ = "string", json_path = ".status.targetVersion", priority = 1, description = "etcd version that the cluster is moving to, during an upgrade or downgrade"),
+    printcolumn(name = "Status", type_ = "string", json_path = ".status.phase", description = "Phase of the cluster, for example Ready, Growing or QuorumLost"),
+    printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Cause of the current problem, for example Unschedulable; empty if there is none"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdCluster was created"),
     validation = rules::name(),
     validation = same_bootstrap()
@@ -55,37 +55,37 @@ use crate::tls::Tls;
 #[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterSpec {
-    /// Desired number of members, from 0 to 9. Prefer an odd number: an even
-    /// number of members tolerates no more failures than the odd number below
-    /// it. 0 hibernates the cluster: all pods end, no member is removed, and
-    /// all data stays on its volumes.
+    /// Desired number of members, from 0 to 9. Prefer an odd number: an even number of
+    /// members tolerates no more failures than the odd number below it. Set to 0 to
+    /// hibernate the cluster: all pods terminate, no member is removed, and the data
+    /// stays on the volumes.
     #[schemars(range(min = 0, max = MAX_SIZE))]
     #[x_kube(validation = rules::size())]
     pub size: i32,
 
-    /// True to pause the operator: it changes nothing of the cluster, and the
-    /// condition Paused says so. Agents go on, so that members serve, join and
-    /// leave as before. Default: false.
+    /// Pauses reconciliation. The operator makes no changes to the cluster and sets the
+    /// Paused condition. The agents keep running, so members still serve, join and
+    /// leave. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub paused: bool,
 
-    /// True to make the API server refuse the deletion of this EtcdCluster. It needs
-    /// the admission policies, and does not protect against the deletion of the
-    /// namespace or the CRD. Default: false.
+    /// Makes the API server reject the deletion of this EtcdCluster. Requires the
+    /// admission policies. It does not protect against deleting the namespace or the
+    /// CRD. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deletion_protection: bool,
 
-    /// Policy for a StatefulSet that somebody scales past the EtcdCluster, as
-    /// kubectl scale statefulset does. With Adopt its replicas become the size;
-    /// with Revert it gets the replicas for the size again. Default: Adopt.
+    /// What the operator does when the StatefulSet is scaled directly, for example with
+    /// kubectl scale statefulset. Adopt copies the new replica count to spec.size.
+    /// Revert scales the StatefulSet back to match spec.size. Default: Adopt.
     #[serde(default, skip_serializing_if = "StatefulSetScalePolicy::is_default")]
     pub stateful_set_scale_policy: StatefulSetScalePolicy,
 
-    /// etcd version, with or without a leading v, for example 3.6.16. It moves
-    /// up or down by one minor version at a time, and down only while all
-    /// members run; also after the EtcdCluster or its StatefulSet was made
-    /// again. Default: the version that wrote the cluster's data; for
-    /// a new cluster, the default of this release of the operator.
+    /// etcd version, with or without a leading v, for example 3.6.16. You can upgrade
+    /// or downgrade by one minor version at a time, and a downgrade requires all
+    /// members to be running. These rules also apply after the EtcdCluster or its
+    /// StatefulSet is re-created. Default: the version that wrote the cluster's data
+    /// or, for a new cluster, the default version of this operator release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32), regex(pattern = r"^v?[0-9]+\.[0-9]+\.[0-9]+$"))]
     #[x_kube(validation = rules::version_form(), validation = rules::version_range())]
@@ -97,23 +97,23 @@ pub struct EtcdClusterSpec {
     #[schemars(length(min = 1, max = 512))]
     pub repository: Option<String>,
 
-    /// Complete reference of the etcd image, in place of repository and tag.
-    /// Set version to the etcd version that the image contains: the condition
-    /// VersionMismatch tells if it is another one.
+    /// Full reference of the etcd image, used instead of repository and the version
+    /// tag. Set version to the etcd version in the image; the VersionMismatch condition
+    /// reports a difference.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub image: Option<String>,
 
-    /// Secrets with the credentials of the registries that the images of etcd
-    /// and of the agent are pulled from. They are in the namespace of the
-    /// EtcdCluster. Default: none.
+    /// Secrets with the registry credentials for pulling the etcd and agent images.
+    /// They must be in the EtcdCluster's namespace. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     #[x_kube(validation = rules::pull_secret_names())]
     pub image_pull_secrets: Vec<LocalObjectReference>,
 
-    /// Storage of the members' data. It cannot change between volume claims
-    /// and ephemeral storage after the cluster was created.
+    /// Storage for the members' data: one PVC per seat (pod ordinal), or an emptyDir
+    /// volume per pod if ephemeral is set. You cannot switch between the two after the
+    /// cluster is created.
     #[serde(default)]
     pub storage: Storage,
 
@@ -122,80 +122,82 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
 
-    /// Settings of the agent that runs beside etcd in each pod.
+    /// Settings of the agent, the sidecar container in each etcd pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agent: Option<AgentSettings>,
 
-    /// Additional etcd flags, each written as --flag or --flag=value. Flags
-    /// for names, addresses, membership, certificates and the log's place
-    /// belong to Muster and are refused. Without a flag that begins with
-    /// --auto-compaction-, etcd keeps an hour of history.
+    /// Additional etcd flags, each written as --flag or --flag=value. Muster manages
+    /// the flags for names, addresses, membership, certificates and log output, and
+    /// rejects them here. Unless you set a flag that starts with --auto-compaction-,
+    /// etcd keeps one hour of history.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64), inner(length(max = 512), regex(pattern = crate::options::WELL_FORMED)))]
     #[x_kube(validation = rules::option_form(), validation = rules::option_owner())]
     pub etcd_options: Vec<String>,
 
-    /// Additions to the pods, in the form of Kubernetes' own pod template:
-    /// placement on nodes, security context, volumes, containers and more.
+    /// Customizes the etcd pods, in the format of a Kubernetes pod template:
+    /// scheduling, security context, volumes, containers and more.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
 
-    /// Deprecated: set these fields in podTemplate.spec. A field that is set in both
-    /// places is refused.
+    /// Deprecated: use the same fields in podTemplate.spec. Setting a field in both is
+    /// rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scheduling: Option<Scheduling>,
 
-    /// Additions to the Service that clients use, in the form of a Service.
+    /// Customizes the client Service, in the format of a Kubernetes Service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceTemplate>,
 
-    /// Labels and annotations of the agents' ServiceAccount.
+    /// Labels and annotations to add to the agents' ServiceAccount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service_account: Option<MetadataTemplate>,
 
-    /// Disruption budget of the pods.
+    /// Settings of the PodDisruptionBudget for the etcd pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<DisruptionBudget>,
 
-    /// Sources that may reach the pods.
+    /// Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
+    /// effect only if the network plugin enforces NetworkPolicies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<Network>,
 
-    /// DNS domain of the Kubernetes cluster. Default: the one that the pods'
-    /// resolver configuration names.
+    /// DNS domain of the Kubernetes cluster. Default: the domain in the pods' resolver
+    /// configuration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = r"^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"))]
     pub cluster_domain: Option<String>,
 
-    /// TLS between clients, members and agents. A cluster that runs is switched on
-    /// or off in two steps: see plaintextClients. Default: the mode Auto for a new
-    /// cluster; one that was created without TLS stays without.
+    /// TLS for client, peer and agent connections. Enabling or disabling TLS on a
+    /// running cluster takes two steps: see plaintextClients. Default: mode Auto for a
+    /// new cluster. A cluster that was created without TLS keeps running without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<Tls>,
 
-    /// Authentication of clients by etcd's users and roles. It needs TLS. Default:
-    /// it stays as it is, which is off in a new cluster.
+    /// Client authentication with etcd users and roles. Requires TLS. Default: Muster
+    /// leaves authentication unchanged; it is disabled in a new cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<Auth>,
 
-    /// Defragmentation of the members' databases, which gives space back to the disk.
+    /// Defragmentation of the members' databases, which returns free space to the file
+    /// system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defragmentation: Option<Defragmentation>,
 
-    /// Origin of the data of a new cluster. It cannot change, except for join.retire,
-    /// and can be removed once status.bootstrapped is true. Default: the cluster
-    /// starts empty.
+    /// Source of a new cluster's initial data. Immutable, except for join.retire. You
+    /// can remove it once status.bootstrapped is true. Default: the cluster starts
+    /// empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bootstrap: Option<Bootstrap>,
 }
 
-/// Policy for a StatefulSet that somebody scales past the EtcdCluster.
+/// What the operator does when the StatefulSet is scaled directly.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum StatefulSetScalePolicy {
-    /// The replicas become the EtcdCluster's size.
+    /// Copies the new replica count to spec.size.
     #[default]
     Adopt,
-    /// The StatefulSet gets the replicas for the EtcdCluster's size again.
+    /// Scales the StatefulSet back to match spec.size.
     Revert,
 }
 
@@ -205,13 +207,13 @@ impl StatefulSetScalePolicy {
     }
 }
 
-/// Time at which pods that run get the agent of a new release of the operator.
+/// When running pods get the new agent after an operator upgrade.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum AgentUpdate {
-    /// With the next change of the spec that replaces the pods.
+    /// With the next spec change that replaces the pods.
     #[default]
     OnPodReplacement,
-    /// At once: the pods are replaced one at a time, the leader's last.
+    /// Immediately. Pods are replaced one at a time, the leader last.
     Rolling,
 }
 
@@ -221,38 +223,38 @@ impl AgentUpdate {
     }
 }
 
-/// Settings of the agent that runs beside etcd in each pod.
+/// Settings of the agent, the sidecar container in each etcd pod.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AgentSettings {
-    /// Time at which pods that run get the agent of a new release of the
-    /// operator: with OnPodReplacement when a change of the spec replaces them
-    /// anyway, with Rolling at once, one pod at a time. The condition
-    /// AgentsOutdated tells if agents are behind. Default: OnPodReplacement.
+    /// When running pods get the new agent after an operator upgrade. OnPodReplacement
+    /// waits for the next spec change that replaces the pods. Rolling replaces them
+    /// immediately, one at a time. The AgentsOutdated condition reports outdated
+    /// agents. Default: OnPodReplacement.
     #[serde(default, skip_serializing_if = "AgentUpdate::is_default")]
     pub update: AgentUpdate,
-    /// Resource requests and limits of the agent container. Default: requests
-    /// of 10m CPU and 24Mi memory, limits of 500m CPU and 128Mi memory. A
-    /// ResourceQuota with limits also asks for spec.resources.limits.
+    /// Resource requests and limits of the agent container. Default: requests of 10m
+    /// CPU and 24Mi memory, limits of 500m CPU and 128Mi memory. If a ResourceQuota
+    /// covers limits, you must also set spec.resources.limits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
-    /// Level of the agent's log. Default: Info.
+    /// Log level of the agent. Default: Info.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_level: Option<LogLevel>,
 }
 
-/// Level of the agent's log: each has the lines of those before it. Default: Info.
+/// Log level of the agent. Each level includes the ones before it. Default: Info.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum LogLevel {
-    /// Lines that a person has to look at.
+    /// Errors that need an administrator.
     Error,
-    /// Lines about what is out of order, too.
+    /// Also logs warnings.
     Warn,
-    /// Lines about each change, too.
+    /// Also logs each change.
     Info,
-    /// Lines about each step, too.
+    /// Also logs each step.
     Debug,
-    /// Lines about each request, too.
+    /// Also logs each request.
     Trace,
 }
 
@@ -270,8 +272,8 @@ impl LogLevel {
     }
 }
 
-/// Storage of the members' data: a persistent volume claim for each seat (pod
-/// ordinal), or, with ephemeral, an emptyDir volume in each pod.
+/// Storage for the members' data: one PVC per seat (pod ordinal), or an emptyDir
+/// volume per pod if ephemeral is set.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
     validation = rules::ephemeral_without_claim(),
@@ -281,9 +283,10 @@ impl LogLevel {
 )]
 #[serde(rename_all = "camelCase")]
 pub struct Storage {
-    /// Size of each volume, as a Kubernetes quantity. It can grow while the
-    /// cluster serves, if the storage class has allowVolumeExpansion: true. A
-    /// seat gets a smaller volume by kubectl muster replace. Default: 8Gi.
+    /// Size of each volume, as a Kubernetes quantity. You can increase it without
+    /// downtime if the StorageClass has allowVolumeExpansion: true. After a decrease,
+    /// run kubectl muster replace for each pod to give it a smaller volume. Default:
+    /// 8Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(max = 32),
@@ -291,40 +294,40 @@ pub struct Storage {
     )]
     pub size: Option<String>,
 
-    /// Storage class of the volumes. After a change, a seat gets a volume of the
-    /// new class by kubectl muster replace. Default: the default class
-    /// of the Kubernetes cluster.
+    /// StorageClass of the volumes. After a change, run kubectl muster replace for each
+    /// pod to give it a volume of the new class. Default: the default StorageClass of
+    /// the Kubernetes cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,
 
-    /// Retention policy for all volumes, the TLS Secrets and the root password when
-    /// the EtcdCluster is deleted. With Retain, a new EtcdCluster of the same name
+    /// What happens to all PVCs, the TLS Secrets and the root password when the
+    /// EtcdCluster is deleted. With Retain, a new EtcdCluster with the same name
     /// resumes the cluster from them. Default: Retain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     // The schema of an optional enum would have the enum's description in place of this one.
     #[schemars(with = "Retention")]
     pub when_deleted: Option<Retention>,
 
-    /// Deprecated alias of whenDeleted. Different values in both are refused.
+    /// Deprecated alias of whenDeleted. Setting both to different values is rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Retention")]
     pub retention: Option<Retention>,
 
-    /// Retention policy for the volume of a seat (pod ordinal) that was scaled
-    /// away. With Delete, it is deleted once the member has left and the pod is
-    /// gone. Default: Retain.
+    /// What happens to the PVC of a seat (pod ordinal) that is removed by a scale-down.
+    /// With Delete, the PVC is deleted once the member has left and the pod is gone.
+    /// Default: Retain.
     #[serde(default)]
     pub when_scaled: Retention,
 
-    /// Labels and annotations of the volume claims. They cannot change after
-    /// the cluster was created.
+    /// Labels and annotations to add to the PVCs. Immutable after the cluster is
+    /// created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<AddedMetadata>,
 
-    /// Data in the pods, without volume claims. A pod that is deleted loses
-    /// its copy, and its seat joins as a new member; a cluster that loses
-    /// every pod loses all data.
+    /// Stores the data in emptyDir volumes instead of PVCs. A deleted pod loses its
+    /// copy of the data, and its replacement joins as a new member. If all pods are
+    /// lost, so is all data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ephemeral: Option<Ephemeral>,
 }
@@ -346,7 +349,7 @@ pub struct Ephemeral {
 /// Retention policy for volumes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum Retention {
-    /// The volumes stay.
+    /// The volumes are kept.
     #[default]
     Retain,
     /// The volumes are deleted.

@@ -8,25 +8,27 @@ use crate::window::MaintenanceWindow;
 /// Defragmentation of the members' databases.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Defragmentation {
-    /// Side that has databases defragmented. With Automatic agents do it when a
-    /// database is mostly free space, in clusters of three members or more: one
-    /// member at a time, the leader last. With Manual, and with ephemeral storage, it is
-    /// left to people, who have kubectl muster defrag. Default: Automatic.
+    /// How defragmentation is triggered. With Automatic, the agents defragment a
+    /// database that is mostly free space, one member at a time and the leader last.
+    /// This applies only to clusters with at least 3 members. With Manual, or with
+    /// ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
     #[serde(default)]
     pub mode: DefragmentationMode,
-    /// Times at which agents may begin to defragment a member. A database that
-    /// refuses writes for want of room does not wait for them. Default: any time.
+    /// Maintenance window in which the agents may start to defragment a member. A
+    /// database that rejects writes because it has reached its quota does not wait for
+    /// the window. Default: any time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window: Option<MaintenanceWindow>,
 }
 
-/// Side that has databases defragmented.
+/// How defragmentation is triggered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DefragmentationMode {
-    /// The agents, as soon as it is worth it and the cluster can spare the member for a moment.
+    /// By the agents, when it frees enough space and the cluster can spare the member
+    /// briefly.
     #[default]
     Automatic,
-    /// People.
+    /// By an administrator.
     Manual,
 }
 

@@ -23,7 +23,7 @@ const SCHEDULING_FIELDS: [&str; 5] = [
     "priorityClassName",
 ];
 
-/// Placement of the pods on nodes.
+/// Scheduling constraints of the pods.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Scheduling {
@@ -93,7 +93,7 @@ pub(crate) fn one_placement() -> Rule {
             "!has(self.scheduling) || !has(self.podTemplate) || !has(self.podTemplate.spec) || !({})",
             both.join(" || ")
         ),
-        "scheduling is a deprecated alias of podTemplate.spec, and both set the same field: remove it from scheduling",
+        "the same field is set in spec.podTemplate.spec and its deprecated alias spec.scheduling: remove it from spec.scheduling",
     )
 }
 
@@ -101,6 +101,6 @@ pub(crate) fn one_placement() -> Rule {
 pub(crate) fn one_retention() -> Rule {
     rule(
         "!has(self.retention) || !has(self.whenDeleted) || self.retention == self.whenDeleted",
-        "storage.retention is a deprecated alias of storage.whenDeleted, and they differ: remove one by setting it to null",
+        "spec.storage.retention is a deprecated alias of spec.storage.whenDeleted, and they differ: remove one by setting it to null",
     )
 }

@@ -5,19 +5,21 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// An etcd cluster that runs elsewhere. The seats join it as further members, with all data, revisions and leases.
+/// An external etcd cluster to migrate from. The pods join it as additional
+/// members, which preserves all data, revisions and leases.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Migration {
-    /// Client URLs of all its members: http or https, a host and a port.
+    /// Client URLs of all members of the external cluster, each with a scheme (http or
+    /// https), a host and a port.
     #[schemars(
         length(min = 1, max = 9),
         inner(length(max = 300), regex(pattern = r"^https?://[^/,\s]+:[0-9]+$"))
     )]
     pub endpoints: Vec<String>,
-    /// True to remove its own members, once all seats vote. Until then scaling to one
-    /// member, and deleting that, leaves the other cluster as it was. Default:
-    /// they stay.
+    /// Removes the external members once all seats are voting members. Until then, you
+    /// can abort the migration: scale this cluster to 1 member and then delete it,
+    /// which leaves the external cluster as it was. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retire: bool,
 }

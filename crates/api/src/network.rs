@@ -9,36 +9,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::rules;
 
-/// The sources that may reach a cluster's pods. Kubernetes leaves it to the
-/// network plugin to enforce this.
+/// Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
+/// effect only if the network plugin enforces NetworkPolicies.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::sources(), validation = rules::a_source())]
 #[serde(rename_all = "camelCase")]
 pub struct Network {
-    /// NetworkPolicy of the pods. With Enabled, members and agents are reached
-    /// by each other alone, and clients and metrics as the other fields say;
-    /// ports that your own containers declare stay open. With Disabled there is none.
-    /// Default: Enabled.
+    /// Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
+    /// the cluster's own pods can reach the peer and agent ports, and clientsFrom and
+    /// metricsFrom control access for clients and metrics. Ports that your own
+    /// containers declare stay open. With Disabled, there is no NetworkPolicy. Default:
+    /// Enabled.
     #[serde(default)]
     pub policy: PolicyMode,
-    /// Sources of clients, in the form of a NetworkPolicy's from. Default:
-    /// everybody.
+    /// Sources that may connect as etcd clients, in the format of a NetworkPolicy's
+    /// from field. Default: all sources.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub clients_from: Vec<NetworkPolicyPeer>,
-    /// Sources of requests for metrics and status, in the same form. Default:
-    /// everybody.
+    /// Sources that may reach the metrics and status endpoints, in the format of a
+    /// NetworkPolicy's from field. Default: all sources.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub metrics_from: Vec<NetworkPolicyPeer>,
 }
 
-/// Existence of a cluster's NetworkPolicy.
+/// Whether the operator creates a NetworkPolicy for the cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum PolicyMode {
-    /// The operator keeps one.
+    /// The operator manages a NetworkPolicy.
     #[default]
     Enabled,
-    /// There is none.
+    /// There is no NetworkPolicy.
     Disabled,
 }

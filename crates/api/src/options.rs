@@ -39,15 +39,15 @@ pub enum OptionError {
     #[error("etcd option {0:?} must be written as --flag or --flag=value")]
     Malformed(String),
     /// The flag belongs to the agent.
-    #[error("etcd option --{0} is decided by Muster and cannot be set")]
+    #[error("etcd option --{0} is managed by Muster: remove it from spec.etcdOptions")]
     Owned(String),
     /// The version has no such flag any more, and would not start.
     #[error(
-        "etcd {1} has no option --{0}: flags that begin with experimental- went with 3.7; look for a successor in --feature-gates, or under the name without that word"
+        "etcd {1} has no option --{0}: the experimental- flags were removed in 3.7; in spec.etcdOptions, use --feature-gates or the flag without that prefix"
     )]
     Gone(String, Version),
     /// The flag is there twice.
-    #[error("etcd option --{0} is given more than once")]
+    #[error("etcd option --{0} is set more than once: remove the duplicate from spec.etcdOptions")]
     Repeated(String),
 }
 

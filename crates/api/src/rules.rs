@@ -34,7 +34,7 @@ pub(crate) fn name() -> Rule {
             "size(self.metadata.name) <= {MAX_NAME_LENGTH} && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')"
         ),
         format!(
-            "the name of an EtcdCluster has at most {MAX_NAME_LENGTH} lower-case letters, digits and hyphens, begins with a letter and does not end with a hyphen: pods, services and labels are named after it"
+            "metadata.name must have at most {MAX_NAME_LENGTH} lowercase letters, digits and hyphens, start with a letter and not end with a hyphen, because it is used in pod names, Service names and labels"
         ),
     )
 }
@@ -50,7 +50,7 @@ pub(crate) fn tls_in_steps() -> Rule {
     let jump = |from: &str, to: &str| format!("{} && {}", off(from), strict(to));
     rule(
         format!("!({}) && !({})", jump("oldSelf", "self"), jump("self", "oldSelf")),
-        "clients would be cut off: set tls.plaintextClients to Accepted first, and change tls again when all clients have moved",
+        "switching TLS in one step would disconnect clients: set spec.tls.plaintextClients to Accepted first, migrate all clients, then change spec.tls again",
     )
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn auth_over_tls() -> Rule {
         "(self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted'))";
     rule(
         format!("!(has(self.auth) && self.auth.enabled && has(self.tls) && {plain})"),
-        "auth needs TLS for all clients: set auth.enabled to false, or remove tls.plaintextClients and the mode Disabled",
+        "spec.auth requires TLS for all clients: enable TLS in spec.tls.mode and remove spec.tls.plaintextClients, or set spec.auth.enabled to false",
     )
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn auth_over_tls() -> Rule {
 pub(crate) fn issuer() -> Rule {
     rule(
         "(self.mode == 'CertManager') == has(self.issuerRef)",
-        "issuerRef belongs to the mode CertManager, which needs it: issuerRef: {name: ISSUER}",
+        "spec.tls.issuerRef is required in mode CertManager and not allowed in other modes: set issuerRef: {name: ISSUER}, or remove it",
     )
 }
 
@@ -76,7 +76,7 @@ pub(crate) fn issuer() -> Rule {
 pub(crate) fn secrets() -> Rule {
     rule(
         "(self.mode == 'Secrets') == has(self.secretNames)",
-        "secretNames belongs to the mode Secrets, which needs it: secretNames: {server: SECRET, peer: SECRET, agent: SECRET}",
+        "spec.tls.secretNames is required in mode Secrets and not allowed in other modes: set secretNames: {server: SECRET, peer: SECRET, agent: SECRET}, or remove it",
     )
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn secrets() -> Rule {
 pub(crate) fn certificate_duration() -> Rule {
     rule(
         format!("self.matches('{DURATION_FORM}')"),
-        "certificateDuration is a number of days, hours or minutes, for example 90d, 2160h or 30m",
+        "spec.tls.certificateDuration must be a number of days, hours or minutes, for example 90d, 2160h or 30m",
     )
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn certificate_duration() -> Rule {
 pub(crate) fn certificate_names() -> Rule {
     rule(
         format!("self.all(name, name.matches('{DNS_NAME}'))"),
-        "each entry of dnsNames is a DNS name in lower case, for example etcd.example.com or *.example.com",
+        "each entry in spec.tls.dnsNames must be a lowercase DNS name, for example etcd.example.com or *.example.com",
     )
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn certificate_names() -> Rule {
 pub(crate) fn certificate_addresses() -> Rule {
     rule(
         format!("self.all(address, address.matches('{ADDRESS}'))"),
-        "each entry of ipAddresses is an IP address, for example 192.0.2.10 or 2001:db8::10",
+        "each entry in spec.tls.ipAddresses must be an IP address, for example 192.0.2.10 or 2001:db8::10",
     )
 }
 
@@ -108,7 +108,7 @@ pub(crate) fn certificate_addresses() -> Rule {
 pub(crate) fn sources() -> Rule {
     rule(
         "!(has(self.policy) && self.policy == 'Disabled' && (has(self.clientsFrom) || has(self.metricsFrom)))",
-        "clientsFrom and metricsFrom need a NetworkPolicy: remove them, or set policy: Enabled",
+        "spec.network.clientsFrom and metricsFrom require a NetworkPolicy: remove them, or set spec.network.policy to Enabled",
     )
 }
 
@@ -121,7 +121,7 @@ pub(crate) fn a_source() -> Rule {
     };
     rule(
         format!("{} && {}", all("clientsFrom"), all("metricsFrom")),
-        "each entry of clientsFrom and metricsFrom has either ipBlock, or podSelector, namespaceSelector or both",
+        "each entry in spec.network.clientsFrom and metricsFrom must set either ipBlock or selectors (podSelector, namespaceSelector or both)",
     )
 }
 
@@ -129,7 +129,7 @@ pub(crate) fn a_source() -> Rule {
 pub(crate) fn one_image() -> Rule {
     rule(
         "!(has(self.image) && has(self.repository))",
-        "set image or repository, not both: image is a complete reference",
+        "set spec.image or spec.repository, not both: spec.image is a full image reference",
     )
 }
 
@@ -137,7 +137,7 @@ pub(crate) fn one_image() -> Rule {
 pub(crate) fn node_port() -> Rule {
     rule(
         "!has(self.nodePort) || (has(self.type) && self.type != 'ClusterIP')",
-        "nodePort needs the type NodePort or LoadBalancer",
+        "spec.service.spec.nodePort requires type NodePort or LoadBalancer: set the type, or remove nodePort",
     )
 }
 
@@ -145,7 +145,7 @@ pub(crate) fn node_port() -> Rule {
 pub(crate) fn pull_secret_names() -> Rule {
     rule(
         "self.all(secret, size(secret.name) > 0)",
-        "each entry of imagePullSecrets needs the name of a Secret: - name: SECRET",
+        "each entry in spec.imagePullSecrets must name a Secret, for example {name: SECRET}",
     )
 }
 
@@ -153,7 +153,7 @@ pub(crate) fn pull_secret_names() -> Rule {
 pub(crate) fn size() -> Rule {
     rule(
         format!("self >= 0 && self <= {MAX_SIZE}"),
-        format!("size is between 0 and {MAX_SIZE}"),
+        format!("spec.size must be between 0 and {MAX_SIZE}"),
     )
 }
 
@@ -161,7 +161,7 @@ pub(crate) fn size() -> Rule {
 pub(crate) fn version_form() -> Rule {
     rule(
         format!("self.matches('{VERSION_FORM}')"),
-        "version is of the form 3.6.16 or v3.6.16",
+        "spec.version must have the form 3.6.16 or v3.6.16",
     )
 }
 
@@ -170,7 +170,7 @@ pub(crate) fn version_range() -> Rule {
     rule(
         format!("!self.matches('{VERSION_FORM}') || self.matches('{VERSION_SUPPORTED}')"),
         format!(
-            "supported etcd versions are those from {} up to, but not including, {}",
+            "spec.version must be a supported etcd version: at least {} and lower than {}",
             version::MINIMUM,
             version::LIMIT
         ),
@@ -181,7 +181,7 @@ pub(crate) fn version_range() -> Rule {
 pub(crate) fn option_form() -> Rule {
     rule(
         format!("self.all(option, option.matches('{}'))", options::WELL_FORMED),
-        "write each etcd option as --flag or --flag=value",
+        "each entry in spec.etcdOptions must have the form --flag or --flag=value",
     )
 }
 
@@ -189,7 +189,7 @@ pub(crate) fn option_form() -> Rule {
 pub(crate) fn option_owner() -> Rule {
     rule(
         format!("!self.exists(option, option.matches('{}'))", options::owned_pattern()),
-        "etcdOptions cannot set what Muster decides: identity, membership, addresses, certificates, and where the log goes",
+        "spec.etcdOptions contains a flag that Muster manages: remove flags for identity, membership, addresses, certificates and log output",
     )
 }
 
@@ -197,7 +197,7 @@ pub(crate) fn option_owner() -> Rule {
 pub(crate) fn ephemeral_without_claim() -> Rule {
     rule(
         "!has(self.ephemeral) || !(has(self.size) || has(self.storageClassName))",
-        "ephemeral storage has no volume claim: remove storage.size and storage.storageClassName",
+        "ephemeral storage does not use PVCs: remove spec.storage.size and spec.storage.storageClassName",
     )
 }
 
@@ -205,7 +205,7 @@ pub(crate) fn ephemeral_without_claim() -> Rule {
 pub(crate) fn same_kind_of_storage() -> Rule {
     rule(
         "has(self.ephemeral) == has(oldSelf.ephemeral)",
-        "storage cannot change between volume claims and ephemeral after the cluster was created",
+        "spec.storage.ephemeral cannot be added or removed after creation: create a new EtcdCluster to switch between PVCs and ephemeral storage",
     )
 }
 
@@ -213,7 +213,7 @@ pub(crate) fn same_kind_of_storage() -> Rule {
 pub(crate) fn same_volume_metadata() -> Rule {
     rule(
         "has(self.metadata) == has(oldSelf.metadata) && (!has(self.metadata) || self.metadata == oldSelf.metadata)",
-        "storage.metadata cannot change after the cluster was created",
+        "spec.storage.metadata is immutable: revert it, and label or annotate the PVCs directly",
     )
 }
 
@@ -222,7 +222,7 @@ pub(crate) fn volume_names() -> Rule {
     rule(
         format!("self.all(volume, !(volume.name in {OWN_VOLUMES:?}))"),
         format!(
-            "the volumes {} belong to Muster: choose other names",
+            "the volume names {} are reserved: use other names in spec.podTemplate.spec.volumes",
             OWN_VOLUMES.join(", ")
         ),
     )
@@ -232,7 +232,7 @@ pub(crate) fn volume_names() -> Rule {
 pub(crate) fn agent_container() -> Rule {
     rule(
         "self.all(container, container.name != 'agent')",
-        "the container agent belongs to Muster: spec.agent has its settings",
+        "the container name agent is reserved: remove it from spec.podTemplate.spec.containers, and configure the agent in spec.agent",
     )
 }
 
@@ -244,7 +244,7 @@ pub(crate) fn etcd_container() -> Rule {
             "self.all(container, container.name != 'etcd' || !({}))",
             owned.join(" || ")
         ),
-        "of the container etcd only env, volumeMounts, securityContext and the times of its probes can be added: use spec.image, spec.resources and spec.etcdOptions for the rest",
+        "the etcd entry in spec.podTemplate.spec.containers can set only env, volumeMounts, securityContext and probe timings: use spec.image, spec.resources and spec.etcdOptions for the rest",
     )
 }
 

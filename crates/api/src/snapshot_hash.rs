@@ -22,11 +22,11 @@ pub struct SnapshotHash {
 pub enum SnapshotDamage {
     /// Its end is missing.
     #[error(
-        "the snapshot broke off after {0} bytes, or it is none: it has no hash at its end, as `etcdctl snapshot save` writes it"
+        "the snapshot is truncated after {0} bytes, or is not from `etcdctl snapshot save`: it has no integrity hash"
     )]
     Short(u64),
     /// Something in it is another.
-    #[error("the snapshot was changed on its way: its hash is wrong")]
+    #[error("the snapshot is corrupt: its integrity hash does not match")]
     Changed,
 }
 

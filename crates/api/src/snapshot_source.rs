@@ -13,25 +13,25 @@ pub const SOURCE_HEADER: &str = "muster-snapshot-source";
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SnapshotSource {
-    /// Source as it was requested: the snapshot in spec.bootstrap.restore, or the
-    /// pod whose volume the cluster was recovered from.
+    /// The requested source: the snapshot in spec.bootstrap.restore, or the pod whose
+    /// volume the cluster was recovered from.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub source: String,
-    /// Key of the snapshot in its store, or the name of the file.
+    /// Key of the snapshot in its store, or the file name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// Time at which the snapshot was taken, in RFC 3339 format. For a file or a
-    /// snapshot of another tool, the time at which it was last modified.
+    /// When the snapshot was taken, in RFC 3339 format. For a file or a snapshot from
+    /// another tool, this is the modification time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub taken_at: Option<String>,
-    /// Last revision in the data, as read from the database itself.
+    /// Latest revision in the data, read from the database itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
-    /// ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
-    /// a file or a snapshot of another tool, which do not record it.
+    /// ID of the etcd cluster that wrote the data, in hexadecimal. Absent for a file or
+    /// a snapshot from another tool, because those do not record it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
-    /// True if no quorum confirmed the snapshot, so that it may lack writes.
+    /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
 }

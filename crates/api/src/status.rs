@@ -18,99 +18,97 @@ use crate::snapshot_source::SnapshotSource;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterStatus {
-    /// Generation of the spec that the operator has acted on last.
+    /// The most recent metadata.generation that the operator has reconciled.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// State of the cluster in one word: Ready, Creating, Growing, Joining,
-    /// Leaving, Shrinking, ShrinkWaiting, Updating, Degraded, QuorumLost,
-    /// Rescuing, Hibernating, Hibernated, Waking, Paused, Lost, Waiting,
-    /// Blocked, Refused or Invalid. The conditions have the details.
+    /// One-word summary of the cluster's state: Ready, Creating, Growing, Joining,
+    /// Leaving, Shrinking, ShrinkWaiting, Updating, Degraded, QuorumLost, Rescuing,
+    /// Hibernating, Hibernated, Waking, Paused, Lost, Waiting, Blocked, Refused or
+    /// Invalid. See the conditions for details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
 
     /// Deprecated alias of phase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
-    /// Cause of what is out of order, in one CamelCase word of a fixed list
-    /// (docs/reference/conditions-and-reasons.md), for example Unschedulable or ImagePullBackOff;
-    /// absent while nothing is. The condition Degraded or Stalled has the
-    /// sentence.
+    /// Machine-readable cause of the current problem, for example Unschedulable or
+    /// ImagePullBackOff. Absent if there is no problem. The Degraded or Stalled
+    /// condition has the full message. All reasons are listed in
+    /// docs/reference/conditions-and-reasons.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Conditions of the cluster: Ready, Available, Reconciling, Degraded,
-    /// QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
-    /// CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored,
-    /// PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
-    /// VolumesOutdated and VolumesTooSmall. Progressing is a deprecated alias of
-    /// Reconciling.
+    /// Conditions of the cluster: Ready, Available, Reconciling, Degraded and
+    /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
+    /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
+    /// NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory,
+    /// VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
+    /// deprecated alias of Reconciling.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,
-    /// Number of pods that exist.
+    /// Number of existing pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<i32>,
-    /// Number of pods that are ready, without pods that are being deleted.
+    /// Number of ready pods, excluding terminating pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_replicas: Option<i32>,
     /// Label selector of the cluster's pods, for the scale subresource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<String>,
-    /// etcd version that the members run: the lowest one while they are being
-    /// replaced, and that of the data while there are no pods. Absent until a
-    /// member has started.
+    /// etcd version that the members are running. During a rolling update, this is the
+    /// lowest version. While there are no pods, it is the version of the data. Absent
+    /// until a member has started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// etcd version that the members are to run; absent while it is version.
+    /// etcd version that the cluster is moving to. Absent if it equals version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target_version: Option<String>,
-    /// Retention policy that is in effect for the volumes: Retain, or Delete if
-    /// they end with the EtcdCluster. After a change of storage.whenDeleted it is
-    /// the earlier one until the operator has acted. Absent with ephemeral
+    /// Retention policy in effect for the PVCs: Retain, or Delete if they are deleted
+    /// with the EtcdCluster. After you change spec.storage.whenDeleted, this shows the
+    /// previous policy until the operator has applied the change. Absent with ephemeral
     /// storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub when_deleted: Option<String>,
-    /// Size of the smallest volume while it is less than storage.size, which can
-    /// be set back to it. Absent otherwise.
+    /// Size of the smallest volume, if it is less than spec.storage.size; otherwise
+    /// absent. You can set spec.storage.size back to this value.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32))]
     pub volume_size: Option<String>,
 
-    /// True once spec.bootstrap has done its work and may be removed: the cluster has
-    /// formed, and the old members of a migration have left.
+    /// True once bootstrap is complete and you can remove spec.bootstrap: the cluster
+    /// has formed and, in a migration, the external members have left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bootstrapped: bool,
 
-    /// Data that the cluster started from, at its last restore or recovery. Absent if
-    /// it started empty.
+    /// The data that the cluster started from at its last restore or recovery. Absent
+    /// if the cluster started empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored_from: Option<SnapshotSource>,
-    /// ID of the etcd cluster, in hexadecimal digits. The agent beside the
-    /// leader publishes it.
+    /// etcd cluster ID, in hexadecimal. Reported by the leader's agent.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
-    /// Name of the pod whose member leads the cluster. The agent beside the
-    /// leader publishes it.
+    /// Name of the pod that runs the etcd leader. Reported by the leader's agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<String>,
-    /// Member list of etcd. The agent beside the leader publishes it.
+    /// The etcd member list. Reported by the leader's agent.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["id".into()]))]
     pub members: Vec<MemberStatus>,
-    /// Question of the operator that members answers: the list was read from
-    /// etcd after the operator had asked. The agent that publishes members
-    /// publishes it.
+    /// Token of the operator's request for a fresh member list. It confirms that
+    /// members was read from etcd after that request. Reported by the same agent as
+    /// members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members_confirmed: Option<String>,
-    /// State of etcd's authentication when it was looked at last. The agent beside
-    /// the leader publishes it if spec.auth is set, or if etcd locks agents out.
+    /// State of etcd authentication at the last check. Reported by the leader's agent
+    /// if spec.auth is set, or if etcd denies the agents access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<AuthStatus>,
-    /// Last good backup of the cluster that an EtcdBackup has made. The condition
-    /// BackedUp tells if a later one has failed.
+    /// The cluster's last successful EtcdBackup. The BackedUp condition reports whether
+    /// a later backup failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_backup: Option<LastBackup>,
-    /// State of each seat (pod ordinal). Each seat's own agent publishes it. The
-    /// condition SeatsSilent names those that cannot.
+    /// State of each seat (pod ordinal), reported by the seat's own agent. The
+    /// SeatsSilent condition lists the seats whose agents cannot report.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
     pub seats: Vec<SeatStatus>,
@@ -125,37 +123,37 @@ impl EtcdClusterStatus {
     }
 }
 
-/// The last good backup of a cluster.
+/// The last successful backup of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LastBackup {
     /// Name of the EtcdBackup.
     pub name: String,
-    /// Time at which the snapshot was taken, in the format of RFC 3339.
+    /// When the snapshot was taken, in RFC 3339 format.
     pub taken_at: String,
-    /// Revision of etcd in the snapshot.
+    /// etcd revision of the snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
-    /// ID of the etcd cluster that it was taken from, in hexadecimal digits.
+    /// ID of the etcd cluster that the snapshot was taken from, in hexadecimal.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
 }
 
-/// An entry of etcd's member list.
+/// An entry in the etcd member list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct MemberStatus {
-    /// ID of the member, in hexadecimal digits.
+    /// Member ID, in hexadecimal.
     pub id: HexId,
-    /// Name of the member, which is the name of its pod; empty until the member
-    /// has started.
+    /// Member name, which is also the name of its pod. Empty until the member has
+    /// started.
     #[serde(default)]
     pub name: String,
-    /// URL under which the other members reach the member.
+    /// URL at which the other members reach this member.
     #[serde(rename = "peerURL")]
     pub peer_url: String,
-    /// Role of the member: a Voter counts for the quorum, a Learner does not.
-    /// Other values are of another release.
+    /// Role of the member: a Voter counts toward quorum, and a Learner does not. Other
+    /// Muster releases may report other values.
     #[schemars(with = "String")]
     pub role: Role,
     /// True if the member has started at least once.
@@ -174,78 +172,75 @@ pub enum Role {
     Unknown,
 }
 
-/// State of a seat (pod ordinal), as its agent publishes it.
+/// State of a seat (pod ordinal), as reported by its agent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SeatStatus {
     /// Name of the seat's pod.
     pub name: String,
-    /// Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving,
-    /// Left, Refused or Lost. Other values are of another release.
+    /// Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving, Left,
+    /// Refused or Lost. Other Muster releases may report other values.
     #[schemars(with = "String")]
     pub phase: SeatPhase,
-    /// Reason for the phase, in one CamelCase word of a fixed list
-    /// (docs/reference/conditions-and-reasons.md). Empty or unknown with an agent of another release.
+    /// Machine-readable reason for the phase. All reasons are listed in
+    /// docs/reference/conditions-and-reasons.md. An agent from another Muster release
+    /// may report an unlisted reason, or none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
-    /// Reason for the phase, in one sentence.
+    /// Human-readable message that explains the phase.
     #[serde(default)]
     pub why: String,
-    /// ID of the seat's member, in hexadecimal digits; absent while the seat has
-    /// none.
+    /// ID of the seat's member, in hexadecimal. Absent while the seat has no member.
     #[serde(default, rename = "memberID", skip_serializing_if = "Option::is_none")]
     pub member_id: Option<HexId>,
-    /// The quorum as the seat's own member sees it: Ok if it answers
-    /// linearizable reads, Lost if it runs and does not, Unknown otherwise.
+    /// Quorum as seen by the seat's member: Ok if the member serves linearizable reads,
+    /// Lost if it is running but does not serve them, and otherwise Unknown.
     #[serde(default)]
     #[schemars(with = "String")]
     pub quorum: Quorum,
-    /// Number of voters in the member list that the seat read last; 0 if it has
-    /// read none.
+    /// Number of voting members in the member list that the agent last read, or 0 if it
+    /// has not read one.
     #[serde(default)]
     pub voters: i32,
-    /// etcd version that the seat's member runs, in etcd's own words; absent
-    /// until etcd has answered.
+    /// etcd version that the seat's member reports. Absent until etcd has responded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// Oldest minor version of etcd whose entries the seat's member would read
-    /// from its log if it started now: 3.5, or 3.6 for any later one. etcd 3.7
-    /// cannot read those of 3.5.
+    /// Oldest etcd minor version whose log entries the member would replay if it
+    /// restarted now: 3.5, or 3.6 for any later version. etcd 3.7 cannot read entries
+    /// written by 3.5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_version: Option<String>,
-    /// Oldest minor version of etcd that can start with the seat's data. It is
-    /// that of version, but while etcd goes back to an earlier one. Absent until
-    /// etcd has served.
+    /// Oldest etcd minor version that can start with the seat's data. It matches
+    /// version, except during a downgrade. Absent until etcd has served requests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_version: Option<String>,
-    /// Release of the agent in the seat's pod; absent with an agent that does
-    /// not say it.
+    /// Version of the agent in the seat's pod. Absent if the agent does not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agent_version: Option<String>,
-    /// Seconds by which the clock of the pod's node is ahead of the API server's, or behind it if negative; absent if they
-    /// agree within a minute.
+    /// Clock skew between the pod's node and the API server, in seconds: positive if
+    /// the node is ahead, negative if it is behind. Absent if the clocks are within a
+    /// minute of each other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock_ahead_seconds: Option<i64>,
-    /// Alarms of etcd, as the seat's member tells them: NOSPACE if a database has
-    /// reached its quota, CORRUPT if members have different data. With either,
-    /// etcd refuses writes.
+    /// Active etcd alarms that the seat's member reports: NOSPACE if a database has
+    /// reached its space quota, CORRUPT if the members' data is inconsistent. etcd
+    /// rejects writes during either alarm.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub alarms: Vec<String>,
-    /// True if the database of the seat's member has less than a fifth of its quota
-    /// left.
+    /// True if the member's database has less than 20% of its space quota left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub database_is_nearly_full: bool,
-    /// Revision up to which the data of the seat's member were found to be others
-    /// than those of most members. Absent while they are the same, or nobody knows.
+    /// Revision at which the member's data was found to differ from that of the
+    /// majority. Absent if the data is consistent, or if that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub differs_at: Option<i64>,
-    /// Name of the time for which the seat's member has known no leader, while
-    /// it lasts. An order to go on from this seat's data names it
-    /// (docs/troubleshooting/disaster-recovery.md).
+    /// Identifier of the current outage, set while the seat's member has no leader. A
+    /// request to recover from this seat's data must include it. See
+    /// docs/troubleshooting/disaster-recovery.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outage: Option<String>,
-    /// Number of the old members of a migration that answer this seat and have a
-    /// leader. Absent when there are no old members.
+    /// Number of external members in a migration that respond to this seat and have a
+    /// leader. Absent if there are no external members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub old_members_live: Option<i32>,
 }

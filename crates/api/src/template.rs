@@ -17,8 +17,7 @@ use crate::rules;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AddedMetadata {
-    /// Labels to add. Labels that belong to Muster or to Kubernetes are
-    /// refused.
+    /// Labels to add. Labels reserved by Muster or Kubernetes are rejected.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: BTreeMap<String, String>,
     /// Annotations to add.
@@ -26,7 +25,7 @@ pub struct AddedMetadata {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// An object of which only labels and annotations are set.
+/// A template that sets only an object's labels and annotations.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct MetadataTemplate {
@@ -35,34 +34,34 @@ pub struct MetadataTemplate {
     pub metadata: AddedMetadata,
 }
 
-/// Additions to the pods of the cluster.
+/// Customizes the etcd pods.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodTemplate {
     /// Labels and annotations to add to the pods.
     #[serde(default)]
     pub metadata: AddedMetadata,
-    /// Additions to the pods' spec.
+    /// Fields to add to the pod spec. Each has the same format and meaning as in a Pod.
     #[serde(default)]
     pub spec: PodSettings,
 }
 
-/// The fields of a pod's spec that can be set. Each has the form and the
-/// meaning that it has in a pod.
+/// The supported fields of a pod spec. Each has the same format and meaning as in a
+/// Pod.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PodSettings {
-    /// Labels that a node must have to run a pod.
+    /// Node selector of the pods.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the pods tolerate.
+    /// Tolerations of the pods.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerations: Vec<Toleration>,
-    /// Affinity of the pods. Default: each pod prefers a zone without another
-    /// pod of the cluster.
+    /// Affinity rules of the pods. Default: each pod prefers a zone that has no other
+    /// pod of this cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub affinity: Option<Affinity>,
-    /// Topology spread constraints of the pods. Default: pods spread over nodes
+    /// Topology spread constraints of the pods. Default: pods are spread across nodes
     /// where possible.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topology_spread_constraints: Vec<TopologySpreadConstraint>,
@@ -72,58 +71,58 @@ pub struct PodSettings {
     /// Name of the pods' RuntimeClass. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runtime_class_name: Option<String>,
-    /// Name of the scheduler. Default: Kubernetes' own.
+    /// Name of the scheduler. Default: the default Kubernetes scheduler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scheduler_name: Option<String>,
-    /// Security context of the pods, added to Muster's: no root, and the
-    /// runtime's default seccomp profile.
+    /// Security context of the pods. It is merged with Muster's defaults, which are a
+    /// non-root user and the RuntimeDefault seccomp profile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub security_context: Option<PodSecurityContext>,
     /// DNS policy of the pods. Default: ClusterFirst.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^(ClusterFirst|ClusterFirstWithHostNet|Default|None)$"))]
     pub dns_policy: Option<String>,
-    /// DNS parameters of the pods, added to those of the DNS policy.
+    /// DNS parameters of the pods, merged with those from dnsPolicy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dns_config: Option<PodDNSConfig>,
-    /// Addresses of names that DNS does not know, for the pods' /etc/hosts.
+    /// Additional entries for the pods' /etc/hosts file.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64))]
     pub host_aliases: Vec<HostAlias>,
-    /// Seconds that a pod has to end, at least 30: its member leaves, or hands
-    /// leadership on. Default: 120.
+    /// Termination grace period of the pods, in seconds; at least 30. The member uses
+    /// this time to leave the cluster or transfer leadership. Default: 120.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 30, max = 86_400))]
     pub termination_grace_period_seconds: Option<i64>,
-    /// Additional volumes. The names data, run, token and muster-tls are
-    /// Muster's.
+    /// Additional volumes. The names data, run, token and muster-tls are reserved.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     #[x_kube(validation = rules::volume_names())]
     pub volumes: Vec<Volume>,
-    /// Additional containers. An entry with the name etcd adds to etcd's own
-    /// container: environment, volume mounts, security context, and the times
-    /// of the probes.
+    /// Additional containers. An entry named etcd is merged into the etcd container
+    /// instead, and can set environment variables, volume mounts, the security context
+    /// and probe timings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
     #[x_kube(validation = rules::agent_container(), validation = rules::etcd_container())]
     pub containers: Vec<Container>,
 }
 
-/// The Service that etcd's clients use.
+/// Customizes the client Service.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceTemplate {
     /// Labels and annotations to add to the Service.
     #[serde(default)]
     pub metadata: AddedMetadata,
-    /// Additions to the Service's spec.
+    /// Fields to add to the Service spec. Each has the same format and meaning as in a
+    /// Service.
     #[serde(default)]
     pub spec: ServiceSettings,
 }
 
-/// The fields of a Service's spec that can be set. Each has the form and the
-/// meaning that it has in a Service.
+/// The supported fields of a Service spec. Each has the same format and meaning as
+/// in a Service.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(validation = rules::node_port())]
@@ -131,36 +130,37 @@ pub struct ServiceSettings {
     /// Type of the Service. Default: ClusterIP.
     #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
     pub kind: Option<ServiceType>,
-    /// Port of every node at which clients reach etcd, as in the Service's
-    /// ports. Default: one that Kubernetes chooses.
+    /// Node port for etcd clients, like nodePort in a Service's ports. Default:
+    /// assigned by Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 65_535))]
     pub node_port: Option<i32>,
-    /// Class of the load balancer. Kubernetes does not change it later.
+    /// Class of the load balancer. Kubernetes does not allow changing it later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load_balancer_class: Option<String>,
-    /// Address ranges from which the load balancer takes clients. Default: all.
+    /// CIDR ranges from which the load balancer accepts clients. Default: all
+    /// addresses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 64),
         inner(length(max = 49), regex(pattern = "^[0-9a-fA-F.:]+/[0-9]{1,3}$"))
     )]
     pub load_balancer_source_ranges: Vec<String>,
-    /// Routing of traffic from outside: to the pods of all nodes, or of the
-    /// node that it reaches. Default: Cluster.
+    /// Routing of external traffic: to pods on any node (Cluster), or only to pods on
+    /// the node that receives it (Local). Default: Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_traffic_policy: Option<TrafficPolicy>,
-    /// Routing of traffic from inside: to the pods of all nodes, or of its own.
-    /// Default: Cluster.
+    /// Routing of internal traffic: to pods on any node (Cluster), or only to pods on
+    /// the client's node (Local). Default: Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub internal_traffic_policy: Option<TrafficPolicy>,
-    /// IP families, the preferred one first; also those of the Service under
-    /// which members find each other. Default: that of the Kubernetes cluster.
+    /// IP families of the Service, primary family first. Also applies to the peer
+    /// Service. Default: the primary family of the Kubernetes cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 2))]
     pub ip_families: Vec<IpFamily>,
-    /// Number of IP families; also that of the Service under which members find
-    /// each other. Default: SingleStack.
+    /// Whether the Service is single-stack or dual-stack. Also applies to the peer
+    /// Service. Default: SingleStack.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ip_family_policy: Option<IpFamilyPolicy>,
 }
@@ -184,21 +184,22 @@ macro_rules! words {
 words! {
     /// Type of the Service. Default: ClusterIP.
     ServiceType {
-        /// An address inside the Kubernetes cluster.
+        /// A cluster-internal IP address.
         ClusterIP,
-        /// A port of every node, too.
+        /// Also a port on every node.
         NodePort,
-        /// A load balancer outside, too.
+        /// Also an external load balancer.
         LoadBalancer,
     }
 }
 
 words! {
-    /// Pods that traffic from there is routed to. Default: Cluster.
+    /// Routing of this traffic: to pods on any node (Cluster), or only to pods on the
+    /// same node (Local). Default: Cluster.
     TrafficPolicy {
-        /// Those of all nodes.
+        /// Pods on any node.
         Cluster,
-        /// Those of the node that the traffic is on.
+        /// Only pods on the same node.
         Local,
     }
 }
@@ -214,24 +215,24 @@ words! {
 }
 
 words! {
-    /// Number of IP families; also that of the Service under which members find
-    /// each other. Default: SingleStack.
+    /// Whether the Service is single-stack or dual-stack. Also applies to the peer
+    /// Service. Default: SingleStack.
     IpFamilyPolicy {
-        /// One.
+        /// One IP family.
         SingleStack,
-        /// Two, where the Kubernetes cluster has them.
+        /// Both IP families, if the Kubernetes cluster supports them.
         PreferDualStack,
-        /// Two, or none.
+        /// Both IP families; fails if the Kubernetes cluster does not support them.
         RequireDualStack,
     }
 }
 
-/// The disruption budget of the cluster's pods.
+/// Settings of the PodDisruptionBudget for the etcd pods.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct DisruptionBudget {
-    /// Number of pods that may be evicted at a time: 1, or 0 to keep nodes from
-    /// being drained and pods from being replaced. Default: 1.
+    /// Number of pods that can be evicted at a time: 1 or 0. Setting 0 blocks node
+    /// drains and rolling updates. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 1))]
     pub max_unavailable: Option<i32>,

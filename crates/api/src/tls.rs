@@ -20,67 +20,67 @@ const SHORTEST: Duration = Duration::from_secs(10 * MINUTE);
 /// The longest life, which is that of the certificate authority.
 const LONGEST: Duration = Duration::from_secs(3650 * DAY);
 
-/// TLS between clients, members and agents.
+/// TLS for client, peer and agent connections.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::issuer(), validation = rules::secrets())]
 #[serde(rename_all = "camelCase")]
 pub struct Tls {
-    /// Source of the certificates. With Auto the operator makes a certificate
-    /// authority for this cluster alone, and renews the certificates that it
-    /// signs; clients find theirs in the Secret NAME-client-tls. With
-    /// CertManager, cert-manager's issuerRef signs them instead. With Secrets
-    /// you keep them yourself, in secretNames. With Disabled all traffic is
-    /// plain text. Default: Auto.
+    /// Source of the certificates. With Auto, the operator creates a dedicated CA for
+    /// this cluster, and issues and renews the certificates; the client certificate is
+    /// in the Secret NAME-client-tls. With CertManager, the cert-manager issuer in
+    /// issuerRef issues them instead. With Secrets, you provide them in secretNames.
+    /// With Disabled, all traffic is plaintext. Default: Auto.
     #[serde(default)]
     pub mode: TlsMode,
-    /// Treatment of clients without TLS. A cluster that runs is switched on or off
-    /// in two steps, and Accepted is the one in between: etcd serves clients with
-    /// TLS and without, at the same port, until all of them are moved. Members
-    /// and agents prefer TLS among themselves, and do not insist on it. Default:
+    /// Whether etcd accepts clients without TLS. Enabling or disabling TLS on a running
+    /// cluster takes two steps, and Accepted is the intermediate one: etcd serves both
+    /// TLS and plaintext on the same port while you migrate the clients. Meanwhile,
+    /// members and agents prefer TLS between themselves but do not require it. Default:
     /// Refused.
     #[serde(default, skip_serializing_if = "PlaintextClients::are_refused")]
     pub plaintext_clients: PlaintextClients,
-    /// Issuer of cert-manager that signs the certificates, with the mode
-    /// CertManager. Whoever else gets a certificate for clients from it can read
-    /// and write everything in etcd.
+    /// The cert-manager issuer that signs the certificates in mode CertManager. Anyone
+    /// who can get a client certificate from this issuer can read and write all data in
+    /// etcd.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer_ref: Option<IssuerRef>,
-    /// Secrets with the certificates, with the mode Secrets. Each has the keys
-    /// tls.crt, tls.key and ca.crt.
+    /// Secrets that hold the certificates in mode Secrets. Each must be in the
+    /// EtcdCluster's namespace and have the keys tls.crt, tls.key and ca.crt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_names: Option<SecretNames>,
-    /// Further DNS names under which clients reach etcd, for example that of a
-    /// load balancer. Those of the cluster's Services and pods are there anyway.
+    /// Additional DNS names for the server certificate, for example the name of a load
+    /// balancer. The names of the cluster's Services and pods are always included.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), inner(length(max = 253), regex(pattern = rules::DNS_NAME)))]
     #[x_kube(validation = rules::certificate_names())]
     pub dns_names: Vec<String>,
-    /// Further IP addresses under which clients reach etcd.
+    /// Additional IP addresses for the server certificate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), inner(length(max = 45), regex(pattern = rules::ADDRESS)))]
     #[x_kube(validation = rules::certificate_addresses())]
     pub ip_addresses: Vec<String>,
-    /// Life of a certificate in days, hours or minutes, from 10m to 3650d. It is
-    /// renewed after two thirds of it. Default: 90d. With the mode Secrets you
-    /// make them.
+    /// Validity period of the certificates in days, hours or minutes, from 10m to
+    /// 3650d. A certificate is renewed after two thirds of this period. In mode
+    /// Secrets, you issue and renew the certificates yourself. Default: 90d.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 7), regex(pattern = rules::DURATION_FORM))]
     #[x_kube(validation = rules::certificate_duration())]
     pub certificate_duration: Option<String>,
 
-    /// Step before which a CA rotation waits. BeforeSigning: etcd keeps its certificate
-    /// of the old CA, so clients need not trust the new one yet. BeforeRetiring: etcd
-    /// still accepts client certificates of the old CA. A hold ends when a certificate
-    /// would otherwise expire. Default: none.
+    /// Holds a CA rotation before the given step. With BeforeSigning, etcd keeps its
+    /// certificate from the old CA, so clients do not need to trust the new CA yet.
+    /// With BeforeRetiring, etcd still accepts client certificates from the old CA. The
+    /// hold is released if a certificate would otherwise expire. Default: no hold.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "RotationHold")]
     pub hold_rotation: Option<RotationHold>,
 }
 
-/// Step before which a CA rotation waits.
+/// The step before which a CA rotation is held.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RotationHold {
-    /// The new CA does not sign. If it signs already, the old CA is not retired.
+    /// The new CA does not start signing. If it already signs, the old CA is not
+    /// retired.
     BeforeSigning,
     /// The old CA stays trusted.
     BeforeRetiring,
@@ -89,24 +89,24 @@ pub enum RotationHold {
 /// Source of a cluster's certificates.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum TlsMode {
-    /// The operator makes them.
+    /// The operator issues the certificates.
     #[default]
     Auto,
-    /// cert-manager makes them.
+    /// cert-manager issues the certificates.
     CertManager,
-    /// Somebody keeps them in Secrets.
+    /// You provide the certificates in Secrets.
     Secrets,
-    /// There are none: all traffic is plain text.
+    /// TLS is disabled, and all traffic is plaintext.
     Disabled,
 }
 
-/// Treatment of clients without TLS.
+/// Whether etcd accepts clients without TLS.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum PlaintextClients {
-    /// They are refused.
+    /// Plaintext clients are rejected.
     #[default]
     Refused,
-    /// They are served like those with TLS.
+    /// Both plaintext and TLS clients are served.
     Accepted,
 }
 
@@ -116,14 +116,14 @@ impl PlaintextClients {
     }
 }
 
-/// An issuer of cert-manager.
+/// Reference to a cert-manager issuer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct IssuerRef {
     /// Name of the issuer.
     #[schemars(length(min = 1, max = 253))]
     pub name: String,
-    /// Kind of the issuer. Default: Issuer, which is one in the cluster's
+    /// Kind of the issuer. Default: Issuer, which must be in the EtcdCluster's
     /// namespace.
     #[serde(default = "IssuerRef::default_kind")]
     #[schemars(length(min = 1, max = 63))]
@@ -144,19 +144,19 @@ impl IssuerRef {
     }
 }
 
-/// The Secrets with certificates that somebody keeps, in the cluster's namespace.
+/// Secrets with user-provided certificates, in the EtcdCluster's namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SecretNames {
-    /// Secret with the certificate that etcd shows to clients.
+    /// Secret with the server certificate that etcd presents to clients.
     #[schemars(length(min = 1, max = 253))]
     pub server: String,
-    /// Secret with the certificate that members and agents show to those that
-    /// connect to them.
+    /// Secret with the server certificate that members and agents present on incoming
+    /// peer connections.
     #[schemars(length(min = 1, max = 253))]
     pub peer: String,
-    /// Secret with the certificate that members and agents show where they
-    /// connect.
+    /// Secret with the client certificate that members and agents present on outgoing
+    /// connections.
     #[schemars(length(min = 1, max = 253))]
     pub agent: String,
 }
@@ -168,16 +168,16 @@ pub enum TlsError {
     #[error("spec.tls.certificateDuration {0:?} must be between 10m and 3650d, for example 90d, 2160h or 30m")]
     Duration(String),
     /// An address cannot be read.
-    #[error("spec.tls.ipAddresses has {0:?}, which is no IP address")]
+    #[error("spec.tls.ipAddresses entry {0:?} must be a valid IP address")]
     Address(String),
     /// cert-manager makes no certificate for such a short time.
     #[error("spec.tls.certificateDuration {0:?} is too short for cert-manager: it must be 1h or longer")]
     Brief(String),
     /// The field that belongs to the mode is missing.
-    #[error("spec.tls.mode needs spec.tls.{0}")]
+    #[error("this spec.tls.mode requires spec.tls.{0}")]
     Missing(&'static str),
     /// The Secret is one that Muster writes.
-    #[error("spec.tls.secretNames has {0}, which Muster writes itself: give your Secret another name")]
+    #[error("spec.tls.secretNames refers to {0}, a Secret that Muster manages: use a different name")]
     OwnSecret(String),
 }
 

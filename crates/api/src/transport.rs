@@ -41,7 +41,7 @@ pub enum PeerListener {
 
 /// A text that names no [`PeerListener`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} names no listener for members")]
+#[error("{0:?} is not a known peer listener")]
 pub struct UnknownListener(String);
 
 impl Transport {

@@ -42,14 +42,14 @@ pub struct MinorVersion(pub u32, pub u32);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VersionError {
     /// The text is not a version.
-    #[error("version {0:?} is not of the form 3.6.16 or v3.6.16")]
+    #[error("version {0:?} must have the form 3.6.16 or v3.6.16")]
     Malformed(String),
     /// The version is outside the supported range.
-    #[error("etcd {0} is not supported: versions from {MINIMUM} up to, but not including, {LIMIT} are")]
+    #[error("etcd {0} is not supported: use a version that is at least {MINIMUM} and lower than {LIMIT}")]
     Unsupported(Version),
     /// The step goes back to an earlier minor version, for which the data is not ready.
     #[error(
-        "etcd cannot go back from {from} to {to}: it goes back one minor version at a time, from 3.6 on, and only while all members run"
+        "cannot downgrade etcd from {from} to {to}: downgrade one minor version at a time, from 3.6 or later, with all members running"
     )]
     Downgrade {
         /// The version that runs.
@@ -58,7 +58,7 @@ pub enum VersionError {
         to: Version,
     },
     /// The step skips a minor version.
-    #[error("etcd cannot go from {from} to {to} at once: upgrade one minor version at a time")]
+    #[error("cannot upgrade etcd from {from} to {to} directly: upgrade one minor version at a time")]
     Skips {
         /// The version that runs.
         from: Version,
@@ -149,13 +149,13 @@ impl Version {
             _ => return None,
         };
         let defects = match self {
-            _ if self < learners => "known defects around learners, and in what watches show",
-            _ if self < watches => "a known defect: a watch may show what its user may not read",
+            _ if self < learners => "known bugs that affect learners and watch authorization",
+            _ if self < watches => "a known bug: a watch can return keys that its user may not read",
             _ => return None,
         };
         let (major, minor) = (self.major, self.minor);
         Some(format!(
-            "etcd {self} has {defects}; {watches} or a later {major}.{minor} is recommended."
+            "etcd {self} has {defects}; upgrade to {watches} or a later {major}.{minor}."
         ))
     }
 }
@@ -169,7 +169,7 @@ pub fn defragmentation_defect(version: &str) -> Option<String> {
         _ => Version::new(3, 6, 5),
     };
     let sound = version.parse().is_ok_and(|version: Version| version >= first);
-    (!sound).then(|| format!("etcd {version} may damage its data then, and {first} does not"))
+    (!sound).then(|| format!("defragmentation can corrupt data in etcd {version} (fixed in {first})"))
 }
 
 /// Older releases can leave membership behind that 3.6 refuses to start with.

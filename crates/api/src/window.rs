@@ -17,14 +17,14 @@ const LONGEST: u64 = 3 * DAY;
 /// Days within which a window has to open: four years have every date.
 const HORIZON: u64 = 1461;
 
-/// Times for maintenance.
+/// A recurring maintenance window.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MaintenanceWindow {
-    /// Times at which the window opens, as five fields of cron, in UTC. For
-    /// example, "0 2 * * SAT" is each Saturday at two.
+    /// When the window opens, as a five-field cron expression in UTC. For example,
+    /// "0 2 * * SAT" is every Saturday at 02:00.
     #[schemars(length(min = 1, max = 128))]
     pub schedule: String,
-    /// Time for which it stays open, between 10m and 3d. For example 90m or 4h.
+    /// How long the window stays open, from 10m to 3d, for example 90m or 4h.
     #[schemars(length(max = 7), regex(pattern = rules::DURATION_FORM))]
     pub duration: String,
 }
@@ -34,11 +34,11 @@ pub struct MaintenanceWindow {
 pub enum WindowError {
     /// The schedule is not one of cron.
     #[error(
-        "schedule {0:?} must be five fields of cron (minute, hour, day, month, weekday), for example \"0 2 * * SAT\""
+        "schedule {0:?} must be a cron expression with five fields (minute, hour, day, month, weekday), for example \"0 2 * * SAT\""
     )]
     Schedule(String),
     /// The schedule names no day that there is.
-    #[error("schedule {0:?} never comes: correct its day or its month")]
+    #[error("schedule {0:?} never matches a date: correct the day or the month")]
     Never(String),
     /// The duration is out of range.
     #[error("duration {0:?} must be between 10m and 3d, for example 90m or 4h")]
@@ -88,7 +88,7 @@ impl MaintenanceWindow {
 
 impl fmt::Display for MaintenanceWindow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} from {:?} on, in UTC", self.duration, self.schedule)
+        write!(f, "{} starting at {:?} UTC", self.duration, self.schedule)
     }
 }
 
@@ -129,7 +129,7 @@ mod tests {
     fn a_window_that_would_never_open_is_refused() {
         assert_eq!(window("0 2 29 2 *", "10m").check(), Ok(()));
         for (schedule, duration, words) in [
-            ("0 2 30 2 *", "1h", "never comes"),
+            ("0 2 30 2 *", "1h", "never matches"),
             ("30 0 2 * * *", "1h", "five fields"),
             ("0 25 * * *", "1h", "five fields"),
             ("0 2 * * *", "9m", "between 10m and 3d"),

@@ -122,7 +122,7 @@ pub struct Shrink {
 
 /// A text that is not a [`Shrink`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} does not say from which size to which smaller size, at least 1, the cluster shrinks (as in \"5->3\")")]
+#[error("{0:?} is not a valid scale-down: expected the current size and a smaller size of at least 1, as in \"5->3\"")]
 pub struct InvalidShrink(String);
 
 impl Shrink {

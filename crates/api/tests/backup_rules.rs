@@ -38,22 +38,22 @@ fn a_backup_has_one_store_and_settings_of_stores_only() {
             "{store}"
         );
     }
-    is_refused::<EtcdBackup>(&backup(json!({})), None, "either url");
+    is_refused::<EtcdBackup>(&backup(json!({})), None, "exactly one of store.url");
     is_refused::<EtcdBackup>(
         &backup(json!({ "url": "s3://b", "claimName": "c" })),
         None,
-        "either url",
+        "exactly one of store.url",
     );
     let strange =
         json!({ "url": "s3://b", "settings": { "AWS_WEB_IDENTITY_TOKEN_FILE": "/etc/muster/certificates/tls.key" } });
-    is_refused::<EtcdBackup>(&backup(strange), None, "goes into the Secret");
+    is_refused::<EtcdBackup>(&backup(strange), None, "move other settings to the Secret");
 }
 
 #[test]
 fn the_spec_of_a_backup_does_not_change_and_that_of_a_schedule_does() {
     let (old, new) = (backup(json!({ "url": "s3://a" })), backup(json!({ "url": "s3://b" })));
     assert_eq!(said::<EtcdBackup>("b", &old, Some(&old)), [""; 0]);
-    is_refused::<EtcdBackup>(&new, Some(&old), "create another one");
+    is_refused::<EtcdBackup>(&new, Some(&old), "create a new EtcdBackup");
     let schedule = |template: &Value| json!({ "schedule": "@daily", "template": template });
     assert_eq!(
         said::<EtcdBackupSchedule>("b", &schedule(&new), Some(&schedule(&old))),

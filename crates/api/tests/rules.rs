@@ -66,44 +66,41 @@ fn manifests_that_make_sense_are_accepted() {
 #[test]
 fn what_can_never_work_is_refused_with_a_sentence() {
     for (spec, sentence) in [
-        (json!({ "size": 10 }), "size is between 0 and 9"),
-        (json!({ "size": -1 }), "size is between 0 and 9"),
-        (json!({ "size": 1, "version": "latest" }), "version is of the form"),
-        (json!({ "size": 1, "version": "3.5.10" }), "supported etcd versions"),
-        (json!({ "size": 1, "version": "3.8.0" }), "supported etcd versions"),
+        (json!({ "size": 10 }), "spec.size must be between 0 and 9"),
+        (json!({ "size": -1 }), "spec.size must be between 0 and 9"),
+        (json!({ "size": 1, "version": "latest" }), "version must have the form"),
+        (json!({ "size": 1, "version": "3.5.10" }), "supported etcd version"),
+        (json!({ "size": 1, "version": "3.8.0" }), "supported etcd version"),
         (json!({ "size": 1, "image": "a", "repository": "b" }), "not both"),
         (
             json!({ "size": 1, "imagePullSecrets": [{ "name": "a" }, { "name": "" }] }),
-            "needs the name of a Secret",
+            "must name a Secret",
         ),
         (tls(json!({ "certificateDuration": "365" })), "number of days"),
-        (
-            tls(json!({ "dnsNames": ["Etcd.example.com"] })),
-            "DNS name in lower case",
-        ),
+        (tls(json!({ "dnsNames": ["Etcd.example.com"] })), "lowercase DNS name"),
         (tls(json!({ "ipAddresses": ["etcd"] })), "IP address"),
         (tls(json!({ "issuerRef": { "name": "ca" } })), "mode CertManager"),
         (json!({ "size": 1, "tls": { "mode": "Secrets" } }), "mode Secrets"),
         (
             json!({ "size": 1, "network": { "policy": "Disabled", "clientsFrom": [{ "podSelector": {} }] } }),
-            "need a NetworkPolicy",
+            "require a NetworkPolicy",
         ),
         (
             json!({ "size": 1, "network": { "clientsFrom": [{ "podSelector": {} }, {}] } }),
-            "either ipBlock, or podSelector",
+            "either ipBlock or selectors",
         ),
         (
             json!({ "size": 1, "network": { "metricsFrom": [{ "podSelector": {}, "ipBlock": { "cidr": "192.0.2.0/24" } }] } }),
-            "either ipBlock, or podSelector",
+            "either ipBlock or selectors",
         ),
         (
             json!({ "size": 1, "storage": { "ephemeral": {}, "size": "1Gi" } }),
-            "ephemeral storage has no volume claim",
+            "ephemeral storage does not use PVCs",
         ),
         (json!({ "size": 1, "etcdOptions": ["-name=x"] }), "--flag=value"),
         (
             json!({ "size": 1, "etcdOptions": ["--initial-cluster-state=new"] }),
-            "what Muster decides",
+            "a flag that Muster manages",
         ),
     ] {
         let said = new(spec.clone());
@@ -144,7 +141,7 @@ fn tls_is_switched_by_way_of_accepting_both() {
     for jump in [(&off, &on), (&on, &off), (&off, &issued)] {
         let said = changed(jump.0.clone(), jump.1.clone());
         assert!(
-            said.len() == 1 && said[0].contains("set tls.plaintextClients to Accepted first"),
+            said.len() == 1 && said[0].contains("set spec.tls.plaintextClients to Accepted first"),
             "{said:?}"
         );
     }
@@ -160,7 +157,7 @@ fn authentication_needs_tls_for_all_clients() {
     for plain in [off, both] {
         assert!(new(with(false, plain.clone())).is_empty());
         let said = new(with(true, plain));
-        assert!(said.len() == 1 && said[0].contains("auth needs TLS"), "{said:?}");
+        assert!(said.len() == 1 && said[0].contains("auth requires TLS"), "{said:?}");
     }
     assert!(new(with(true, json!({ "mode": "Auto" }))).is_empty());
     assert!(new(json!({ "size": 3, "auth": { "enabled": true } })).is_empty());
@@ -197,7 +194,7 @@ fn a_deprecated_alias_is_refused_only_if_it_conflicts() {
         new(json!({ "size": 3, "scheduling": { "nodeSelector": { "a": "b" } }, "podTemplate": pod }))
     };
     assert_eq!(placed("priorityClassName", json!("high")), [""; 0]);
-    assert!(placed("nodeSelector", json!({ "c": "d" }))[0].contains("remove it from scheduling"));
+    assert!(placed("nodeSelector", json!({ "c": "d" }))[0].contains("remove it from spec.scheduling"));
     let retained =
         |policy: &str| new(json!({ "size": 3, "storage": { "retention": "Delete", "whenDeleted": policy } }));
     assert_eq!(retained("Delete"), [""; 0]);

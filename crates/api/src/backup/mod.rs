@@ -30,69 +30,69 @@ pub mod store;
     kind = "EtcdBackup",
     plural = "etcdbackups",
     namespaced,
-    doc = "A backup of an etcd cluster: one snapshot in a store. Its spec cannot change. Deleting an EtcdBackup deletes nothing in the store.",
+    doc = "A backup of an etcd cluster: one snapshot in a store. The spec is immutable. Deleting an EtcdBackup does not delete its snapshot.",
     derive = "PartialEq",
     status = "EtcdBackupStatus",
-    printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.clusterName", description = "EtcdCluster that is backed up"),
+    printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.clusterName", description = "Name of the EtcdCluster to back up"),
     printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase", description = "Pending, Running, Completed or Failed"),
-    printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Cause of a backup that waits or has failed, in one word"),
+    printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Why the backup is waiting or has failed"),
     printcolumn(name = "Size", type_ = "integer", json_path = ".status.snapshot.size", description = "Bytes of the snapshot"),
-    printcolumn(name = "Revision", type_ = "integer", json_path = ".status.snapshot.revision", description = "Revision of etcd in the snapshot"),
+    printcolumn(name = "Revision", type_ = "integer", json_path = ".status.snapshot.revision", description = "etcd revision of the snapshot"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdBackup was created"),
     validation = rules::backup_name(),
     validation = rules::same_backup()
 )]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupSpec {
-    /// Name of the EtcdCluster to back up. It is in the same namespace.
+    /// Name of the EtcdCluster to back up, in the same namespace.
     #[schemars(length(min = 1, max = 52))]
     pub cluster_name: String,
 
-    /// Store that the snapshot goes to. What is in it stays when the EtcdBackup is
-    /// deleted.
+    /// Where to store the snapshot: an object storage bucket or a PVC. Deleting the
+    /// EtcdBackup does not delete the snapshot.
     pub store: BackupStore,
 
-    /// Public keys of age to encrypt the snapshot for; each looks like age1…. Who
-    /// restores it needs the secret key of one of them. Default: no encryption by
-    /// Muster; the store may have its own.
+    /// Public age keys (age1…) to encrypt the snapshot with. A restore requires the
+    /// private key of one of them. Default: Muster does not encrypt the snapshot,
+    /// although the store may.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), inner(length(max = 2048), regex(pattern = rules::RECIPIENT)))]
     pub recipients: Vec<String>,
 
-    /// True to have etcd start with the snapshot in the Job's pod, and to keep it only
-    /// if that works. It takes up to three times the size of the database on the
-    /// node's disk, and the memory that a member has. Default: false.
+    /// Verifies the snapshot by starting etcd from it in the Job's pod, and discards
+    /// the snapshot if that fails. Requires node disk space of up to 3 times the
+    /// database size, and as much memory as a member uses. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub verify: bool,
 
-    /// Settings of the Job that does the work.
+    /// Settings of the backup Job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<BackupJob>,
 }
 
-/// Settings of the Job that makes or restores a backup.
+/// Settings of a backup or restore Job.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupJob {
-    /// Service account of the Job's pod, for stores that know workloads by it (IAM
-    /// roles, workload identity). The pod gets no token for the API server.
-    /// Default: the one called default.
+    /// ServiceAccount of the Job's pod, for stores that authenticate with IAM roles or
+    /// workload identity. No API server token is mounted in the pod. Default: the
+    /// namespace's default ServiceAccount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
-    /// Resource requests and limits of the Job's container. Default: requests of
-    /// 10m CPU and 64Mi memory, limits of 2 CPU and 256Mi memory; with verify the
-    /// limit is 4Gi.
+    /// Resource requests and limits of the Job's container. Default: requests of 10m
+    /// CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
+    /// memory limit is 4Gi.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
-    /// Labels that a node must have to run the Job's pod.
+    /// Node selector of the Job's pod.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_selector: BTreeMap<String, String>,
-    /// Taints of nodes that the Job's pod tolerates.
+    /// Tolerations of the Job's pod.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerations: Vec<Toleration>,
-    /// Seconds after which the Job is ended, whatever it does. Default: 21600, which
-    /// is six hours; a restore has no limit.
+    /// Maximum duration of the Job in seconds, after which it is terminated. Default:
+    /// 21600 (6 hours) for a backup, and no limit for a restore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 604_800))]
     pub active_deadline_seconds: Option<i64>,
@@ -102,24 +102,25 @@ pub struct BackupJob {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupStatus {
-    /// State of the backup: Pending, Running, Completed or Failed. The last two are
-    /// final.
+    /// Phase of the backup: Pending, Running, Completed or Failed. Completed and Failed
+    /// are final.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<BackupPhase>,
-    /// Cause for which the backup waits or has failed, in one CamelCase word of a
-    /// fixed list (docs/reference/conditions-and-reasons.md), for example StoreRefused.
+    /// Machine-readable reason why the backup is waiting or has failed, for example
+    /// StoreRefused. All reasons are listed in
+    /// docs/reference/conditions-and-reasons.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The same in a sentence, with what to do.
+    /// Human-readable message that explains the reason and what to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// Time at which the Job started.
+    /// When the Job started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started_at: Option<Time>,
-    /// Time at which the backup was complete, or had failed.
+    /// When the backup completed or failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completed_at: Option<Time>,
-    /// Snapshot in the store, once it is complete.
+    /// The stored snapshot. Set when the backup completes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<BackupSnapshot>,
 }
@@ -134,16 +135,16 @@ impl EtcdBackupStatus {
     }
 }
 
-/// State of a backup.
+/// Phase of the backup. Completed and Failed are final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum BackupPhase {
-    /// Something has to happen before the Job can work.
+    /// The Job has not started running yet.
     Pending,
-    /// The Job works.
+    /// The Job is running.
     Running,
-    /// The snapshot is in the store, whole.
+    /// The complete snapshot is in the store.
     Completed,
-    /// There is no snapshot of this backup.
+    /// The backup produced no snapshot.
     Failed,
 }
 
@@ -170,31 +171,32 @@ impl BackupPhase {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupSnapshot {
-    /// Name of the snapshot in the store, as spec.bootstrap.restore.key of an
-    /// EtcdCluster takes it.
+    /// Key of the snapshot in the store. To restore it, use this value in
+    /// spec.bootstrap.restore.key of an EtcdCluster.
     pub key: String,
-    /// Time at which it was taken, in the format of RFC 3339.
+    /// When the snapshot was taken, in RFC 3339 format.
     pub taken_at: String,
-    /// Revision of etcd in it.
+    /// etcd revision of the snapshot.
     pub revision: i64,
-    /// Bytes of the snapshot as etcdctl writes it.
+    /// Size of the uncompressed snapshot in bytes, as etcdctl would save it.
     pub size: i64,
-    /// Bytes that it takes in the store.
+    /// Size of the snapshot in the store, in bytes.
     pub stored_size: i64,
-    /// SHA-256 of the snapshot as etcdctl writes it, in hexadecimal digits.
+    /// SHA-256 checksum of the uncompressed snapshot as etcdctl would save it, in
+    /// hexadecimal.
     pub sha256: String,
-    /// ID of the etcd cluster that it was taken from, in hexadecimal digits.
+    /// ID of the etcd cluster that the snapshot was taken from, in hexadecimal.
     #[serde(rename = "clusterID")]
     pub cluster_id: HexId,
-    /// Version of etcd that it was taken from.
+    /// etcd version that the snapshot was taken from.
     pub etcd_version: String,
-    /// True if it is encrypted with age.
+    /// True if the snapshot is encrypted with age.
     #[serde(default)]
     pub encrypted: bool,
-    /// True if etcd has started with it before it counted.
+    /// True if the snapshot was verified by starting etcd from it.
     #[serde(default)]
     pub verified: bool,
-    /// True if no quorum confirmed it, so that it may lack writes.
+    /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
 }

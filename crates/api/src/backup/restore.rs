@@ -10,61 +10,67 @@ use super::store::BackupStore;
 use super::{BackupJob, rules};
 use crate::migration::Migration;
 
-/// The origin of a new cluster's data.
+/// Source of a new cluster's initial data.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Bootstrap {
-    /// Snapshot to form the cluster from. Default: the cluster begins empty.
+    /// Snapshot to bootstrap the cluster from. A restore never overwrites data: if the
+    /// volumes of an earlier cluster with this name exist, the cluster resumes from
+    /// them. Default: the cluster starts empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
-    /// Etcd cluster that runs elsewhere, and that this one joins and takes over
-    /// (docs/guides/migration.md). Default: the cluster is one of its own.
+    /// External etcd cluster to join and take over, which preserves all data, revisions
+    /// and leases. See docs/guides/migration.md. Default: a new, independent cluster is
+    /// created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join: Option<Migration>,
-    /// Set, as {}, if the PVCs of the cluster's name hold the data of another etcd
-    /// cluster, such as clones or those of a Helm chart: a new cluster starts from it.
-    /// Default: such volumes are refused.
+    /// Set to {} to bootstrap from existing PVCs that have this cluster's PVC names but
+    /// hold another etcd cluster's data, such as cloned volumes or those of a Helm
+    /// release. Default: such volumes are rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volumes: Option<AdoptedVolumes>,
 }
 
-/// Volumes that came from elsewhere.
+/// Existing volumes from another etcd cluster.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct AdoptedVolumes {}
 
-/// A snapshot that a new cluster is formed from: that of an EtcdBackup, or one in a store. It is never restored over data:
-/// if volumes of an earlier cluster of this name are there, the cluster goes on with them.
+/// The snapshot to bootstrap a new cluster from. A restore never overwrites data:
+/// if the volumes of an earlier cluster with this name exist, the cluster resumes
+/// from them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::one_snapshot(), validation = rules::hash_check_of_key())]
 #[serde(rename_all = "camelCase")]
 pub struct Restore {
-    /// Name of an EtcdBackup of this namespace. The restore waits until it is complete.
+    /// Name of an EtcdBackup in the same namespace. The restore waits for that backup
+    /// to complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub backup_name: Option<String>,
-    /// Store with the snapshot, for example one that another Kubernetes cluster writes
-    /// to. Either key or latestOf names the snapshot in it.
+    /// Store that holds the snapshot, for example one that another Kubernetes cluster
+    /// writes to. Select the snapshot with either key or latestOf.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store: Option<BackupStore>,
-    /// Name of the snapshot in the store: status.snapshot.key of an EtcdBackup, or
-    /// the path of a snapshot that another tool has stored, compressed or not.
+    /// Key of the snapshot in the store: status.snapshot.key of an EtcdBackup, or the
+    /// path of a snapshot from another tool, which may be compressed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub key: Option<String>,
-    /// True to accept an object at key whose hash is missing or wrong, such as a copy
-    /// of member/snap/db. Default: false.
+    /// Accepts the object at key even if its integrity hash is missing or wrong, as in
+    /// a copy of member/snap/db. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_hash_check: bool,
-    /// Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME. It is
-    /// resolved once. The restore stops if an earlier snapshot may be the better one.
+    /// Restores the latest snapshot of this cluster, given as NAMESPACE/NAME, from the
+    /// store. The snapshot is chosen only once. The restore stops if an earlier
+    /// snapshot may be the better choice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
     pub latest_of: Option<String>,
-    /// True if a person hands the snapshot in, as a file of etcdctl: kubectl muster
-    /// restore NAME FILE.
+    /// Waits for you to upload an etcdctl snapshot file with kubectl muster restore
+    /// NAME FILE.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_file: bool,
-    /// Settings of the Job that brings the snapshot to the first member.
+    /// Settings of the restore Job, which sends the snapshot to the first member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<BackupJob>,
 }

@@ -34,7 +34,7 @@ fn name(kind: &str, longest: usize) -> Rule {
             "size(self.metadata.name) <= {longest} && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
         ),
         format!(
-            "the name of an {kind} has at most {longest} lower-case letters, digits and hyphens, and neither begins nor ends with a hyphen: its Job is named after it"
+            "metadata.name of an {kind} must have at most {longest} lowercase letters, digits and hyphens, and not start or end with a hyphen, because it is used in Job names"
         ),
     )
 }
@@ -43,7 +43,7 @@ fn name(kind: &str, longest: usize) -> Rule {
 pub(crate) fn same_backup() -> Rule {
     rule(
         "self.spec == oldSelf.spec",
-        "the spec of an EtcdBackup cannot change: create another one",
+        "spec is immutable: create a new EtcdBackup instead",
     )
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn same_backup() -> Rule {
 pub(crate) fn one_store() -> Rule {
     rule(
         "has(self.url) != has(self.claimName)",
-        "a store has either url, for a bucket, or claimName, for a volume",
+        "set exactly one of store.url (for a bucket) and store.claimName (for a PVC)",
     )
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn one_store() -> Rule {
 pub(crate) fn setting_names() -> Rule {
     rule(
         format!("self.all(name, name.matches('{SETTING}'))"),
-        "settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (docs/guides/backup.md); everything else goes into the Secret",
+        "store.settings allows only AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (see docs/guides/backup-stores.md): move other settings to the Secret in store.secretName",
     )
 }
 
@@ -67,7 +67,7 @@ pub(crate) fn setting_names() -> Rule {
 pub(crate) fn one_snapshot() -> Rule {
     rule(
         "[has(self.backupName), has(self.store), has(self.fromFile) && self.fromFile].filter(named, named).size() == 1 && (has(self.store) ? has(self.key) != has(self.latestOf) : !has(self.key) && !has(self.latestOf))",
-        "restore has one of backupName, fromFile, and store with key or latestOf",
+        "spec.bootstrap.restore must set exactly one of backupName, fromFile and store; store requires either key or latestOf, which are not allowed without it",
     )
 }
 
@@ -98,7 +98,7 @@ pub(crate) fn same_bootstrap() -> Rule {
     );
     rule(
         format!("({unchanged}) || (has(oldSelf.status) && (({removed}) || ({adopts})))"),
-        "spec.bootstrap cannot change, except for join.retire: create another EtcdCluster. It can be removed once status.bootstrapped is true, which for join is when the old members have left",
+        "spec.bootstrap cannot change, except for join.retire: create a new EtcdCluster instead. You can remove it once status.bootstrapped is true (for join, after the external members have left)",
     )
 }
 
@@ -106,7 +106,7 @@ pub(crate) fn same_bootstrap() -> Rule {
 pub(crate) fn hash_check_of_key() -> Rule {
     rule(
         "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)",
-        "restore.skipHashCheck needs store and key; for a file, pass --skip-hash-check to kubectl muster restore",
+        "spec.bootstrap.restore.skipHashCheck requires store and key; for a file, pass --skip-hash-check to kubectl muster restore",
     )
 }
 
@@ -114,6 +114,6 @@ pub(crate) fn hash_check_of_key() -> Rule {
 pub(crate) fn one_origin() -> Rule {
     rule(
         "!has(self.bootstrap) || [has(self.bootstrap.restore), has(self.bootstrap.join), has(self.bootstrap.volumes)].filter(named, named).size() <= 1",
-        "bootstrap has one of restore, join and volumes",
+        "spec.bootstrap must set at most one of restore, join and volumes",
     )
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::store::BackupRetention;
 use super::{EtcdBackupSpec, rules};
 
-/// Backups of an etcd cluster, again and again.
+/// Recurring backups of an etcd cluster.
 #[derive(CustomResource, Debug, Clone, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[kube(
     group = "etcd.etcd.io",
@@ -18,41 +18,42 @@ use super::{EtcdBackupSpec, rules};
     kind = "EtcdBackupSchedule",
     plural = "etcdbackupschedules",
     namespaced,
-    doc = "A schedule of backups of an etcd cluster. Each of them is an EtcdBackup with the label etcd.etcd.io/backup-schedule. Deleting the schedule deletes no EtcdBackup, and nothing in the store.",
+    doc = "Recurring backups of an etcd cluster. Each backup is an EtcdBackup with the label etcd.etcd.io/backup-schedule. Deleting the schedule does not delete its EtcdBackups or their snapshots.",
     derive = "PartialEq",
     status = "EtcdBackupScheduleStatus",
-    printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.template.clusterName", description = "EtcdCluster that is backed up"),
-    printcolumn(name = "Schedule", type_ = "string", json_path = ".spec.schedule", description = "Times of the backups"),
-    printcolumn(name = "Last good", type_ = "date", json_path = ".status.lastCompletedAt", description = "Time since the last backup that is complete"),
-    printcolumn(name = "Last failure", type_ = "string", json_path = ".status.lastFailure", description = "Cause for which the last backup has failed"),
-    printcolumn(name = "Message", type_ = "string", json_path = ".status.message", description = "Cause for which nothing is backed up at the moment"),
+    printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.template.clusterName", description = "Name of the EtcdCluster to back up"),
+    printcolumn(name = "Schedule", type_ = "string", json_path = ".spec.schedule", description = "Schedule in cron format"),
+    printcolumn(name = "Last good", type_ = "date", json_path = ".status.lastCompletedAt", description = "Time since the last successful backup"),
+    printcolumn(name = "Last failure", type_ = "string", json_path = ".status.lastFailure", description = "Why the last backup failed"),
+    printcolumn(name = "Message", type_ = "string", json_path = ".status.message", description = "Why the schedule is not taking backups"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the schedule was created"),
     validation = rules::schedule_name()
 )]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupScheduleSpec {
-    /// Times of the backups, as a CronJob has them: minute, hour, day of the month,
-    /// month and day of the week, for example 0 3 * * *, or @hourly.
+    /// Schedule in the cron format of a CronJob: minute, hour, day of month, month and
+    /// day of week. Examples: "0 3 * * *" and "@hourly".
     #[schemars(length(min = 1, max = 128))]
     pub schedule: String,
-    /// Time zone of the schedule, for example Europe/Vienna. Default: that of
-    /// Kubernetes' controllers, which mostly is UTC.
+    /// Time zone of the schedule, for example Europe/Vienna. Default: the time zone of
+    /// kube-controller-manager, which is usually UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub time_zone: Option<String>,
-    /// True to begin no further backups. Default: false.
+    /// Suspends the schedule, so that no new backups start. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspend: bool,
-    /// Seconds by which a backup may begin late, for example after an outage of
-    /// Kubernetes' controllers. Default: no limit.
+    /// Deadline in seconds for starting a backup that missed its scheduled time, for
+    /// example during a kube-controller-manager outage. Default: no deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 10, max = 604_800))]
     pub starting_deadline_seconds: Option<i64>,
-    /// Snapshots of this schedule that stay in the store. An EtcdBackup whose snapshot
-    /// is deleted by this goes with it. Default: all of them.
+    /// Which of this schedule's snapshots to keep. A snapshot is kept if any of the
+    /// fields selects it. The others are deleted, along with their EtcdBackups, after
+    /// the next successful backup. Default: all snapshots are kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention: Option<BackupRetention>,
-    /// Spec of each EtcdBackup.
+    /// Spec of the EtcdBackups that the schedule creates.
     pub template: EtcdBackupSpec,
 }
 
@@ -60,20 +61,20 @@ pub struct EtcdBackupScheduleSpec {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupScheduleStatus {
-    /// Time at which the last backup was begun.
+    /// When the most recent backup was started.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_scheduled_at: Option<Time>,
-    /// Time at which the last good backup was complete.
+    /// When the last successful backup completed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_completed_at: Option<Time>,
-    /// Name of the last EtcdBackup that was begun.
+    /// Name of the most recently started EtcdBackup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_backup: Option<String>,
-    /// Name of the last backup, and the cause for which it has failed; absent after a
-    /// good one.
+    /// Name and error message of the last backup, if it failed. Cleared by a successful
+    /// backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_failure: Option<String>,
-    /// Cause for which nothing is backed up at the moment.
+    /// Why the schedule is not taking backups at the moment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }

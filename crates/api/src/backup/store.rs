@@ -10,60 +10,62 @@ use serde::{Deserialize, Serialize};
 
 use super::rules;
 
-/// A store of snapshots: a bucket of an object store, or a volume.
+/// Where snapshots are stored: an object storage bucket or a PVC.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::one_store())]
 #[serde(rename_all = "camelCase")]
 pub struct BackupStore {
-    /// URL of a bucket, with a prefix if you like: s3://BUCKET/PREFIX for S3 and what
-    /// is compatible with it, gs://BUCKET/PREFIX for Google Cloud Storage, or
+    /// URL of a bucket, with an optional prefix: s3://BUCKET/PREFIX for S3 and
+    /// S3-compatible storage, gs://BUCKET/PREFIX for Google Cloud Storage, or
     /// az://CONTAINER/PREFIX for Azure Blob Storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 1024), regex(pattern = rules::STORE_URL))]
     pub url: Option<String>,
-    /// Name of a PersistentVolumeClaim of this namespace, in place of a URL.
+    /// Name of a PVC in the same namespace, used instead of url.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub claim_name: Option<String>,
-    /// Name of a Secret of this namespace with the store's credentials. Each key is
-    /// called as the store's own tools call the environment variable, for example
-    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or
-    /// GOOGLE_SERVICE_ACCOUNT_KEY. The key ca.crt may hold a further certificate
-    /// authority of the store, and age-identity the secret keys to decrypt with.
-    /// Default: none, for workload identity.
+    /// Name of a Secret in the same namespace with the store's credentials. Name each
+    /// key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
+    /// AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
+    /// The optional key ca.crt holds an additional CA certificate for the store, and
+    /// age-identity holds the private keys for decryption. Default: none, for use with
+    /// workload identity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub secret_name: Option<String>,
-    /// Settings that are not secret, called in the same way, for example AWS_REGION
-    /// and AWS_ENDPOINT. Those in the Secret count first.
+    /// Non-secret settings, named after the provider's environment variables, for
+    /// example AWS_REGION and AWS_ENDPOINT. Values in the Secret take precedence. See
+    /// docs/guides/backup-stores.md.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 32))]
     #[x_kube(validation = rules::setting_names())]
     pub settings: BTreeMap<String, String>,
 }
 
-/// Snapshots of a schedule that stay in the store; the others are deleted after the next one is complete. A snapshot stays
-/// if one of the fields keeps it. Without any field nothing is deleted.
+/// Which of a schedule's snapshots to keep. A snapshot is kept if any of the fields
+/// selects it, and the others are deleted after the next successful backup. If no
+/// field is set, nothing is deleted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupRetention {
-    /// Number of the newest snapshots to keep.
+    /// Number of most recent snapshots to keep.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub last: Option<i32>,
-    /// Number of hours of which to keep the newest snapshot.
+    /// Number of hourly snapshots to keep: the latest one from each hour.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub hourly: Option<i32>,
-    /// Number of days of which to keep the newest snapshot.
+    /// Number of daily snapshots to keep: the latest one from each day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub daily: Option<i32>,
-    /// Number of weeks of which to keep the newest snapshot.
+    /// Number of weekly snapshots to keep: the latest one from each week.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub weekly: Option<i32>,
-    /// Number of months of which to keep the newest snapshot.
+    /// Number of monthly snapshots to keep: the latest one from each month.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     pub monthly: Option<i32>,

@@ -105,7 +105,7 @@ async fn refusals(cx: &Ctx, manifest: &Value) -> Result<()> {
         (
             "/spec/podTemplate/spec/volumes",
             json!([{ "name": "data", "emptyDir": {} }]),
-            "belong to Muster",
+            "are reserved",
         ),
     ] {
         let mut wrong = manifest.clone();

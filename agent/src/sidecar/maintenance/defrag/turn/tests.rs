@@ -175,7 +175,7 @@ fn a_cluster_that_is_changing_comes_first() {
 fn a_version_that_may_damage_its_data_is_left_alone() {
     let message = why(|members, _| members[1].status.as_mut().unwrap().release.version = "3.5.21".into());
     assert!(
-        message.contains("3.5.21 may damage") && message.contains("3.5.23"),
+        message.contains("can corrupt data in etcd 3.5.21") && message.contains("3.5.23"),
         "{message}"
     );
 }
