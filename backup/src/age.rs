@@ -79,7 +79,7 @@ impl Passage {
             .filter(|file| file.exists());
         let identity = identity.ok_or_else(|| {
             BackupError::setting(format!(
-                "the snapshot is encrypted: put a secret key of age into the settings, as `{IDENTITY}`"
+                "the snapshot is encrypted: add the age private key as `{IDENTITY}` to the store's Secret or --settings directory"
             ))
         })?;
         Self::start(
@@ -90,9 +90,8 @@ impl Passage {
 
     fn start(arguments: Vec<PathBuf>, reason: Reason) -> Result<Self, BackupError> {
         let program = program();
-        let failed = |error: &dyn std::fmt::Display| {
-            BackupError::setting(format!("the program {} does not run: {error}", program.display()))
-        };
+        let failed =
+            |error: &dyn std::fmt::Display| BackupError::setting(format!("cannot run {}: {error}", program.display()));
         let mut command = Command::new(&program);
         command.args(arguments).kill_on_drop(true);
         command
@@ -102,7 +101,7 @@ impl Passage {
         let mut child = command.spawn().map_err(|error| failed(&error))?;
         let (Some(inlet), Some(outlet), Some(errors)) = (child.stdin.take(), child.stdout.take(), child.stderr.take())
         else {
-            return Err(failed(&"it has no pipes"));
+            return Err(failed(&"its standard streams are not connected"));
         };
         let words = tokio::spawn(async move {
             let mut words = vec![];
@@ -159,7 +158,10 @@ impl Age {
         match self.child.wait().await {
             Ok(status) if status.success() => Ok(()),
             Ok(status) => Err(self.failure(&status).await),
-            Err(error) => Err(BackupError::new(self.reason, format!("age is lost: {error}"))),
+            Err(error) => Err(BackupError::new(
+                self.reason,
+                format!("cannot wait for age to exit: {error}"),
+            )),
         }
     }
 
@@ -175,7 +177,7 @@ impl Age {
 
     async fn failure(self, status: &std::process::ExitStatus) -> BackupError {
         let words = self.words.await.unwrap_or_default();
-        BackupError::new(self.reason, format!("age has failed ({status}): {words}"))
+        BackupError::new(self.reason, format!("age failed ({status}): {words}"))
     }
 }
 

@@ -106,7 +106,7 @@ fn unusable(object: &ObjectMeta, error: &UnpackError) -> BackupError {
         _ => None,
     };
     of_store.cloned().unwrap_or_else(|| {
-        let message = format!("the object {} cannot be restored: {error}", object.location);
+        let message = format!("cannot restore object {}: {error}", object.location);
         BackupError::new(Reason::BackupUnreadable, message)
     })
 }

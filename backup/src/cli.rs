@@ -9,14 +9,14 @@ use url::Url;
 /// The file that the kubelet reads when a container has ended.
 pub(crate) const TERMINATION_LOG: &str = "/dev/termination-log";
 
-/// Streams an etcd snapshot into an object store, and back.
+/// Back up etcd snapshots to an object store or a directory, and restore them.
 #[derive(Debug, Parser)]
 #[command(name = "muster-backup", version)]
 pub(crate) struct Invocation {
     /// Log filter, as tracing directives
     #[arg(long, env = "MUSTER_LOG", default_value = "info,object_store=warn", global = true)]
     pub(crate) log: String,
-    /// Seconds to wait for a store or a member that says nothing
+    /// Timeout in seconds for a store or an etcd member that does not respond
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..), global = true)]
     pub(crate) patience: u64,
     #[command(subcommand)]
@@ -26,18 +26,19 @@ pub(crate) struct Invocation {
 /// A task of the program.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Save a snapshot of a cluster in a store
+    /// Save a snapshot of an etcd cluster to a store
     Save(SaveArguments),
-    /// Give a saved snapshot to the seat that founds a new cluster from it
+    /// Send a saved snapshot to the agent that bootstraps a new cluster
     Restore(RestoreArguments),
-    /// Print the key of the snapshot that --latest-of stands for
+    /// Print the key of the snapshot that --latest-of selects
     Resolve(ResolveArguments),
-    /// Copy this program and age to a folder, for a container with etcd's image: `save --verify` needs both
+    /// Copy muster-backup and age to a directory, so that `save --verify` can run in the etcd image
     Install {
-        /// The folder; it has to exist
+        /// Destination directory, which must exist
+        #[arg(value_name = "DIR")]
         folder: PathBuf,
     },
-    /// Write a saved snapshot to a file, as `etcdctl snapshot save` does
+    /// Download a saved snapshot to a file, in the format of `etcdctl snapshot save`
     Fetch(FetchArguments),
     /// List the saved snapshots
     List(ListArguments),
@@ -46,26 +47,26 @@ pub(crate) enum BackupCommand {
 /// A store, and the way into it.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct StoreArguments {
-    /// The store: s3://BUCKET/FOLDER, gs://BUCKET/FOLDER, az://CONTAINER/FOLDER or file:///FOLDER
+    /// Store URL: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, az://CONTAINER/PREFIX or file:///PATH
     #[arg(long = "store", value_name = "URL")]
     pub(crate) url: Url,
-    /// Folder with a file for each setting of the store, as a mounted Secret has them
+    /// Directory with one file per store setting, such as a mounted Secret
     ///
-    /// The names are those of the environment variables of the store's own tools, for example AWS_ACCESS_KEY_ID, AWS_REGION,
-    /// AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_SERVICE_ACCOUNT_KEY. The environment counts too, and the folder wins. The file
-    /// `ca.crt` has further authorities that may sign the store's certificate, `age-identity` the secret keys for encrypted
-    /// snapshots.
-    #[arg(long, value_name = "FOLDER")]
+    /// Name each file after the provider's environment variable, for example AWS_ACCESS_KEY_ID, AWS_REGION,
+    /// AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_SERVICE_ACCOUNT_KEY. Environment variables also work, but the files take
+    /// precedence. The file `ca.crt` holds additional CA certificates for the store, and `age-identity` holds the
+    /// private keys for encrypted snapshots.
+    #[arg(long, value_name = "DIR")]
     pub(crate) settings: Option<PathBuf>,
 }
 
 /// The certificate for etcd and for agents.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct CertificateArguments {
-    /// Folder with tls.crt, tls.key and ca.crt; without it the cluster is asked in plain text
-    #[arg(long = "certificates", value_name = "FOLDER", requires = "server_name")]
+    /// Directory with tls.crt, tls.key and ca.crt; if omitted, connections to the cluster are plaintext
+    #[arg(long = "certificates", value_name = "DIR", requires = "server_name")]
     pub(crate) folder: Option<PathBuf>,
-    /// The name in the servers' certificates
+    /// Name to verify in the server certificates
     #[arg(long, value_name = "NAME", requires = "folder")]
     pub(crate) server_name: Option<String>,
 }
@@ -73,7 +74,7 @@ pub(crate) struct CertificateArguments {
 /// The file for the last words of a run.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct ResultArguments {
-    /// File for the result, which the operator reads
+    /// File to write the JSON result to, for the operator
     #[arg(long = "result", value_name = "FILE", default_value = TERMINATION_LOG)]
     pub(crate) file: PathBuf,
 }
@@ -82,10 +83,10 @@ pub(crate) struct ResultArguments {
 #[derive(Debug, Clone, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct Choice {
-    /// The key of a snapshot, as `list` shows it, or the path of a snapshot that another tool has stored
+    /// Key of a snapshot as shown by `list`, or the path of a snapshot from another tool
     #[arg(long)]
     pub(crate) key: Option<String>,
-    /// The newest snapshot of this cluster
+    /// Use the latest snapshot of this cluster
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: Option<String>,
 }
@@ -95,26 +96,26 @@ pub(crate) struct Choice {
 pub(crate) struct SaveArguments {
     #[command(flatten)]
     pub(crate) store: StoreArguments,
-    /// The cluster, for the names in the store
+    /// Cluster to back up; used as the key prefix in the store
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) cluster: String,
-    /// Client URLs of all members; some may not exist or not answer
+    /// Client URLs of all members; unreachable members are skipped
     #[arg(long, value_name = "URL,URL,…", value_delimiter = ',', required = true)]
     pub(crate) endpoints: Vec<Url>,
     #[command(flatten)]
     pub(crate) certificates: CertificateArguments,
-    /// Encrypt the snapshot with age for this public key; may be repeated
+    /// Encrypt the snapshot with this age public key; can be repeated
     #[arg(long = "recipient", value_name = "AGE1…")]
     pub(crate) recipients: Vec<String>,
-    /// Start etcd with the snapshot in this folder, and keep it only if that works
+    /// Verify the snapshot by starting etcd from it in this directory, and discard it if that fails
     ///
-    /// The programs etcd and etcdutl do it. The folder takes up to three times the size of the database.
-    #[arg(long, value_name = "FOLDER")]
+    /// Requires etcd and etcdutl, and free space of up to 3 times the database size.
+    #[arg(long, value_name = "DIR")]
     pub(crate) verify: Option<PathBuf>,
-    /// The schedule that the snapshot belongs to
+    /// Name of the schedule that the snapshot belongs to
     #[arg(long, value_name = "NAME")]
     pub(crate) schedule: Option<String>,
-    /// The UID of the EtcdCluster; retention deletes no snapshot of another one
+    /// UID of the EtcdCluster; retention never deletes snapshots with a different UID
     #[arg(long, value_name = "UID")]
     pub(crate) instance: Option<String>,
     /// Mark the snapshot as doubtful, because the members' data differs and no majority agrees
@@ -129,19 +130,19 @@ pub(crate) struct SaveArguments {
 /// The snapshots of the schedule that stay. Without any of these numbers, all do.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Args)]
 pub(crate) struct Keep {
-    /// Keep this many of the schedule's newest snapshots, and delete those that no --keep flag keeps
+    /// Keep the schedule's N most recent snapshots; snapshots that no --keep flag selects are deleted
     #[arg(long = "keep-last", value_name = "N", requires = "schedule")]
     pub(crate) last: Option<usize>,
-    /// Keep the newest snapshot of each hour, for the last N hours that have one
+    /// Keep the latest snapshot of each of the last N hours that have one
     #[arg(long = "keep-hourly", value_name = "N", requires = "schedule")]
     pub(crate) hourly: Option<usize>,
-    /// The same for days (UTC)
+    /// Keep the latest snapshot of each of the last N days (UTC) that have one
     #[arg(long = "keep-daily", value_name = "N", requires = "schedule")]
     pub(crate) daily: Option<usize>,
-    /// The same for weeks, which begin on Monday
+    /// Keep the latest snapshot of each of the last N weeks (starting on Monday) that have one
     #[arg(long = "keep-weekly", value_name = "N", requires = "schedule")]
     pub(crate) weekly: Option<usize>,
-    /// The same for months
+    /// Keep the latest snapshot of each of the last N months that have one
     #[arg(long = "keep-monthly", value_name = "N", requires = "schedule")]
     pub(crate) monthly: Option<usize>,
 }
@@ -153,13 +154,13 @@ pub(crate) struct RestoreArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
-    /// Accept a snapshot of another tool whose hash is missing or wrong, such as a copy of member/snap/db
+    /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
-    /// URL of the founding seat that takes the snapshot, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
+    /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,
-    /// Version of etcd that is to start with the data: a snapshot of a later minor version is not brought to it
+    /// etcd version of the new cluster; a snapshot from a newer minor version is rejected
     #[arg(long, value_name = "VERSION")]
     pub(crate) etcd_version: Option<Version>,
     #[command(flatten)]
@@ -173,7 +174,7 @@ pub(crate) struct RestoreArguments {
 pub(crate) struct ResolveArguments {
     #[command(flatten)]
     pub(crate) store: StoreArguments,
-    /// The cluster whose newest snapshot is meant
+    /// Cluster whose latest snapshot to find
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: String,
     #[command(flatten)]
@@ -187,10 +188,10 @@ pub(crate) struct FetchArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
-    /// Accept a snapshot of another tool whose hash is missing or wrong, such as a copy of member/snap/db
+    /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
-    /// The file to write; there must be none of this name
+    /// Output file, which must not exist yet
     pub(crate) file: PathBuf,
 }
 
@@ -199,7 +200,7 @@ pub(crate) struct FetchArguments {
 pub(crate) struct ListArguments {
     #[command(flatten)]
     pub(crate) store: StoreArguments,
-    /// Only those of this cluster
+    /// List only the snapshots of this cluster
     #[arg(value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) cluster: Option<String>,
 }

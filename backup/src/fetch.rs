@@ -17,7 +17,7 @@ use crate::store::SnapshotStore;
 /// There is such a file, it cannot be written, or the store does not give the snapshot.
 pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Result<SnapshotSource, BackupError> {
     let path = &arguments.file;
-    let unwritten = |error: io::Error| BackupError::setting(format!("{} cannot be written: {error}", path.display()));
+    let unwritten = |error: io::Error| BackupError::setting(format!("cannot write {}: {error}", path.display()));
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let snapshot = ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?;
     if path.exists() {

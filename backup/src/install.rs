@@ -10,8 +10,8 @@ use crate::error::BackupError;
 /// # Errors
 /// A program is not there, or the folder cannot be written.
 pub(crate) fn run(folder: &Path) -> Result<(), BackupError> {
-    let own =
-        std::env::current_exe().map_err(|error| BackupError::setting(format!("no program of its own: {error}")))?;
+    let own = std::env::current_exe()
+        .map_err(|error| BackupError::setting(format!("cannot locate muster-backup: {error}")))?;
     for program in [own.with_file_name(age::PROGRAM), own] {
         let target = folder.join(program.file_name().unwrap_or_default());
         std::fs::copy(&program, &target).map_err(|error| {

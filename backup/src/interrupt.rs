@@ -36,7 +36,7 @@ pub(crate) async fn unless<T>(
 ) -> Result<T, BackupError> {
     let done = told.run_until_cancelled(work).await;
     done.unwrap_or_else(|| {
-        let message = "the program was told to end before it was done";
+        let message = "interrupted by SIGTERM or SIGINT before finishing";
         Err(BackupError::new(Reason::BackupInterrupted, message))
     })
 }

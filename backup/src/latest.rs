@@ -29,7 +29,7 @@ pub(crate) fn choose<'a>(
     let at = candidates.iter().rposition(is_past);
     let Some(at) = at.or(candidates.len().checked_sub(1)) else {
         let message = format!(
-            "the store has no snapshot of {cluster}; a snapshot of another tool is named by its key, not by latestOf"
+            "the store has no snapshot of {cluster}; to restore a snapshot from another tool, use key instead of latestOf"
         );
         return Err(BackupError::new(Reason::BackupMissing, message));
     };
@@ -54,15 +54,12 @@ fn rival<'a>(candidates: &[&'a SavedSnapshot], at: usize) -> Option<(&'a SavedSn
     // An empty cluster that has had enough writes passes the revision of the one before it.
     let with_data = |entry: &&&SavedSnapshot| entry.cluster_id != newest.cluster_id && entry.revision > 1;
     if let Some(other) = earlier.iter().rfind(with_data).filter(|_| newest.revision < RESTORED) {
-        return Some((
-            other,
-            "is of another cluster, from which the newest one was not restored",
-        ));
+        return Some((other, "is from another cluster, from which the newest was not restored"));
     }
     let is_same_writer = |entry: &&SavedSnapshot| entry.instance == newest.instance;
     let previous = earlier.last().filter(|entry| !is_same_writer(entry))?;
     let takes_turns = newest.instance.is_some() && previous.instance.is_some() && earlier.iter().any(is_same_writer);
-    takes_turns.then_some((previous, "is of another EtcdCluster that writes to the same folder"))
+    takes_turns.then_some((previous, "is from another EtcdCluster that writes to the same prefix"))
 }
 
 fn ambiguous(newest: &SavedSnapshot, rival: &SavedSnapshot, why: &str) -> BackupError {
@@ -74,8 +71,8 @@ fn ambiguous(newest: &SavedSnapshot, rival: &SavedSnapshot, why: &str) -> Backup
         )
     };
     let message = format!(
-        "the newest snapshot is {}, but {} {why}. Choose one: create the EtcdCluster again with its key in \
-         spec.bootstrap.restore.key in place of latestOf, or pass --key.",
+        "the newest snapshot is {}, but {} {why}. Choose one, and re-create the EtcdCluster with its key in \
+         spec.bootstrap.restore.key instead of latestOf, or pass --key.",
         describe(newest),
         describe(rival)
     );

@@ -66,7 +66,7 @@ fn main() -> ExitCode {
 
 fn start(options: Invocation) -> Result<(), BackupError> {
     let ring = rustls::crypto::ring::default_provider().install_default();
-    ring.map_err(|_| unusable(io::Error::other("a TLS provider is installed already")))?;
+    ring.map_err(|_| unusable(io::Error::other("a TLS provider is already installed")))?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -119,7 +119,7 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
 }
 
 fn unusable(error: io::Error) -> BackupError {
-    BackupError::setting(format!("the program cannot begin: {error}"))
+    BackupError::setting(format!("cannot start: {error}"))
 }
 
 /// Leaves the result for the operator.
@@ -144,7 +144,7 @@ fn leave(file: &Path, result: &BackupResult) {
         .open(file)
         .and_then(|mut file| file.write_all(result.to_message().as_bytes()));
     if let Err(error) = written {
-        tracing::debug!("the result is not written to {}: {error}", file.display());
+        tracing::debug!("cannot write the result to {}: {error}", file.display());
     }
 }
 

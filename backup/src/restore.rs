@@ -55,15 +55,15 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         ChosenSnapshot::Foreign { .. } => BackupResult::Imported(snapshot.source()),
     };
     let key = snapshot.source().key.unwrap_or_default();
-    tracing::info!("the snapshot {key} goes to {}", arguments.to);
+    tracing::info!("sending snapshot {key} to {}", arguments.to);
     let mut left = MORE_ATTEMPTS;
     loop {
         wait_for(&seat, patience).await?;
         match hand_in(&seat, &store, &snapshot, arguments, patience).await {
             Ok(()) => return Ok(result),
-            Err(Setback::Busy) => tracing::info!("the seat is receiving another snapshot"),
+            Err(Setback::Busy) => tracing::info!("the agent is receiving another snapshot"),
             Err(Setback::Passing(error)) if left > 0 => {
-                tracing::warn!("{error}; once more");
+                tracing::warn!("{error}; retrying");
                 left -= 1;
             }
             Err(Setback::Passing(error) | Setback::Lasting(error)) => return Err(error),
@@ -80,7 +80,7 @@ fn is_readable_for(snapshot: &SavedSnapshot, version: Option<Version>) -> Result
         (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
             Reason::BackupTooNew,
             format!(
-                "the snapshot {} is of etcd {from}, and etcd {to} cannot read it: create the cluster with spec.version {from} or later",
+                "snapshot {} is from etcd {from}, and etcd {to} cannot read it: create the cluster with spec.version {from} or later",
                 snapshot.key
             ),
         )),
@@ -99,7 +99,7 @@ async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupE
                 .await
         };
         let asked = tokio::time::timeout(patience, asked).await;
-        let why = match asked.unwrap_or_else(|_| Err(Broken(format!("nothing within {} s", patience.as_secs())))) {
+        let why = match asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs())))) {
             Ok((StatusCode::OK, _)) => return Ok(()),
             Ok((StatusCode::GONE, words)) => return Err(not_taken(&words)),
             Ok((status, words)) => format!("{status}: {words}"),
@@ -107,7 +107,7 @@ async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupE
         };
         // Once for each cause: this may take as long as a volume, or an image.
         if why != said {
-            tracing::info!("waiting for the founding seat: {why}");
+            tracing::info!("waiting for the first member's agent: {why}");
             said = why;
         }
         tokio::time::sleep(PAUSE).await;
@@ -122,7 +122,7 @@ async fn hand_in(
     arguments: &RestoreArguments,
     patience: Duration,
 ) -> Result<(), Setback> {
-    let broken = |Broken(why)| Setback::Passing(not_taken(&format!("the connection to the seat broke: {why}")));
+    let broken = |Broken(why)| Setback::Passing(not_taken(&format!("the connection to the agent failed: {why}")));
     let mut connection = seat.connect().await.map_err(broken)?;
     let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
     let body: Body = body.boxed();
@@ -132,7 +132,7 @@ async fn hand_in(
         let sent = tokio::time::timeout(patience, parts.send_data(part)).await;
         match sent {
             Ok(Ok(())) => Ok(()),
-            _ => Err(not_taken("the seat stopped reading")),
+            _ => Err(not_taken("the agent stopped reading the snapshot")),
         }
     });
     // A seat that refuses may say so before it has read all.
@@ -148,7 +148,7 @@ async fn hand_in(
                 });
             }
             let answer = tokio::time::timeout(WRITTEN, answer).await;
-            answer.unwrap_or_else(|_| Err(Broken("no answer after the last byte".to_owned())))
+            answer.unwrap_or_else(|_| Err(Broken("no response after the upload".to_owned())))
         }
     };
     match answer.map_err(broken)? {
@@ -156,7 +156,7 @@ async fn hand_in(
         (StatusCode::CONFLICT, _) => Err(Setback::Busy),
         (StatusCode::BAD_REQUEST | StatusCode::GONE, words) => Err(Setback::Lasting(not_taken(&words))),
         (status, words) => Err(Setback::Passing(not_taken(&format!(
-            "the seat answers {status}: {words}"
+            "the agent returned {status}: {words}"
         )))),
     }
 }

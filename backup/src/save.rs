@@ -36,7 +36,7 @@ pub(crate) async fn run(
     let trial = arguments.verify.as_deref().map(|folder| Trial::new(folder, revision));
     let trial = trial.transpose()?;
     let taken = store.take_key(&arguments.cluster, revision).await?;
-    tracing::info!("the snapshot {} comes from {}", taken.key, source.url);
+    tracing::info!("taking snapshot {} from {}", taken.key, source.url);
     let saved = async {
         let (received, stored_size) = transfer(&store, &taken.key, &source, trial, arguments, patience, told).await?;
         let snapshot = SavedSnapshot {
@@ -137,6 +137,6 @@ async fn tidy(store: &SnapshotStore, new: &SavedSnapshot, arguments: &SaveArgume
             let superfluous = retention::superfluous(entries, new, arguments.keep);
             store.delete(&superfluous, gone).await;
         }
-        Err(error) => tracing::warn!("no old snapshot is deleted: {error}"),
+        Err(error) => tracing::warn!("skipping retention: {error}"),
     }
 }

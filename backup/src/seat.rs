@@ -61,7 +61,7 @@ impl FoundingSeat {
     /// # Errors
     /// The URL or the certificate cannot be used.
     pub(crate) fn new(url: &Url, certificates: &CertificateArguments) -> Result<Self, BackupError> {
-        let unusable = |why: &dyn Display| BackupError::setting(format!("the seat {url} cannot be asked: {why}"));
+        let unusable = |why: &dyn Display| BackupError::setting(format!("cannot connect to the agent at {url}: {why}"));
         let (Some(host), Some(port)) = (url.host_str(), url.port_or_known_default()) else {
             return Err(unusable(&"the URL has no host"));
         };
@@ -72,8 +72,8 @@ impl FoundingSeat {
                 let name = ServerName::try_from(name.clone()).map_err(|error| unusable(&error))?;
                 Some((TlsConnector::from(Arc::new(config)), name))
             }
-            ("https", ..) => return Err(unusable(&"https needs --certificates and --server-name")),
-            _ => return Err(unusable(&"the URL begins with neither http:// nor https://")),
+            ("https", ..) => return Err(unusable(&"https requires --certificates and --server-name")),
+            _ => return Err(unusable(&"the URL must start with http:// or https://")),
         };
         Ok(Self {
             host: host.to_owned(),
@@ -99,7 +99,7 @@ impl FoundingSeat {
         };
         let connected = tokio::time::timeout(CONNECT, work).await;
         Ok(SeatConnection {
-            sender: connected.map_err(|_| broken("no connection in time"))??,
+            sender: connected.map_err(|_| broken("connection timed out"))??,
             host: format!("{}:{}", self.host, self.port),
             path: self.path.clone(),
         })

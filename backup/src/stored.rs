@@ -31,9 +31,9 @@ pub(crate) async fn pass_on(
     let data = store.data(snapshot).await?;
     let fill = async |inlet: &mut Inlet| {
         let mut parts = data.into_stream();
-        while let Some(part) = parts.try_next().await.map_err(refusal("the snapshot cannot be read"))? {
+        while let Some(part) = parts.try_next().await.map_err(refusal("cannot read the snapshot"))? {
             let passed = inlet.write_all(&part).await;
-            passed.map_err(|_| damaged(snapshot, "it goes on after its end"))?;
+            passed.map_err(|_| damaged(snapshot, "it has trailing data"))?;
         }
         Ok(())
     };
@@ -60,7 +60,7 @@ async fn unpack(
         }
         left = left
             .checked_sub(part.len() as u64)
-            .ok_or_else(|| damaged(snapshot, "it is longer than its entry says"))?;
+            .ok_or_else(|| damaged(snapshot, "it is larger than its metadata says"))?;
         hash.update(&part);
         let before = std::mem::replace(&mut held, part.into());
         if !before.is_empty() {
@@ -68,17 +68,17 @@ async fn unpack(
         }
     }
     if left > 0 {
-        return Err(damaged(snapshot, "its end is missing"));
+        return Err(damaged(snapshot, "it is truncated"));
     }
     match hash.hexadecimal() == snapshot.sha256 {
         true => Ok(held),
-        false => Err(damaged(snapshot, "its hash is not that of its entry")),
+        false => Err(damaged(snapshot, "its checksum does not match its metadata")),
     }
 }
 
 fn damaged(snapshot: &SavedSnapshot, why: &str) -> BackupError {
     let message = format!(
-        "the snapshot {} is damaged in the store: {why}. Take another one",
+        "snapshot {} is corrupt in the store: {why}. Use another snapshot",
         snapshot.key
     );
     BackupError::new(Reason::BackupUnreadable, message)

@@ -72,7 +72,7 @@ impl Trial {
             other => {
                 let (found, wanted) = (other.unwrap_or_default(), self.revision);
                 return Err(failed(&format!(
-                    "it has revision {found}, and {} had {wanted}",
+                    "it has revision {found}, but {} had {wanted}",
                     source.url
                 )));
             }
@@ -80,16 +80,16 @@ impl Trial {
         etcdutl(&["restore", &snapshot, "--data-dir", &data]).await?;
         // The room is etcd's now.
         std::fs::remove_file(&snapshot).map_err(|error| unwritten(&error))?;
-        let url = free_address().map_err(|error| failed(&format!("there is no free port for etcd: {error}")))?;
+        let url = free_address().map_err(|error| failed(&format!("no free port for etcd: {error}")))?;
         let mut etcd = self.start(&data, &url)?;
         let compared = match self.serving(&mut etcd, &url).await? {
             Some(tried) => etcd::agree(&tried, source, patience).await,
-            None => Err("it serves users only".to_owned()),
+            None => Err("authentication is enabled".to_owned()),
         };
         match compared {
-            Ok(true) => tracing::info!("etcd starts with the snapshot, and has the data of {}", source.url),
-            Ok(false) => return Err(failed(&format!("etcd has other data with it than {}", source.url))),
-            Err(why) => tracing::info!("etcd starts with the snapshot; its data cannot be compared: {why}"),
+            Ok(true) => tracing::info!("snapshot verified: etcd started, and its data matches {}", source.url),
+            Ok(false) => return Err(failed(&format!("its data differs from {}", source.url))),
+            Err(why) => tracing::info!("snapshot verified: etcd started, but its data was not compared: {why}"),
         }
         Ok(())
     }
@@ -128,7 +128,7 @@ impl Trial {
             }
             if let Ok(Some(status)) = etcd.try_wait() {
                 let words = std::fs::read(self.path("log")).unwrap_or_default();
-                return Err(failed(&format!("etcd ended with it ({status}): {}", last_line(&words))));
+                return Err(failed(&format!("etcd exited ({status}): {}", last_line(&words))));
             }
             tokio::time::sleep(PAUSE).await;
         }
@@ -147,7 +147,7 @@ async fn etcdutl(arguments: &[&str]) -> Result<Vec<u8>, BackupError> {
     let output = output.map_err(|error| missing("etcdutl", &error))?;
     match output.status.success() {
         true => Ok(output.stdout),
-        false => Err(failed(&format!("etcdutl refuses it: {}", last_line(&output.stderr)))),
+        false => Err(failed(&format!("etcdutl rejected it: {}", last_line(&output.stderr)))),
     }
 }
 
@@ -178,20 +178,18 @@ fn free_address() -> io::Result<String> {
 }
 
 fn missing(program: &str, error: &io::Error) -> BackupError {
-    BackupError::setting(format!(
-        "a snapshot is tried with the program {program}, which does not run: {error}"
-    ))
+    BackupError::setting(format!("cannot run {program} to verify the snapshot: {error}"))
 }
 
 fn unwritten(error: &io::Error) -> BackupError {
     BackupError::setting(format!(
-        "the folder in which the snapshot is tried cannot be written: {error}. It takes up to three times the size of the database"
+        "cannot write to the verification directory: {error}. It needs free space of up to 3 times the database size"
     ))
 }
 
 fn failed(why: &str) -> BackupError {
     BackupError::new(
         Reason::SnapshotFailed,
-        format!("the snapshot cannot be used, and is not kept: {why}"),
+        format!("the snapshot failed verification and was discarded: {why}"),
     )
 }

@@ -30,13 +30,13 @@ pub(crate) async fn compare(source: &LiveMember, others: &[LiveMember], patience
             }
             Ok(false) => {
                 let message = format!(
-                    "{} and {} have different data at the same revision, and nothing was saved. Find the wrong one with \
-                     `etcdctl endpoint hashkv --cluster`, and replace it",
+                    "{} and {} have different data at the same revision, so nothing was saved. Find the corrupt member with \
+                     `etcdctl endpoint hashkv --cluster` and replace it",
                     source.url, other.url
                 );
                 return Err(BackupError::new(Reason::MembersDiffer, message));
             }
-            Err(why) => tracing::warn!("{} cannot be compared with {}: {why}", source.url, other.url),
+            Err(why) => tracing::warn!("cannot compare {} with {}: {why}", source.url, other.url),
         }
     }
     Ok(())
@@ -48,7 +48,7 @@ pub(crate) async fn compare(source: &LiveMember, others: &[LiveMember], patience
 /// Nobody knows; the error says why.
 pub(crate) async fn agree(source: &LiveMember, other: &LiveMember, patience: Duration) -> Result<bool, String> {
     if source.status.size > LARGEST {
-        return Err("it is too large: clients of both would have to wait for seconds".to_owned());
+        return Err("the database is too large to hash without blocking clients".to_owned());
     }
     let mut why = String::new();
     for attempt in 0..ATTEMPTS {
@@ -56,7 +56,7 @@ pub(crate) async fn agree(source: &LiveMember, other: &LiveMember, patience: Dur
             tokio::time::sleep(PAUSE).await;
         }
         let compared = tokio::time::timeout(patience, hashes(source, other)).await;
-        match compared.map_err(|_| format!("nothing within {} s", patience.as_secs()))? {
+        match compared.map_err(|_| format!("timed out after {} s", patience.as_secs()))? {
             // The hash covers what came after the last compaction, so it must be the same one.
             Ok([mine, theirs]) if mine.0 == theirs.0 => return Ok(mine.1 == theirs.1),
             Ok(_) => "only one of them has compacted its history".clone_into(&mut why),

@@ -29,9 +29,9 @@ pub(crate) async fn receive(
     patience: Duration,
 ) -> Result<Received, BackupError> {
     let failed = |why: String| BackupError::new(Reason::SnapshotFailed, format!("{}: {why}", source.url));
-    let silent = |_| failed(format!("nothing came of the snapshot for {} s", patience.as_secs()));
+    let silent = |_| failed(format!("no snapshot data received for {} s", patience.as_secs()));
     let refused = |error: etcd_client::Error| failed(words(&error));
-    let closed = |error: std::io::Error| failed(format!("the snapshot cannot be passed on: {error}"));
+    let closed = |error: std::io::Error| failed(format!("cannot forward the snapshot: {error}"));
     let mut client = source.client.maintenance_client();
     let begun = tokio::time::timeout(patience, client.snapshot()).await;
     let mut stream = begun.map_err(silent)?.map_err(refused)?;

@@ -68,7 +68,7 @@ impl LiveMember {
             .and_then(|mut status| status.take_header());
         header
             .map(|header| header.revision())
-            .ok_or_else(|| BackupError::new(Reason::NoMemberAnswers, format!("{} no longer answers", self.url)))
+            .ok_or_else(|| BackupError::new(Reason::NoMemberAnswers, format!("{} stopped responding", self.url)))
     }
 }
 
@@ -108,7 +108,7 @@ pub(crate) async fn choose(
     members.sort_by_key(|member| (member.status.learner, Reverse(member.status.applied)));
     let source = members.remove(0);
     tracing::warn!(
-        "no member answers a linearizable read: {} has applied most, and the last writes may be missing",
+        "no member serves linearizable reads: using {}, which has the highest applied index; recent writes may be missing",
         source.url
     );
     Ok(SourceChoice {
@@ -136,15 +136,15 @@ async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<
     }
     let corrupt: Vec<u64> = live.iter().flat_map(|member| member.status.corrupt.clone()).collect();
     for member in live.extract_if(.., |member| corrupt.contains(&member.status.id)) {
-        silent.push(format!("{} has the alarm CORRUPT", member.url));
+        silent.push(format!("{} has a CORRUPT alarm", member.url));
     }
     live.sort_by_key(|member| member.status.place());
     if live.first().is_none_or(|first| first.status.learner) {
-        let message = format!("no voting member of the cluster answers: {}", silent.join("; "));
+        let message = format!("no voting member is responding: {}", silent.join("; "));
         return Err(BackupError::new(Reason::NoMemberAnswers, message));
     }
     for why in silent {
-        tracing::info!("{why}; others answer");
+        tracing::info!("{why}; using the other members");
     }
     Ok(live)
 }
@@ -165,11 +165,11 @@ pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember
         Ok::<_, etcd_client::Error>((client, status))
     };
     let answer = tokio::time::timeout(STATUS, work).await;
-    let answer = answer.map_err(|_| format!("{url}: nothing within {} s", STATUS.as_secs()))?;
+    let answer = answer.map_err(|_| format!("{url}: timed out after {} s", STATUS.as_secs()))?;
     let (client, status) = answer.map_err(|error| format!("{url}: {}", words(&error)))?;
     let header = status
         .header()
-        .ok_or_else(|| format!("{url}: an answer without a header"))?;
+        .ok_or_else(|| format!("{url}: the response has no header"))?;
     let status = SourceStatus {
         cluster: HexId(header.cluster_id()),
         version: status.version().to_owned(),

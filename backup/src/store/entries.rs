@@ -48,7 +48,7 @@ impl SnapshotStore {
     pub(crate) async fn release_key(&self, key: &str) {
         let path = begun_path(key);
         if let Err(error) = self.objects.delete(&path).await {
-            tracing::warn!(%error, "{path} stays in the store; a later run tries again");
+            tracing::warn!(%error, "cannot delete {path}; a later backup will retry");
         }
     }
 
@@ -64,7 +64,7 @@ impl SnapshotStore {
             false if self.entry(&snapshot.key).await.as_ref() == Ok(snapshot) => Ok(()),
             false => Err(BackupError::new(
                 Reason::StoreRefused,
-                format!("the store has another snapshot with the key {}", snapshot.key),
+                format!("the store already has a snapshot with the key {}", snapshot.key),
             )),
         }
     }
@@ -87,7 +87,7 @@ impl SnapshotStore {
         match written {
             Ok(_) => Ok(true),
             Err(object_store::Error::AlreadyExists { .. } | object_store::Error::Precondition { .. }) => Ok(false),
-            Err(error) => Err(refusal("the store cannot be written")(error)),
+            Err(error) => Err(refusal("cannot write to the store")(error)),
         }
     }
 
@@ -95,7 +95,7 @@ impl SnapshotStore {
         match self.objects.head(path).await {
             Ok(_) => Ok(true),
             Err(object_store::Error::NotFound { .. }) => Ok(false),
-            Err(error) => Err(refusal("the store cannot be read")(error)),
+            Err(error) => Err(refusal("cannot read from the store")(error)),
         }
     }
 
@@ -109,14 +109,14 @@ impl SnapshotStore {
         let text = read.await.map_err(|error| match error {
             object_store::Error::NotFound { .. } => BackupError::new(
                 Reason::BackupMissing,
-                format!("the store has no snapshot with the key {key}; `muster-backup list` shows those that it has. In a bucket with versioning, a delete marker may hide it"),
+                format!("the store has no snapshot with the key {key}; run `muster-backup list` to see the keys. In a versioned bucket, a delete marker may hide the snapshot"),
             ),
-            other => refusal("the store cannot be read")(other),
+            other => refusal("cannot read from the store")(other),
         })?;
         let entry: SavedSnapshot = serde_json::from_slice(&text).map_err(|error| {
             BackupError::new(
                 Reason::BackupUnreadable,
-                format!("the entry {path} cannot be read: {error}"),
+                format!("cannot parse metadata file {path}: {error}"),
             )
         })?;
         match entry.key == key {
@@ -124,7 +124,7 @@ impl SnapshotStore {
             false => Err(BackupError::new(
                 Reason::BackupUnreadable,
                 format!(
-                    "the entry {path} is that of another key, {}: put it back to where it was",
+                    "metadata file {path} belongs to key {}: move it back to that key",
                     entry.key
                 ),
             )),
@@ -159,7 +159,7 @@ impl SnapshotStore {
             .map_ok(|file| file.location)
             .try_collect()
             .await
-            .map_err(refusal("the store cannot be listed"))?;
+            .map_err(refusal("cannot list the store"))?;
         let mut keys: Vec<_> = paths
             .iter()
             .filter_map(split)
@@ -194,9 +194,9 @@ impl SnapshotStore {
         self.objects.get(&path).await.map_err(|error| match error {
             object_store::Error::NotFound { .. } => BackupError::new(
                 Reason::BackupMissing,
-                format!("the data of the snapshot, {path}, is gone from the store"),
+                format!("snapshot file {path} is missing from the store"),
             ),
-            other => refusal("the snapshot cannot be read")(other),
+            other => refusal("cannot read the snapshot")(other),
         })
     }
 }

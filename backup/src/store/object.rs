@@ -37,7 +37,7 @@ impl SnapshotStore {
         match self.objects.head(&location).await {
             Ok(object) => Ok(Some(ObjectMeta { location, ..object })),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(refusal("the store cannot be read")(error)),
+            Err(error) => Err(refusal("cannot read from the store")(error)),
         }
     }
 
@@ -77,7 +77,7 @@ impl Read for ObjectReader {
     fn read(&mut self, output: &mut [u8]) -> io::Result<usize> {
         while self.buffer.is_empty() && self.position < self.object.size {
             let part = self.runtime.clone().block_on(self.receive());
-            let part = part.map_err(|error| io::Error::other(refusal("the snapshot cannot be read")(error)))?;
+            let part = part.map_err(|error| io::Error::other(refusal("cannot read the snapshot")(error)))?;
             self.buffer = part.ok_or(io::ErrorKind::UnexpectedEof)?;
         }
         let bytes = output.len().min(self.buffer.len());

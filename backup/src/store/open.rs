@@ -62,7 +62,7 @@ impl SnapshotStore {
     /// The URL or a setting cannot work.
     pub(crate) fn open(arguments: &StoreArguments, patience: Duration) -> Result<Self, BackupError> {
         let url = &arguments.url;
-        let invalid = |error: &dyn std::fmt::Display| BackupError::setting(format!("the store {url}: {error}"));
+        let invalid = |error: &dyn std::fmt::Display| BackupError::setting(format!("invalid store {url}: {error}"));
         let (scheme, prefix) = ObjectStoreScheme::parse(url).map_err(|error| invalid(&error))?;
         let mut folder = None;
         let settings = settings(arguments.settings.as_deref())?;
@@ -80,7 +80,7 @@ impl SnapshotStore {
                             return Err(leads_elsewhere(name));
                         }
                         Ok(key) => builder = builder.with_config(key, value),
-                        Err(_) => tracing::warn!("{name} is no setting of a store like {url}, and has no effect"),
+                        Err(_) => tracing::warn!("ignoring {name}: not a valid setting for store {url}"),
                     }
                 }
                 let connector = StoreConnector(client(arguments.settings.as_deref(), patience)?);
@@ -99,7 +99,7 @@ impl SnapshotStore {
                 folder = Some(folder_of(url)?);
                 Arc::new(LocalFileSystem::new().with_fsync(true))
             }
-            _ => return Err(invalid(&"begin with s3://, gs://, az:// or file:///")),
+            _ => return Err(invalid(&"the URL must start with s3://, gs://, az:// or file:///")),
         };
         Ok(Self {
             objects: Arc::new(PrefixStore::new(objects, prefix)),
@@ -110,13 +110,13 @@ impl SnapshotStore {
 
 fn leads_elsewhere(name: &str) -> BackupError {
     BackupError::setting(format!(
-        "the setting {name} names another file or address to take credentials from or send them to, as only the pod's own environment may: remove it from the Secret"
+        "the setting {name} redirects credentials to or from another file or address, which only the pod's environment may do: remove it from the Secret"
     ))
 }
 
 fn folder_of(url: &Url) -> Result<std::path::PathBuf, BackupError> {
     url.to_file_path()
-        .map_err(|()| BackupError::setting(format!("the store {url} names no folder")))
+        .map_err(|()| BackupError::setting(format!("store {url} is not a local path")))
 }
 
 /// Reads the settings from their folder, which is a mounted Secret: names that begin with a dot are the kubelet's.
@@ -136,8 +136,7 @@ fn settings(folder: Option<&FilePath>) -> Result<Vec<StoreSetting>, BackupError>
         }
         std::io::Result::Ok(settings)
     };
-    read()
-        .map_err(|error| BackupError::setting(format!("the settings in {} cannot be read: {error}", folder.display())))
+    read().map_err(|error| BackupError::setting(format!("cannot read the settings in {}: {error}", folder.display())))
 }
 
 /// A client that trusts the public authorities, which are compiled in because the image has none, and those of the settings.
@@ -150,7 +149,10 @@ fn client(settings: Option<&FilePath>, patience: Duration) -> Result<reqwest::Cl
         .filter(|file| file.exists())
     {
         let unreadable = |error: &dyn std::fmt::Display| {
-            BackupError::setting(format!("the authorities in {} cannot be read: {error}", file.display()))
+            BackupError::setting(format!(
+                "cannot read the CA certificates in {}: {error}",
+                file.display()
+            ))
         };
         let text = std::fs::read(&file).map_err(|error| unreadable(&error))?;
         for authority in CertificateDer::pem_reader_iter(Cursor::new(text)) {
@@ -166,7 +168,10 @@ fn client(settings: Option<&FilePath>, patience: Duration) -> Result<reqwest::Cl
         .user_agent(concat!("muster-backup/", env!("CARGO_PKG_VERSION")))
         .connect_timeout(CONNECT.min(patience))
         .read_timeout(patience);
-    client
-        .build()
-        .map_err(|error| BackupError::new(Reason::InvalidBackup, format!("no client for the store: {error}")))
+    client.build().map_err(|error| {
+        BackupError::new(
+            Reason::InvalidBackup,
+            format!("cannot create the store client: {error}"),
+        )
+    })
 }

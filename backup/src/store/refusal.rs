@@ -11,14 +11,14 @@ use crate::error::BackupError;
 /// Words by which stores say that they are full. There is no common code: 507 is that of HTTP, and few use it.
 const FULL: [&str; 4] = ["507 ", "StorageFull", "QuotaExceeded", "InsufficientCapacity"];
 
-/// The failure of a request to a store, by what was being done: "the snapshot cannot be written".
+/// The failure of a request to a store, by what was being done: "cannot write the snapshot".
 pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError + Copy + '_ {
     move |error| {
         let reason = reason(&error);
         let hint = match reason {
-            Reason::StoreFull => "make room in the store, or keep fewer snapshots",
-            Reason::StoreSilent => "is its address right, and is there a way to it from here?",
-            _ => "look at the credentials, their rights, and the name of the bucket",
+            Reason::StoreFull => "free up space in the store, or keep fewer snapshots",
+            Reason::StoreSilent => "check the store's address and network connectivity",
+            _ => "check the credentials, their permissions and the bucket name",
         };
         BackupError::new(reason, format!("{what}: {} ({hint})", words(&error)))
     }

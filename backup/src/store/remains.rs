@@ -29,7 +29,7 @@ impl SnapshotStore {
                 self.objects.delete(&data).await
             };
             if let Err(error) = deleted.await {
-                tracing::warn!(%error, "the store does not delete {}, which retention would not keep", snapshot.key);
+                tracing::warn!(%error, "cannot delete expired snapshot {}", snapshot.key);
                 break;
             }
         }
@@ -40,7 +40,7 @@ impl SnapshotStore {
         let listed: Result<Vec<_>, _> = self.objects.list(Some(&Path::from(cluster))).try_collect().await;
         let files = match listed {
             Ok(files) => files,
-            Err(error) => return tracing::warn!(%error, "the store cannot be searched for the remains of failed runs"),
+            Err(error) => return tracing::warn!(%error, "cannot list the store to clean up after failed backups"),
         };
         let ends = files.iter().filter_map(|file| split(&file.location));
         let whole: BTreeSet<_> = ends.filter(|(_, end)| *end == ENTRY).map(|(key, _)| key).collect();
@@ -51,14 +51,14 @@ impl SnapshotStore {
             });
             if ours && let Err(error) = self.objects.delete(&file.location).await {
                 // It keeps the others, too.
-                tracing::warn!(%error, "the store does not delete {}, which a failed run left", file.location);
+                tracing::warn!(%error, "cannot delete {}, left over from a failed backup", file.location);
                 break;
             }
         }
         if let Some(folder) = &self.folder
             && let Err(error) = sweep_unfinished(&folder.join(cluster))
         {
-            tracing::warn!(%error, "the folder cannot be searched for the remains of failed runs");
+            tracing::warn!(%error, "cannot clean up the directory after failed backups");
         }
     }
 }

@@ -60,7 +60,7 @@ impl SnapshotStore {
             false => Err(BackupError::new(
                 Reason::StoreRefused,
                 format!(
-                    "the store has {} bytes of {path}, and {} were sent",
+                    "{path} has {} bytes in the store, but {} were uploaded",
                     found.size, sent.size
                 ),
             )),
@@ -82,14 +82,14 @@ impl SnapshotStore {
             true => Ok(()),
             false => Err(BackupError::new(
                 Reason::BackupUnreadable,
-                format!("the store gives other data for {path} than it was sent"),
+                format!("{path} in the store differs from the uploaded data"),
             )),
         }
     }
 }
 
-const REFUSED: &str = "the snapshot cannot be written";
-const UNREAD: &str = "the snapshot cannot be read back";
+const REFUSED: &str = "cannot write the snapshot";
+const UNREAD: &str = "cannot read the snapshot back";
 
 impl Upload {
     /// Sends all that comes, and returns at its end.
@@ -132,7 +132,7 @@ impl Upload {
     /// Has the store forget what it has got.
     pub(crate) async fn abort(mut self) {
         if let Err(error) = self.parts.abort().await {
-            tracing::warn!(%error, "parts of an upload stay in the store: a rule of the bucket should remove them");
+            tracing::warn!(%error, "cannot abort the multipart upload: use a bucket lifecycle rule to remove its parts");
         }
     }
 }

@@ -46,7 +46,7 @@ async fn a_setting_that_leads_to_other_credentials_is_refused_under_each_of_its_
             .run(&["list", "--store", store, "--patience", "1"])
             .await
             .unwrap_err();
-        assert!(said.contains(&format!("{name} names another file")), "{said}");
+        assert!(said.contains(&format!("{name} redirects credentials")), "{said}");
     }
 }
 

@@ -51,7 +51,7 @@ pub fn server_config(folder: &Path) -> io::Result<ServerConfig> {
 fn in_folder(folder: &Path, error: &io::Error) -> io::Error {
     io::Error::new(
         error.kind(),
-        format!("the certificate in {}: {error}", folder.display()),
+        format!("cannot load the certificate in {}: {error}", folder.display()),
     )
 }
 

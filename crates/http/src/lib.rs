@@ -128,7 +128,7 @@ where
                 open.push_back(tokio::spawn(work).abort_handle());
             }
             Err(error) => {
-                tracing::warn!(%error, "a connection for health, metrics or status cannot be accepted");
+                tracing::warn!(%error, "cannot accept a health, metrics or status connection");
                 tokio::time::sleep(ACCEPT_PAUSE).await;
             }
         }
@@ -173,8 +173,8 @@ async fn attend<S, E, F, A>(
     };
     match tokio::time::timeout(LIFETIME, work).await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::debug!(error, "a connection for health, metrics or status ended early"),
-        Err(_) => tracing::debug!("a connection for health, metrics or status took too long"),
+        Ok(Err(error)) => tracing::debug!(error, "a health, metrics or status connection closed early"),
+        Err(_) => tracing::debug!("a health, metrics or status connection timed out"),
     }
 }
 

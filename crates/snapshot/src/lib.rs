@@ -62,14 +62,14 @@ pub enum UnpackError {
     Encrypted,
     /// The database is not followed by a hash.
     #[error(
-        "the database has no hash at its end: it is truncated, or it is a copy of member/snap/db, which needs --skip-hash-check (spec.bootstrap.restore.skipHashCheck for a store)"
+        "the database has no integrity hash: it is truncated, or it is a copy of member/snap/db, which requires --skip-hash-check (spec.bootstrap.restore.skipHashCheck for a store)"
     )]
     NoHash,
     /// The hash does not match the database.
-    #[error("the hash at its end does not match the database: the snapshot is corrupt")]
+    #[error("the snapshot is corrupt: its integrity hash does not match the database")]
     WrongHash,
     /// The database is shorter than its own header says.
-    #[error("the database is truncated: its header says {expected} bytes, and it ends after about {found}")]
+    #[error("the database is truncated: expected {expected} bytes, but found about {found}")]
     Truncated {
         /// Bytes of the pages that are in use.
         expected: u64,
@@ -77,7 +77,7 @@ pub enum UnpackError {
         found: u64,
     },
     /// It unpacks to more than the limit.
-    #[error("it unpacks to more than the limit of {0} bytes")]
+    #[error("its unpacked size exceeds the limit of {0} bytes")]
     TooLarge(u64),
     /// The input failed, or a layer of it is corrupt.
     #[error("it is truncated, corrupt or unreadable: {0}")]

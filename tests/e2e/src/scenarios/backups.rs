@@ -80,7 +80,7 @@ pub(super) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
         .await?;
     let line = log
         .lines()
-        .find(|line| line.contains(" comes from "))
+        .find(|line| line.contains("taking snapshot "))
         .unwrap_or_default();
     (0..9)
         .find(|seat| line.contains(&format!("//{}.", cluster.seat(*seat))))

@@ -102,7 +102,7 @@ async fn damaged(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    waits(&cluster, "is damaged in the store").await
+    waits(&cluster, "is corrupt in the store").await
 }
 
 /// Applies a cluster of one that is to begin with something.
