@@ -1,5 +1,5 @@
-# A backup each night, on a volume. The snapshots of seven days and of twelve
-# months stay.
+# A nightly backup to the PVC "backups", which you must create. Keeps 7 daily
+# and 12 monthly snapshots.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdBackupSchedule
 metadata:

@@ -1,5 +1,5 @@
-# A backup of the cluster etcd, once, to a bucket of S3. The Secret has the keys
-# AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+# A one-off backup of the EtcdCluster "etcd" to an S3 bucket. The Secret must
+# have the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdBackup
 metadata:

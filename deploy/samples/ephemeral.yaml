@@ -1,5 +1,5 @@
-# Data in the pods themselves: for tests and caches. A pod that is deleted
-# joins anew; a cluster that loses every pod at once loses its data.
+# Stores the data in emptyDir volumes, for tests and caches. A deleted pod
+# rejoins as a new member. If all pods are lost at once, so is the data.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,5 +1,5 @@
-# One member, and a default for everything else: etcd 3.6, a volume of 8Gi of
-# the default storage class that outlives the EtcdCluster.
+# A single member with default settings: etcd 3.6, and an 8Gi PVC of the default
+# StorageClass that is kept when the EtcdCluster is deleted.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

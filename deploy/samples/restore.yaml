@@ -1,4 +1,4 @@
-# A new cluster that begins with the data of a backup.
+# A new cluster restored from the EtcdBackup "once".
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

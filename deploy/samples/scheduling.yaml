@@ -1,4 +1,4 @@
-# One member in each zone, on nodes set aside for etcd.
+# One member per zone, on nodes dedicated to etcd.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

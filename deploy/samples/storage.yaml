@@ -1,5 +1,5 @@
-# Volumes of a given size and class that end with the EtcdCluster, and the
-# volume of a seat that is scaled away with its member.
+# Sets the size and StorageClass of the PVCs. A PVC is deleted when a scale-down
+# removes its member, or when the EtcdCluster is deleted.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

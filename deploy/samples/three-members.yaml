@@ -1,4 +1,4 @@
-# Three members: the cluster survives the loss of any one.
+# Three members, so the cluster tolerates the failure of any one of them.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

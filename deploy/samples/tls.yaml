@@ -1,4 +1,5 @@
-# Clients, members and agents need a certificate of this cluster. Yours is in the Secret etcd-client-tls.
+# Client, peer and agent connections require mutual TLS. The client certificate
+# is in the Secret etcd-client-tls.
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -6,8 +7,8 @@ metadata:
 spec:
   size: 3
   tls:
-    # Names under which clients reach etcd from outside. Default: none.
+    # Additional DNS names for the server certificate. Default: none.
     dnsNames:
       - etcd.example.com
-    # Life of a certificate, which is renewed in time. Default: 90d.
+    # Validity period of the certificates, which renew automatically. Default: 90d.
     certificateDuration: 90d
