@@ -31,6 +31,7 @@ pub(crate) mod reconcile;
 pub(crate) mod report;
 pub(crate) mod revive;
 mod schedule;
+mod summary;
 #[cfg(test)]
 pub(crate) mod tests;
 

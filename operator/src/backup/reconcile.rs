@@ -17,7 +17,7 @@ use super::access::Reachability;
 use super::feed::place;
 use super::job::JobSettings;
 use super::observe::{self, JobView};
-use super::{BackupCause, BackupKey, ended, plan};
+use super::{BackupCause, BackupKey, ended, plan, summary};
 use crate::backup::observe::is_job_of;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
@@ -65,6 +65,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
         ),
         (Ok(spec), None) => begin(context, &metadata, spec).await?,
     };
+    let status = summary::add(status);
     if status != before {
         let patch = json!({ "apiVersion": EtcdBackup::api_version(&()), "kind": "EtcdBackup", "status": status });
         let parameters = PatchParams::apply(OPERATOR_MANAGER).force();

@@ -1,7 +1,7 @@
 //! EtcdBackups that come back without their status, as Velero restores them. Client required.
 //!
 //! A finished EtcdBackup keeps a copy of its status in an annotation, from which the status is written again. The operator
-//! lists no finished backups at its start, since there may be a hundred thousand. It finds such objects in two ways: by a watch
+//! does not reconcile finished backups, since there may be a hundred thousand. It finds such objects in two ways: by a watch
 //! that begins without a list, and when it takes over the birth record of their cluster.
 
 use std::time::Duration;
@@ -14,6 +14,7 @@ use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
 use serde_json::json;
 
+use super::summary;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -30,7 +31,7 @@ pub(crate) fn status(backup: &DynamicObject) -> EtcdBackupStatus {
         return own;
     }
     let restored = || EtcdBackupStatus::from_annotation(&backup.metadata).or_else(|| from_label(backup));
-    restored().unwrap_or(own)
+    restored().map_or(own, summary::add)
 }
 
 /// The status of a backup that finished before the annotation existed. Its label has only the phase.

@@ -36,8 +36,10 @@ pub mod store;
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.clusterName", description = "Name of the EtcdCluster to back up"),
     printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase", description = "Pending, Running, Completed or Failed"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.reason", description = "Why the backup is waiting or has failed"),
-    printcolumn(name = "Size", type_ = "integer", json_path = ".status.snapshot.size", description = "Bytes of the snapshot"),
+    printcolumn(name = "Size", type_ = "string", json_path = ".status.size", description = "Size of the uncompressed snapshot"),
     printcolumn(name = "Revision", type_ = "integer", json_path = ".status.snapshot.revision", description = "etcd revision of the snapshot"),
+    printcolumn(name = "Duration", type_ = "string", json_path = ".status.duration", description = "How long the backup took"),
+    printcolumn(name = "Key", type_ = "string", json_path = ".status.snapshot.key", description = "Key of the snapshot in the store"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdBackup was created"),
     validation = rules::backup_name(),
     validation = rules::same_backup()
@@ -123,6 +125,13 @@ pub struct EtcdBackupStatus {
     /// The stored snapshot. Set when the backup completes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<BackupSnapshot>,
+    /// Human-readable size of the uncompressed snapshot, for example 4.0Mi. The exact
+    /// number of bytes is in snapshot.size.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub size: Option<String>,
+    /// Human-readable time from startedAt to completedAt, for example 3s or 2m5s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duration: Option<String>,
 }
 
 impl EtcdBackupStatus {

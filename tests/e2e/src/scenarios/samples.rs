@@ -33,9 +33,10 @@ async fn samples(cx: &Ctx) -> Result<()> {
     apply(cx, "backup.yaml", |text| text.replace("BUCKET", &prefix)).await?;
     completed(cx, "etcdbackup/once").await?;
     let shown = cx.kubectl.run_line("get etcdbackup once").await?;
-    for column in ["PHASE", "SIZE", "REVISION", "AGE", "Completed"] {
+    for column in ["PHASE", "SIZE", "REVISION", "DURATION", "KEY", "AGE", "Completed"] {
         ensure!(shown.contains(column), "no {column}: {shown}");
     }
+    ensure!(shown.contains("Ki ") || shown.contains("Mi "), "no size: {shown}");
     cluster.says("BackedUp", "once", secs(20)).await?;
 
     cx.kubectl.apply(&volume("1Gi")).await?;
