@@ -12,7 +12,7 @@ async fn main() -> anyhow::Result<()> {
             logs::install(settings.log_format, &settings.log);
             rustls::crypto::ring::default_provider()
                 .install_default()
-                .map_err(|_| anyhow::anyhow!("a TLS provider is installed already"))?;
+                .map_err(|_| anyhow::anyhow!("a TLS provider is already installed"))?;
             run::run(settings).await
         }
         Task::Generate(request) => generate::run(&request),

@@ -51,7 +51,7 @@ pub async fn run(settings: Settings) -> anyhow::Result<()> {
     work.spawn(operate(settings, vitals, stop));
     tokio::select! {
         ended = http::serve(listen, shown) => ended.map(|_| ()).context("cannot serve health and metrics"),
-        Some(ended) = work.join_next() => ended.context("the operator's work")?,
+        Some(ended) = work.join_next() => ended.context("the operator's main task failed")?,
     }
 }
 
@@ -69,7 +69,7 @@ async fn operate(settings: Settings, vitals: Arc<Vitals>, stop: watch::Receiver<
         pod_users = ?platform.users,
         namespaces = namespaces.join(","),
         agent_image = settings.agent_image,
-        "the operator waits for its Lease"
+        "waiting to acquire the leader Lease"
     );
     loop {
         let mut candidate = Candidate::new(
@@ -79,7 +79,7 @@ async fn operate(settings: Settings, vitals: Arc<Vitals>, stop: watch::Receiver<
         );
         let end = tokio::select! {
             since = candidate.acquire() => {
-                tracing::info!(identity = settings.identity, "the operator leads");
+                tracing::info!(identity = settings.identity, "acquired the leader Lease");
                 vitals.metrics.lead(true);
                 let mut holding = JoinSet::new();
                 let mut holder = candidate.clone();
@@ -92,7 +92,7 @@ async fn operate(settings: Settings, vitals: Arc<Vitals>, stop: watch::Receiver<
             () = stopped(stop.clone()) => End::Stopped,
         };
         match end {
-            End::Lost => tracing::warn!("the Lease was lost: nothing is done until the operator has it again"),
+            End::Lost => tracing::warn!("lost the leader Lease; reconciliation stops until it is reacquired"),
             End::Stopped => {
                 give_back(&candidate).await;
                 return Ok(());
@@ -112,7 +112,9 @@ struct Clients {
 
 impl Clients {
     async fn connect() -> anyhow::Result<Self> {
-        let config = Config::infer().await.context("cannot find the API server")?;
+        let config = Config::infer()
+            .await
+            .context("cannot load the Kubernetes client configuration")?;
         let answers = ResponseLimits::default();
         Ok(Self {
             requests: client(config.clone(), REQUEST_TIMEOUT, &answers)?,
@@ -128,15 +130,15 @@ fn client(mut config: Config, silence: Duration, answers: &ResponseLimits) -> an
     config.read_timeout = Some(silence);
     config.reset_reader_on_write = true;
     config.default_retry = false;
-    answers.client(config).context("cannot make a client of the API server")
+    answers.client(config).context("cannot create the Kubernetes client")
 }
 
 /// Lets the next operator begin at once; without this it waits until the Lease has not changed for long enough.
 async fn give_back(candidate: &Candidate) {
     match tokio::time::timeout(FINISH, candidate.release()).await {
-        Ok(Ok(())) => tracing::info!("the operator does not have the Lease any more and ends"),
-        Ok(Err(error)) => tracing::warn!(error = error_message(&error), "the Lease could not be given back"),
-        Err(_) => tracing::warn!("the API server does not answer in time to give the Lease back"),
+        Ok(Ok(())) => tracing::info!("released the leader Lease; exiting"),
+        Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot release the leader Lease"),
+        Err(_) => tracing::warn!("timed out releasing the leader Lease"),
     }
 }
 

@@ -100,21 +100,22 @@ impl Reachability {
     pub(crate) fn new(name: &str, cluster: Option<&EtcdCluster>, set: Option<&StatefulSet>) -> Self {
         let closed = |reason, message: String| Self::Closed(BackupCause::new(reason, message));
         let Some(cluster) = cluster else {
-            let message = format!("There is no EtcdCluster {name} in this namespace. The backup begins when there is.");
+            let message =
+                format!("EtcdCluster {name} does not exist in this namespace. The backup starts once it does.");
             return closed(Reason::ClusterNotRunning, message);
         };
         if cluster.spec.paused {
-            let message = format!("EtcdCluster {name} has spec.paused: true. The backup begins when it has not.");
+            let message = format!("EtcdCluster {name} has spec.paused: true. The backup starts once it is resumed.");
             return closed(Reason::Paused, message);
         }
         if cluster.spec.size == 0 {
-            let message = format!("EtcdCluster {name} hibernates. The backup begins when it has members again.");
+            let message = format!("EtcdCluster {name} is hibernated. The backup starts once it is scaled up.");
             return closed(Reason::Hibernated, message);
         }
         match set.filter(|set| replicas(*set) > 0) {
             Some(set) => Self::Open(Access::new(cluster, set)),
             None => {
-                let message = format!("EtcdCluster {name} has no pods yet. The backup begins when it has.");
+                let message = format!("EtcdCluster {name} has no pods yet. The backup starts once it does.");
                 closed(Reason::ClusterNotRunning, message)
             }
         }

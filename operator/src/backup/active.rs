@@ -41,5 +41,8 @@ pub(super) fn complaint(schedule: &EtcdBackupSchedule) -> Option<String> {
     let status = schedule.status.as_ref()?;
     let late = status.message.as_ref().filter(|message| message.contains(LATE));
     let why = status.last_failure.as_ref().or(late)?;
-    Some(format!("EtcdBackupSchedule {} brings none: {why}", schedule.name_any()))
+    Some(format!(
+        "EtcdBackupSchedule {} is not producing backups: {why}",
+        schedule.name_any()
+    ))
 }

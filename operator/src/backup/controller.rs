@@ -125,7 +125,7 @@ fn finished<K: Resource<DynamicType = ()>>(
     match &result {
         Ok(_) => state.failures.reset(&called(key)),
         Err(error) if error.is_conflict() => {}
-        Err(error) => tracing::warn!(object = called(key), %error, "a look at a backup failed"),
+        Err(error) => tracing::warn!(object = called(key), %error, "backup reconciliation failed"),
     }
     result
 }
@@ -154,7 +154,7 @@ fn note<E: std::error::Error + 'static>(
             state.failures.reset(&name);
         }
         Ok(()) | Err(ControllerError::ReconcilerFailed(..)) => {}
-        Err(error) => tracing::warn!(%error, "a queue of backups failed"),
+        Err(error) => tracing::warn!(%error, "backup work queue failed"),
     }
 }
 

@@ -83,7 +83,7 @@ pub(super) async fn tell(
     match schedules.patch_status(schedule, &merging(), &patch).await {
         Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
         written => written.map(drop).map_err(ReconcileError::writing(format!(
-            "write the status of EtcdBackupSchedule {schedule}"
+            "update the status of EtcdBackupSchedule {schedule}"
         ))),
     }
 }

@@ -79,7 +79,7 @@ fn working<E: Send>(
         if let Err(error) = &event
             && watches.failed(error.to_string(), Instant::now())
         {
-            tracing::warn!(%error, "a watch for backups failed and starts again");
+            tracing::warn!(%error, "backup watch failed; restarting it");
         }
         future::ready(event.ok())
     })

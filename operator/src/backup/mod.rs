@@ -71,7 +71,7 @@ impl From<&Obstacle> for BackupCause {
     fn from(obstacle: &Obstacle) -> Self {
         Self::new(
             obstacle.reason,
-            format!("The Job's pod does not run: {}.", obstacle.clause),
+            format!("The Job's pod is not running: {}.", obstacle.clause),
         )
     }
 }

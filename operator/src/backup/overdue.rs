@@ -47,7 +47,8 @@ pub(super) fn look(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Ti
     let message = || {
         let name = schedule.name_any();
         format!(
-            "EtcdBackupSchedule {name} {LATE}: the next good one was due by {due:.0}. kubectl describe cronjob {name} may say why."
+            "EtcdBackupSchedule {name} {LATE}: a successful backup was due by {due:.0}. Check `kubectl describe \
+             cronjob {name}`."
         )
     };
     (status.last_failure.is_none().then(message), Action::requeue(WAIT))
@@ -59,7 +60,7 @@ pub(super) fn beside(late: &str, job: Option<&JobView>) -> Option<String> {
     let job = job.filter(|job| !job.works && job.end.is_none())?;
     let name = job.metadata.name.as_deref().unwrap_or_default();
     Some(match &job.obstacle {
-        Some(obstacle) => format!("{late} The pod of Job {name} does not run: {}.", obstacle.clause),
+        Some(obstacle) => format!("{late} The pod of Job {name} is not running: {}.", obstacle.clause),
         None => late.to_owned(),
     })
 }
@@ -157,7 +158,7 @@ mod tests {
         });
         assert_eq!(
             beside("Late.", Some(&job)).unwrap(),
-            "Late. The pod of Job nightly-1 does not run: Secret s3 is missing."
+            "Late. The pod of Job nightly-1 is not running: Secret s3 is missing."
         );
         job.works = true;
         assert_eq!(beside("Late.", Some(&job)), None);

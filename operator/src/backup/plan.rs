@@ -16,7 +16,8 @@ pub(super) fn pending(cause: Option<BackupCause>) -> EtcdBackupStatus {
 /// The status of a backup whose Job is gone before anybody has read how it ended.
 pub(super) fn lost(before: &EtcdBackupStatus, name: &str, now: Time) -> EtcdBackupStatus {
     let message = format!(
-        "Job {name} is gone, and nobody has seen how it ended: the store may have the snapshot. Create another EtcdBackup."
+        "Job {name} was deleted before its result was recorded. The snapshot may be in the store. Create a new \
+         EtcdBackup."
     );
     EtcdBackupStatus {
         started_at: before.started_at.clone(),
@@ -42,7 +43,8 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
             ..told(BackupPhase::Completed, saved.doubtful.then(doubt))
         },
         (None, _) => {
-            let message = "The Job has done its work, but its pod is gone, and with it the name of the snapshot: muster-backup list shows what the store has.";
+            let message = "The Job succeeded, but its pod was deleted before the snapshot key was recorded. Run \
+                 `muster-backup list` to find the key.";
             told(
                 BackupPhase::Failed,
                 Some(BackupCause::new(Reason::BackupInterrupted, message)),
@@ -58,8 +60,8 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
 }
 
 fn doubt() -> BackupCause {
-    let message =
-        "No quorum confirmed this snapshot, so it may lack writes. It is kept, but does not count as a good backup.";
+    let message = "No quorum confirmed this snapshot, so it may be missing writes. It is kept, but does not count as \
+         a successful backup.";
     BackupCause::new(Reason::SnapshotDoubtful, message)
 }
 
@@ -73,7 +75,7 @@ fn on_the_way(job: &JobView) -> EtcdBackupStatus {
     match (&job.words, &job.obstacle) {
         (Some(BackupResult::Failed(failure)), _) => {
             let mut cause = BackupCause::from(failure.clone());
-            cause.message = format!("{} It is tried again.", cause.message);
+            cause.message = format!("{} Retrying.", cause.message);
             told(BackupPhase::Running, Some(cause))
         }
         (_, Some(obstacle)) => told(phase, Some(obstacle.into())),
@@ -90,7 +92,7 @@ fn failure(job: &JobView, words: &str) -> BackupCause {
         Some(obstacle) => &obstacle.clause,
         None => words.trim_end_matches('.'),
     };
-    let message = format!("The Job ended before its work was done: {why}.");
+    let message = format!("The Job stopped before it completed: {why}.");
     BackupCause::new(Reason::BackupInterrupted, message)
 }
 
@@ -204,7 +206,7 @@ mod tests {
         };
         let (phase, reason, message) = error_message(&job);
         assert_eq!((phase, reason.as_str()), ("Running", "StoreRefused"));
-        assert!(message.ends_with("It is tried again."));
+        assert!(message.ends_with("Retrying."));
         let stuck = JobView {
             obstacle: Some(Obstacle {
                 reason: Reason::FailedMount,

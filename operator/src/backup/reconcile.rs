@@ -70,7 +70,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
         let patch = json!({ "apiVersion": EtcdBackup::api_version(&()), "kind": "EtcdBackup", "status": status });
         let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
         let written = backups.patch_status(&name, &parameters, &Patch::Apply(&patch)).await;
-        written.map_err(ReconcileError::writing("write the status of the EtcdBackup"))?;
+        written.map_err(ReconcileError::writing("update the EtcdBackup status"))?;
     }
     // First of all the user knows how it ended: what follows may take a while, and is repeated after an interruption.
     if let Some(phase) = status.phase.filter(|phase| phase.is_final()) {
@@ -78,7 +78,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
             backup = format!("{namespace}/{name}"),
             phase = phase.name(),
             reason = status.reason,
-            "a backup has ended"
+            "backup finished"
         );
         ended::follow_up(context, cluster, &metadata, &status, job.as_ref()).await?;
         ended::forget(context, &metadata, &status).await?;
@@ -91,7 +91,8 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
     let name = job.metadata.name.as_deref().unwrap_or_default();
     if !is_job_of(&job.metadata, backup) {
         let message = format!(
-            "Job {name} exists and does not belong to this EtcdBackup. Delete it, or create an EtcdBackup with another name."
+            "Job {name} exists and does not belong to this EtcdBackup. Delete the Job, or create an EtcdBackup with a \
+             different name."
         );
         let cause = BackupCause::new(Reason::ForeignObject, message);
         return (plan::pending(Some(cause)), Action::requeue(WAIT));
@@ -135,7 +136,7 @@ async fn begin(
     match create_job(&context.client, namespace, job).await {
         Ok(()) => Ok((plan::pending(None), Action::requeue(PAUSES[0]))),
         Err(error) if error.refused().is_some() => {
-            let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job cannot be made: {error}."));
+            let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job was rejected: {error}."));
             Ok((plan::pending(Some(cause)), Action::requeue(WAIT)))
         }
         Err(error) => Err(error),
@@ -143,7 +144,7 @@ async fn begin(
 }
 
 fn invalid(problem: &str) -> EtcdBackupStatus {
-    let message = format!("This release cannot read {problem}. Create another EtcdBackup.");
+    let message = format!("This release cannot read {problem}. Create a new EtcdBackup.");
     EtcdBackupStatus {
         phase: Some(BackupPhase::Failed),
         completed_at: Some(Time(Timestamp::now())),

@@ -117,7 +117,7 @@ async fn write(
     let written = apply_status(&context.client, cluster, BACKUP_MANAGER, &patch).await;
     written
         .map(drop)
-        .map_err(ReconcileError::writing("write the last backup into the status"))
+        .map_err(ReconcileError::writing("record the last backup in the status"))
 }
 
 /// A backup that has ended.
@@ -156,11 +156,7 @@ impl EndedBackup<'_> {
             }
             (None, _) => {
                 let why = status.message.as_deref().unwrap_or_default();
-                let outcome = if is_doubtful(status) {
-                    "is doubtful"
-                } else {
-                    "has failed"
-                };
+                let outcome = if is_doubtful(status) { "is doubtful" } else { "failed" };
                 let message = format!("EtcdBackup {name} {outcome}: {why} {good}");
                 Finding::new(BACKED_UP, false, failure(status), message)
             }
@@ -171,8 +167,11 @@ impl EndedBackup<'_> {
 
 fn good(last: Option<&LastBackup>) -> String {
     match last {
-        Some(last) => format!("The last good backup is {}, of {}.", last.name, last.taken_at),
-        None => "There is no good backup yet.".to_owned(),
+        Some(last) => format!(
+            "The last successful backup is {}, taken at {}.",
+            last.name, last.taken_at
+        ),
+        None => "There is no successful backup yet.".to_owned(),
     }
 }
 
@@ -231,8 +230,8 @@ mod tests {
             (condition.status.as_str(), last.unwrap().name),
             ("False", "hourly-7".into())
         );
-        let said =
-            "EtcdBackupSchedule nightly brings none: nightly-1: the key is wrong. The last good backup is hourly-7";
+        let said = "EtcdBackupSchedule nightly is not producing backups: nightly-1: the key is wrong. The last \
+             successful backup is hourly-7";
         assert!(condition.message.starts_with(said), "{condition:?}");
     }
 
@@ -252,7 +251,7 @@ mod tests {
         assert!(
             condition
                 .message
-                .contains("The key is wrong. The last good backup is b"),
+                .contains("The key is wrong. The last successful backup is b"),
             "{condition:?}"
         );
         assert_eq!(last.unwrap().name, "b");

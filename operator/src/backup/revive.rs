@@ -56,7 +56,7 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
 pub(super) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
     loop {
         if let Err(error) = follow(&finished, &client).await {
-            tracing::debug!(%error, "the watch for restored EtcdBackups starts again");
+            tracing::debug!(%error, "restarting the watch for restored EtcdBackups");
         }
         tokio::time::sleep(PAUSE).await;
     }
@@ -104,7 +104,7 @@ pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
             }
         }
         Err(error) => {
-            tracing::warn!(namespace, %error, "EtcdBackups that were restored without a status cannot be listed")
+            tracing::warn!(namespace, %error, "cannot list EtcdBackups that were restored without a status")
         }
     }
 }
@@ -126,7 +126,7 @@ async fn repair(client: &Client, backup: &DynamicObject) {
         return;
     };
     if let Err(error) = written.map_err(ReconcileError::writing(format!("repair EtcdBackup {name}"))) {
-        tracing::warn!(%error, "a finished EtcdBackup lacks its status or the copy of it");
+        tracing::warn!(%error, "a finished EtcdBackup is missing its status or its result annotation");
     }
 }
 

@@ -100,7 +100,7 @@ async fn record(
             created => match created.map_err(ReconcileError::writing(what)) {
                 // A quota, or a name that an EtcdBackup cannot have. The others go on.
                 Err(error) if error.refused().is_some() => {
-                    refusal = Some(format!("A backup is made, and cannot be shown: {error}."));
+                    refusal = Some(format!("A backup was started, but has no EtcdBackup: {error}."));
                 }
                 created => drop(created?),
             },
@@ -166,7 +166,8 @@ async fn time(
         .is_some_and(|found| !belongs_to(&found.metadata, &schedule.metadata, BACKUP_SCHEDULE))
     {
         let message = format!(
-            "CronJob {name} exists and does not belong to this schedule. Delete it, or give the schedule another name."
+            "CronJob {name} exists and does not belong to this schedule. Delete the CronJob, or use a different \
+             schedule name."
         );
         return Ok((Some(message), Action::requeue(WAIT)));
     }
@@ -195,9 +196,10 @@ async fn time(
     let applied = cron_jobs.patch(&name, &parameters, &Patch::Apply(&wanted)).await;
     match applied.map_err(ReconcileError::writing(format!("apply CronJob {name}"))) {
         Ok(cron_job) => report_overdue(context, namespace, schedule, cron_job.meta(), active).await,
-        Err(error) if error.refused().is_some() => {
-            Ok((Some(format!("Nothing is backed up: {error}.")), Action::requeue(WAIT)))
-        }
+        Err(error) if error.refused().is_some() => Ok((
+            Some(format!("Backups cannot be scheduled: {error}.")),
+            Action::requeue(WAIT),
+        )),
         Err(error) => Err(error),
     }
 }

@@ -57,7 +57,7 @@ pub(crate) async fn run(
                 // `timed` has logged it, with the cluster's name.
                 Err(ControllerError::ReconcilerFailed(..)) => {}
                 // Not a watch failure: `Watches` logs those, and the watches restart by themselves.
-                Err(error) => tracing::warn!(%error, "the queue of reconciliations failed"),
+                Err(error) => tracing::warn!(%error, "reconciliation work queue failed"),
             }
         })
         .await;
@@ -74,7 +74,7 @@ async fn timed(cluster: Arc<ClusterKey>, state: Arc<ControllerState>) -> Result<
             "ok"
         }
         Err(error) if error.is_conflict() => {
-            tracing::debug!(cluster = name, %error, "somebody else was quicker");
+            tracing::debug!(cluster = name, %error, "write conflict; retrying");
             error.category()
         }
         Err(error) => {

@@ -175,7 +175,7 @@ where
 fn note_failure(state: &ControllerState, error: &watcher::Error) {
     let (cache, now) = (&state.cache, Instant::now());
     if cache.watches.failed(error.to_string(), now) {
-        tracing::warn!(%error, "a watch failed and starts again");
+        tracing::warn!(%error, "watch failed; restarting it");
     }
     if cache.watches.problem(now).is_some() {
         cache.begin();

@@ -19,17 +19,19 @@ pub(crate) enum ReconcileError {
     Write { what: String, source: Box<kube::Error> },
     #[error(transparent)]
     Blocked(#[from] Blocked),
-    #[error("cannot make a certificate: {0}")]
+    #[error("cannot issue a certificate: {0}")]
     Certificate(#[from] rcgen::Error),
     /// The pods cannot start until their external certificates have been issued.
-    #[error("the pods wait for their certificates: {0}")]
+    #[error("the pods are waiting for their certificates: {0}")]
     Uncertified(String),
     /// The Secret for the password of etcd's root user contains no password.
-    #[error("Secret {0} has no text under the key password: write one into it, or delete the Secret to have one made")]
+    #[error(
+        "Secret {0} has no text under the key password: set a password, or delete the Secret to have one generated"
+    )]
     NoPassword(String),
     #[error(transparent)]
     Unreadable(#[from] Box<Unreadable>),
-    #[error("a reconciliation takes at most {} seconds and was ended: the API server is slow or does not answer", .0.as_secs())]
+    #[error("reconciliation timed out after {} seconds: the API server is slow or not responding", .0.as_secs())]
     Deadline(Duration),
 }
 

@@ -76,7 +76,7 @@ impl EventRecorder {
                 continue;
             }
             if let Err(error) = recorder().publish(event, &cluster.object_ref(&())).await {
-                tracing::debug!(error = error_message(&error), "cannot publish an event");
+                tracing::debug!(error = error_message(&error), "cannot publish an Event");
             }
         }
     }

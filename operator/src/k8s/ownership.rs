@@ -41,7 +41,7 @@ pub(crate) enum Blocked {
         problem: String,
     },
     /// The object is being deleted, or belongs to a deleted EtcdCluster of the same name.
-    #[error("{kind} {name} is still being deleted; work goes on when it is gone")]
+    #[error("{kind} {name} is still being deleted; reconciliation continues once it is gone")]
     Predecessor { kind: &'static str, name: String },
 }
 
@@ -70,8 +70,8 @@ pub(crate) fn check(kind: &'static str, metadata: &ObjectMeta, cluster: ClusterI
     let name = metadata.name.clone().unwrap_or_default();
     let advice = match controller(metadata) {
         Some(owner) if cluster.succeeds(owner) => return Err(Blocked::Predecessor { kind, name }),
-        Some(owner) if owner.uid != cluster.uid => "give the EtcdCluster another name",
-        None if !is_labelled(metadata, cluster.name) => "delete it, or give the EtcdCluster another name",
+        Some(owner) if owner.uid != cluster.uid => "use a different EtcdCluster name",
+        None if !is_labelled(metadata, cluster.name) => "delete it, or use a different EtcdCluster name",
         _ if metadata.deletion_timestamp.is_some() => return Err(Blocked::Predecessor { kind, name }),
         _ => return Ok(()),
     };

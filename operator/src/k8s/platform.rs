@@ -42,8 +42,10 @@ impl Platform {
         loop {
             match tokio::time::timeout(TIMEOUT, Self::look(client)).await {
                 Ok(Ok(platform)) => return platform,
-                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "the API server does not answer yet"),
-                Err(_) => tracing::warn!("the API server does not answer in time yet"),
+                Ok(Err(error)) => {
+                    tracing::warn!(error = error_message(&error), "cannot query the API server; retrying")
+                }
+                Err(_) => tracing::warn!("timed out querying the API server; retrying"),
             }
             tokio::time::sleep(RETRY_PERIOD).await;
         }

@@ -101,7 +101,7 @@ impl<B: Body<Data = Bytes, Error: Into<BoxError>> + Unpin> Receiving<B> {
 
 /// A response exceeds [`LONGEST`].
 #[derive(Debug, thiserror::Error)]
-#[error("the answer is longer than {} MiB", LONGEST >> 20)]
+#[error("the response is larger than {} MiB", LONGEST >> 20)]
 struct TooLong;
 
 /// Whether a response exceeded the size limit, so that the list must be read one object per page.

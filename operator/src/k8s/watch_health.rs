@@ -49,7 +49,7 @@ impl WatchHealth {
         (lasts && now.duration_since(failing.last) < QUIET).then(|| {
             let seconds = now.duration_since(failing.since).as_secs();
             format!(
-                "a watch has failed for {seconds} seconds, so changes are not seen: {}",
+                "a watch has been failing for {seconds} seconds, so changes are not detected: {}",
                 failing.words
             )
         })

@@ -54,9 +54,12 @@ impl Issuance {
             Some(ready) => {
                 let since = condition("Issuing").unwrap_or(ready)["lastTransitionTime"].as_str();
                 let since = since.and_then(|time| time.parse().ok());
-                (since, ready["message"].as_str().unwrap_or("it is not ready"))
+                (
+                    since,
+                    ready["message"].as_str().unwrap_or("the Certificate is not ready"),
+                )
             }
-            None => (asked(metadata), "it has not looked at the Certificate yet"),
+            None => (asked(metadata), "the Certificate has not been processed yet"),
         };
         // A time in the future comes from a wrong clock.
         let recent = |since: Timestamp| since <= later(now, MAX_CLOCK_SKEW) && now < later(since, SOON);
@@ -94,7 +97,7 @@ pub(crate) fn take(
     let mut brought = Offers::judge(sources, &own.trusted, request, now);
     if joined(own.trusted.iter().chain(&brought.authorities)).len() > MOST_TRUSTED {
         brought.problems.push(format!(
-            "the Secrets name more authorities than can be trusted together, which are {MOST_TRUSTED}"
+            "the Secrets contain more than the maximum of {MOST_TRUSTED} trusted CAs"
         ));
         brought.certificates.clear();
         brought.complete = false;
@@ -294,20 +297,23 @@ fn verify_source(
         Issuance::Done | Issuance::Begun => String::new(),
     };
     let problem = |problem: &str| format!("Secret {} {problem}{said}", source.name);
-    let data = source.data.as_ref().ok_or_else(|| problem("is not there"))?;
+    let data = source.data.as_ref().ok_or_else(|| problem("does not exist"))?;
     let authorities = verify::authorities(text(data, key::TRUSTED));
     let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
     let subject = request.subject(certificate);
     let leaf = verify::leaf(shown, key, &subject, known, Maker::Other(now));
     let leaf = leaf.map_err(|flaw| problem(&flaw.to_string()))?;
     if authorities.is_empty() {
-        return Err(problem("has no certificate of an authority in ca.crt"));
+        return Err(problem("has no CA certificate in ca.crt"));
     }
     if !authorities.iter().any(|authority| leaf.signers.contains(&authority.id)) {
         return Err(problem(&VerifyError::Signer.to_string()));
     }
     if leaf.life.ends <= now {
-        return Err(problem(&format!("has a certificate that ended at {}", leaf.life.ends)));
+        return Err(problem(&format!(
+            "has a certificate that expired at {}",
+            leaf.life.ends
+        )));
     }
     Ok(ExternalCertificate {
         offer: Offer {

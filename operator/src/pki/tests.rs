@@ -329,7 +329,7 @@ fn more_authorities_than_can_be_trusted_together_are_refused_and_nobody_is_forgo
     for running in [PodTrust::With(first.trust.clone()), PodTrust::Nothing] {
         let next = take(&first.secrets, &crowd, &request(&[]), &running, now());
         assert_eq!(next.trust, first.trust);
-        assert!(next.problem.unwrap().contains("more authorities than"), "{running:?}");
+        assert!(next.problem.unwrap().contains("more than the maximum"), "{running:?}");
     }
 }
 
@@ -342,7 +342,7 @@ fn a_new_cluster_takes_what_is_there_at_once_and_says_what_is_not() {
     sources.get_mut(&Certificate::Peer).unwrap().data = None;
     let some = take(&sources);
     assert!(!some.secrets.certificates.contains_key(&Certificate::Peer));
-    assert_eq!(some.problem.unwrap(), "Secret peer is not there");
+    assert_eq!(some.problem.unwrap(), "Secret peer does not exist");
 }
 
 #[test]
@@ -365,15 +365,15 @@ fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
     for (change, sentence) in [
         (
             &(|sources: &mut _| swap(sources, Certificate::Server, Certificate::Agent)) as &dyn Fn(&mut _),
-            "Secret agent has a certificate with the common name \"\", and needs \"muster-member-",
+            "Secret agent has a certificate with the common name \"\", but \"muster-member-",
         ),
         (
             &|sources: &mut _| swap(sources, Certificate::Peer, Certificate::Agent),
-            "Secret agent has a certificate that must name no host",
+            "Secret agent has a certificate that must not list DNS names",
         ),
         (
             &|sources: &mut _| swap(sources, Certificate::Agent, Certificate::Server),
-            "Secret server has a certificate that is not for the use as a server",
+            "Secret server has a certificate without the server auth usage",
         ),
         (
             &|sources: &mut BTreeMap<Certificate, Source>| {
@@ -381,21 +381,21 @@ fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
                 let theirs = other[&Certificate::Peer].data.as_ref().unwrap();
                 data.insert(key::TRUSTED.into(), theirs[key::TRUSTED].clone());
             },
-            "Secret peer has a certificate for clients that no authority in its ca.crt has signed",
+            "Secret peer has a certificate that lacks the client auth usage or is not signed by a CA in its ca.crt",
         ),
         (
             &|sources: &mut BTreeMap<Certificate, Source>| {
                 let data = sources.get_mut(&Certificate::Peer).unwrap().data.as_mut().unwrap();
                 data.insert(key::KEY.into(), "nonsense".into());
             },
-            "Secret peer has no certificate in tls.crt with its key in tls.key",
+            "Secret peer has no matching certificate and key in tls.crt and tls.key",
         ),
         (
             &|sources: &mut BTreeMap<Certificate, Source>| {
                 let data = sources.get_mut(&Certificate::Peer).unwrap().data.as_mut().unwrap();
                 data.remove(key::TRUSTED);
             },
-            "Secret peer has no certificate of an authority in ca.crt",
+            "Secret peer has no CA certificate in ca.crt",
         ),
     ] {
         let said = told(change);
@@ -403,14 +403,14 @@ fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
     }
     let more = request(&["etcd.example.com", "a.example", "b.example", "c.example", "d.example"]);
     let next = take(&first.secrets, &good, &more, &running, now());
-    let lacks = "Secret server has a certificate that does not name etcd.example.com, a.example, b.example and 2 more";
-    assert_eq!(next.problem.unwrap(), lacks);
+    let all = "Secret server has a certificate that is not valid for etcd.example.com, a.example, b.example and 2 more";
+    assert_eq!(next.problem.unwrap(), all);
     let late = later(now(), 91 * DAY);
     let ended = take(&first.secrets, &good, &request(&[]), &running, late)
         .problem
         .unwrap();
     assert!(
-        ended.starts_with("Secret server has a certificate that ended at "),
+        ended.starts_with("Secret server has a certificate that expired at "),
         "{ended}"
     );
 }
@@ -442,7 +442,7 @@ fn what_cert_manager_has_begun_is_waited_for_and_what_it_says_later_is_told() {
     let said = Issuance::Waits("Issuer ca not found".into());
     assert_eq!(Issuance::of(&certificate(ready("False", 2)), minute), said);
     // cert-manager is not running.
-    let silence = Issuance::Waits("it has not looked at the Certificate yet".into());
+    let silence = Issuance::Waits("the Certificate has not been processed yet".into());
     for conditions in [serde_json::json!([]), ready("True", 1)] {
         assert_eq!(Issuance::of(&certificate(conditions), minute), silence);
     }

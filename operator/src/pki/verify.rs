@@ -98,19 +98,20 @@ pub(super) enum Maker {
 /// Why a Secret's certificate cannot be used. The message completes "Secret NAME …".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum VerifyError {
-    #[error("has no certificate in tls.crt with its key in tls.key")]
+    #[error("has no matching certificate and key in tls.crt and tls.key")]
     Pair,
-    #[error("has a certificate with the common name {found:?}, and needs {wanted:?}")]
+    #[error("has a certificate with the common name {found:?}, but {wanted:?} is required")]
     CommonName { found: String, wanted: String },
     #[error(
-        "has a certificate that must name no host and no address, since etcd would look them up at each connection"
+        "has a certificate that must not list DNS names or IP addresses, because etcd would check them on every \
+         connection"
     )]
     Named,
-    #[error("has a certificate that does not name {0}")]
+    #[error("has a certificate that is not valid for {0}")]
     Names(String),
-    #[error("has a certificate that is not for the use as a server")]
+    #[error("has a certificate without the server auth usage")]
     Use,
-    #[error("has a certificate for clients that no authority in its ca.crt has signed")]
+    #[error("has a certificate that lacks the client auth usage or is not signed by a CA in its ca.crt")]
     Signer,
 }
 

@@ -75,14 +75,14 @@ fn answer(path: &str, vitals: &Vitals) -> Answer {
             content_type: METRICS,
             body: vitals.metrics(),
         },
-        _ => Answer::text(StatusCode::NOT_FOUND, "there are /livez, /readyz and /metrics\n"),
+        _ => Answer::text(StatusCode::NOT_FOUND, "not found; use /livez, /readyz or /metrics\n"),
     }
 }
 
 /// Why the operator is not ready; `None` if it is.
 fn not_ready(vitals: &Vitals) -> Option<String> {
     if !vitals.ready.load(Ordering::Relaxed) {
-        return Some("the API server has not answered yet".into());
+        return Some("the API server has not responded yet".into());
     }
     // Stay ready while any namespace is watched: one that is deleted or forbidden does not affect the others.
     let (now, clusters) = (Instant::now(), vitals.clusters());

@@ -74,8 +74,11 @@ impl Candidate {
             match timeout(ATTEMPT_TIMEOUT, self.attempt()).await {
                 Ok(Ok(Attempt::Ours)) => return began,
                 Ok(Ok(Attempt::Theirs | Attempt::Changed)) => {}
-                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot take the Lease yet"),
-                Err(_) => tracing::warn!("the API server does not answer in time to take the Lease"),
+                Ok(Err(error)) => tracing::warn!(
+                    error = error_message(&error),
+                    "cannot acquire the leader Lease; retrying"
+                ),
+                Err(_) => tracing::warn!("timed out acquiring the leader Lease; retrying"),
             }
             sleep(RETRY_PERIOD).await;
         }
@@ -98,8 +101,8 @@ impl Candidate {
                 Ok(Ok(Attempt::Ours)) => renewed = began,
                 Ok(Ok(Attempt::Theirs)) => return,
                 Ok(Ok(Attempt::Changed)) => {}
-                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot renew the Lease"),
-                Err(_) => tracing::warn!("the API server does not answer in time to renew the Lease"),
+                Ok(Err(error)) => tracing::warn!(error = error_message(&error), "cannot renew the leader Lease"),
+                Err(_) => tracing::warn!("timed out renewing the leader Lease"),
             }
             next = if renewed == began {
                 began + RENEW_PERIOD

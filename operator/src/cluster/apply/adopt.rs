@@ -53,7 +53,7 @@ impl Target<'_> {
             "metadata": { "resourceVersion": cluster.resource_version, "managedFields": owners },
         });
         let clusters = decode::clusters(self.client, self.namespace);
-        let what = format!("give up the size of EtcdCluster {name}");
+        let what = format!("release ownership of spec.size in EtcdCluster {name}");
         let written = clusters.patch(&name, &merging(), &Patch::Merge(patch)).await;
         match written.map_err(ReconcileError::writing(what)) {
             Err(error) if !error.is_conflict() => Err(error),

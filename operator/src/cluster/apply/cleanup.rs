@@ -22,7 +22,7 @@ impl Target<'_> {
     pub(crate) async fn clean_up(&self, observed: &EtcdCluster, plan: &CleanupPlan) -> Result<(), ReconcileError> {
         let pvcs = self.pvcs();
         for pvc in &plan.pvcs {
-            let what = format!("delete volume claim {}", pvc.name);
+            let what = format!("delete PVC {}", pvc.name);
             pvcs.delete(
                 &pvc.name,
                 &delete_preconditions(&pvc.uid, pvc.resource_version.as_deref()),
@@ -32,7 +32,7 @@ impl Target<'_> {
             tracing::info!(
                 cluster = named(observed),
                 pvc = pvc.name,
-                "volume claim of a seat that left deleted"
+                "deleted the PVC of a removed member"
             );
         }
         if plan.seats.is_empty() {
@@ -59,6 +59,9 @@ impl Target<'_> {
         });
         apply_status(self.client, cluster, &agent_manager(&seat.name), &patch)
             .await
-            .map_err(ReconcileError::writing(format!("drop the status of {}", seat.name)))
+            .map_err(ReconcileError::writing(format!(
+                "remove the status entry of {}",
+                seat.name
+            )))
     }
 }

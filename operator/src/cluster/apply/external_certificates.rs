@@ -88,7 +88,7 @@ impl Target<'_> {
         let written = api.patch(&name, &parameters, &Patch::Apply(wanted)).await;
         written.map_err(|error| match &error {
             kube::Error::Api(status) if status.is_not_found() => ReconcileError::Uncertified(
-                "this Kubernetes knows no Certificate of cert-manager.io/v1: install cert-manager".into(),
+                "the Certificate CRD (cert-manager.io/v1) is not installed: install cert-manager".into(),
             ),
             _ => ReconcileError::writing(format!("apply Certificate {name}"))(error),
         })

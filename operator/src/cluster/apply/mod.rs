@@ -162,7 +162,7 @@ impl Target<'_> {
             "metadata": { "resourceVersion": read.resource_version(), "managedFields": owners },
         });
         let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
-        let what = format!("take over the fields of StatefulSet {name}");
+        let what = format!("take ownership of the fields of StatefulSet {name}");
         let written = sets.patch(&name, &merging(), &Patch::Merge(patch)).await;
         Ok(written.map_err(ReconcileError::writing(what))?.resource_version())
     }
@@ -229,7 +229,7 @@ impl Target<'_> {
                 for (key, value) in notes {
                     patch["data"][key] = value.into();
                 }
-                let what = format!("take over ConfigMap {}", wanted.name_any());
+                let what = format!("adopt ConfigMap {}", wanted.name_any());
                 self.patch_record(&wanted.name_any(), patch, what).await
             }
             RecordWrite::Note { read, name, notes } => {
@@ -237,7 +237,7 @@ impl Target<'_> {
                     "metadata": { "resourceVersion": read },
                     "data": notes,
                 });
-                let what = format!("note what the data needs in ConfigMap {name}");
+                let what = format!("record the data's requirements in ConfigMap {name}");
                 self.patch_record(&name, patch, what).await
             }
         }

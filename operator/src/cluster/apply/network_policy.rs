@@ -17,7 +17,7 @@ impl Target<'_> {
         let Some(policy) = wanted else { return Ok(()) };
         let mut checked = self.check(policy).await;
         if let Err(ReconcileError::Blocked(Blocked::Foreign { advice, .. })) = &mut checked {
-            *advice = "delete it, or do without one of the cluster's own: spec.network.policy: Disabled";
+            *advice = "delete it, or set spec.network.policy to Disabled";
         }
         checked
     }

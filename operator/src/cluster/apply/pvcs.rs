@@ -29,7 +29,10 @@ impl Target<'_> {
         for update in updates {
             let patch = Patch::Merge(patch(update));
             let written = pvcs.patch(&update.name, &merging(), &patch).await;
-            written.map_err(ReconcileError::writing(format!("mark volume claim {}", update.name)))?;
+            written.map_err(ReconcileError::writing(format!(
+                "update the metadata of PVC {}",
+                update.name
+            )))?;
         }
         Ok(())
     }
@@ -45,7 +48,7 @@ impl Target<'_> {
         for pvc in pvcs {
             let name = pvc.name_any();
             let made = api.create(&parameters, &Lenient(pvc)).await;
-            match made.map_err(ReconcileError::writing(format!("create volume claim {name}"))) {
+            match made.map_err(ReconcileError::writing(format!("create PVC {name}"))) {
                 Err(error) if error.refused().is_some() => tracing::warn!(cluster = self.cluster.name, "{error}"),
                 // A foreign PVC, or one that an earlier seat left behind.
                 Err(error) if error.is_already_there() => {}
@@ -65,7 +68,7 @@ impl Target<'_> {
             "spec": { "resources": { "requests": { "storage": request.size } } },
         });
         let written = self.pvcs().patch(&request.pvc, &merging(), &Patch::Merge(patch)).await;
-        let what = format!("grow volume claim {}", request.pvc);
+        let what = format!("expand PVC {}", request.pvc);
         match written.map_err(ReconcileError::writing(what)) {
             Ok(_) => Ok(None),
             Err(error) => error.refused().map(|words| Some(words.to_owned())).ok_or(error),
@@ -84,7 +87,7 @@ impl Target<'_> {
         let owners = record.owner_references.clone().unwrap_or_default();
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version, "ownerReferences": owners } });
         let name = record.name.clone().unwrap_or_default();
-        let what = format!("give up ConfigMap {name}");
+        let what = format!("release ConfigMap {name}");
         self.patch_record(&name, patch, what).await
     }
 }

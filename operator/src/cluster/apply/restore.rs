@@ -75,7 +75,7 @@ pub(crate) async fn advance(
         (Stage::Formed, Some(job)) if ours => delete(context, &namespace, &job).await.map(|()| None),
         (Stage::Formed, _) => Ok(None),
         (_, Some(_)) if !ours => Ok(Some(waits(&format!(
-            "Job {name} exists and does not belong to this EtcdCluster; delete it."
+            "Job {name} exists and does not belong to this EtcdCluster; delete the Job."
         )))),
         (_, job) => {
             if restore.from_file {
@@ -92,7 +92,7 @@ pub(crate) async fn advance(
             let Some(job) = job else {
                 return match create_job(&context.client, &namespace, wanted).await {
                     Err(error) if error.refused().is_some() => {
-                        Ok(Some(waits(&format!("its Job cannot be made: {error}."))))
+                        Ok(Some(waits(&format!("the restore Job was rejected: {error}."))))
                     }
                     created => created.map(|()| None),
                 };
@@ -119,7 +119,7 @@ async fn follow(
         let noted = records
             .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
             .await;
-        noted.map_err(ReconcileError::writing("note the snapshot that latestOf stands for"))?;
+        noted.map_err(ReconcileError::writing("record the snapshot that latestOf resolved to"))?;
         return delete(context, &namespace, job).await.map(|()| None);
     }
     let ended = job
@@ -140,7 +140,7 @@ fn is_past(end: &JobEnd) -> bool {
 }
 
 fn waits(why: &str) -> String {
-    format!("The cluster waits for its snapshot: {why}")
+    format!("The cluster is waiting for its snapshot: {why}")
 }
 
 /// The state of the bootstrap, as far as the restore is concerned.
@@ -237,7 +237,7 @@ async fn of_backup(
 ) -> Result<Result<(BackupStore, String), String>, ReconcileError> {
     let found = objects::<EtcdBackup>(&context.client, namespace).get_opt(name).await;
     let Some(found) = found.map_err(ReconcileError::reading("EtcdBackup"))? else {
-        return Ok(Err(format!("there is no EtcdBackup {name} in this namespace.")));
+        return Ok(Err(format!("EtcdBackup {name} does not exist in this namespace.")));
     };
     let spec = decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]);
     let status = revive::status(&found.0);
@@ -245,12 +245,13 @@ async fn of_backup(
         (Err((_, problem)), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
         (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),
         (Ok(_), None, Some(BackupPhase::Completed)) => Err(format!(
-            "EtcdBackup {name} was restored without its status and does not name its snapshot. Create this EtcdCluster again with restore.store and restore.key; `muster-backup list` shows the keys."
+            "EtcdBackup {name} was restored without its status, so its snapshot key is unknown. Recreate this \
+             EtcdCluster with restore.store and restore.key; `muster-backup list` shows the keys."
         )),
         (Ok(_), None, Some(BackupPhase::Failed)) => Err(format!(
-            "EtcdBackup {name} has failed and has none. Create this EtcdCluster again, with another backup."
+            "EtcdBackup {name} failed and has no snapshot. Recreate this EtcdCluster from another backup."
         )),
-        (Ok(_), None, _) => Err(format!("EtcdBackup {name} is not complete yet.")),
+        (Ok(_), None, _) => Err(format!("EtcdBackup {name} has not completed yet.")),
     })
 }
 
@@ -291,7 +292,7 @@ mod tests {
             words: Some(BackupResult::Failed(failure)),
             ..JobView::default()
         };
-        let sentence = "The cluster waits for its snapshot: The key is wrong. (StoreRefused)";
+        let sentence = "The cluster is waiting for its snapshot: The key is wrong. (StoreRefused)";
         assert_eq!(problem(&job).as_deref(), Some(sentence));
     }
 }

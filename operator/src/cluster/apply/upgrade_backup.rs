@@ -63,7 +63,7 @@ pub(super) async fn ensure(
     let state = match asked {
         Some(asked) if is_saved_since(published, asked) => BackupProgress::Complete,
         Some(asked) => check_or_start(context, cluster, set, &schedule, asked).await?,
-        None => BackupProgress::Awaited("It is about to begin.".to_owned()),
+        None => BackupProgress::Awaited("The backup is about to start.".to_owned()),
     };
     let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(seconds(at.unwrap_or(now)));
     let (asked, state) = match (state, asked) {
@@ -74,7 +74,8 @@ pub(super) async fn ensure(
         (BackupProgress::Awaited(why), asked) => (asked, why),
     };
     let until = format!(
-        "a backup by EtcdBackupSchedule {} is complete. {state} To begin without one: `kubectl annotate --overwrite etcdcluster {} {UPGRADE_WITHOUT_BACKUP}={version}`",
+        "a backup by EtcdBackupSchedule {} has completed. {state} To skip the backup, run `kubectl annotate \
+         --overwrite etcdcluster {} {UPGRADE_WITHOUT_BACKUP}={version}`",
         schedule.name_any(),
         cluster.name_any()
     );
@@ -83,7 +84,8 @@ pub(super) async fn ensure(
         Ok(held) => (held, requested(asked)),
         Err(error) => {
             let warning = format!(
-                "The upgrade to etcd {version} begins without a backup, as the pods cannot be kept as they are: {error}"
+                "Upgrading to etcd {version} without a backup, because the current pod template cannot be kept: \
+                 {error}"
             );
             (resolved, UpgradeBackup::Skipped(warning))
         }
@@ -110,11 +112,9 @@ impl BackupProgress {
             Some(BackupPhase::Completed) if !doubtful => Self::Complete,
             Some(BackupPhase::Completed | BackupPhase::Failed) => Self::Failed {
                 at: status.completed_at.map_or(now, |at| at.0),
-                why: format!(
-                    "EtcdBackup {name} has failed, and another one follows after a quarter of an hour.{message}"
-                ),
+                why: format!("EtcdBackup {name} failed and will be retried after 15 min.{message}"),
             },
-            _ => Self::Awaited(format!("EtcdBackup {name} is on its way.{message}")),
+            _ => Self::Awaited(format!("EtcdBackup {name} is in progress.{message}")),
         }
     }
 }
@@ -138,7 +138,7 @@ async fn check_or_start(
         // The user may have corrected a mistake and deleted the failed EtcdBackup, so retry without a delay.
         return Ok(BackupProgress::Failed {
             at: Timestamp::UNIX_EPOCH,
-            why: format!("Somebody has deleted EtcdBackup {name}; another one follows."),
+            why: format!("EtcdBackup {name} was deleted; starting a new backup."),
         });
     }
     let access = match Reachability::new(&cluster.name_any(), Some(cluster), Some(set)) {
@@ -152,10 +152,10 @@ async fn check_or_start(
     };
     // The schedule's controller creates the EtcdBackup when it sees the Job.
     match create_job(&context.client, &namespace, job(schedule, &setting, name.clone())).await {
-        Err(error) if error.refused().is_some() => {
-            Ok(BackupProgress::Awaited(format!("Its Job cannot be made: {error}.")))
-        }
-        created => created.map(|()| BackupProgress::Awaited(format!("EtcdBackup {name} is about to begin."))),
+        Err(error) if error.refused().is_some() => Ok(BackupProgress::Awaited(format!(
+            "The backup Job was rejected: {error}."
+        ))),
+        created => created.map(|()| BackupProgress::Awaited(format!("EtcdBackup {name} is about to start."))),
     }
 }
 
@@ -225,10 +225,12 @@ fn is_saved_since(published: &EtcdClusterStatus, asked: Timestamp) -> bool {
 /// The warning for an upgrade of a cluster that has no EtcdBackupSchedule.
 fn unsaved(version: Version, published: &EtcdClusterStatus) -> String {
     let last = match &published.last_backup {
-        Some(last) => format!("the last backup is of {}", last.taken_at),
-        None => "there is no backup to go back to".to_owned(),
+        Some(last) => format!("the last backup was taken at {}", last.taken_at),
+        None => "there is no backup to restore from".to_owned(),
     };
-    format!("The upgrade to etcd {version} begins, and {last}: no EtcdBackupSchedule makes backups of this cluster.")
+    format!(
+        "Upgrading to etcd {version} without a new backup: the cluster has no active EtcdBackupSchedule, and {last}."
+    )
 }
 
 #[cfg(test)]
@@ -300,7 +302,7 @@ mod tests {
             panic!("it has failed");
         };
         assert!(
-            failed == at(7) && why.contains("quarter of an hour. The key is wrong."),
+            failed == at(7) && why.contains("after 15 min. The key is wrong."),
             "{why}"
         );
         assert!(matches!(of(EtcdBackupStatus::default()), BackupProgress::Awaited(_)));

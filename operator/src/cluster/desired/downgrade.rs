@@ -109,8 +109,9 @@ impl MinorVersions {
             return None;
         };
         let until = match from.minor_version() == template.minor_version() {
-            true => "etcd has made the data of all members readable for it, which takes seconds while all of them run"
-                .into(),
+            true => {
+                "etcd has downgraded the data of all members, which takes seconds if all of them are running".into()
+            }
             false => format!("all members run {template}"),
         };
         (wanted.is_one_minor_before(template) && !self.ephemeral).then_some(until)

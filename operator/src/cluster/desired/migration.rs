@@ -84,15 +84,16 @@ fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invali
     let secure = |url: &&String| url.starts_with("https://");
     let (advice, unlike) = match transport {
         Transport::Both => (
-            "members elsewhere do not reach pods that take both: leave out plaintextClients until the other members are gone",
+            "the old members cannot reach pods that accept both TLS and plain text: omit plaintextClients until the \
+             old members have left",
             join.endpoints.first(),
         ),
         Transport::Plain => (
-            "bring certificates of the other cluster's authority, with the mode Secrets",
+            "use mode Secrets, with certificates issued by the old cluster's CA",
             join.endpoints.iter().find(secure),
         ),
         Transport::Tls => (
-            "set the mode Disabled, and turn TLS on when the other members are gone",
+            "use mode Disabled, and enable TLS after the old members have left",
             join.endpoints.iter().find(|url| !secure(url)),
         ),
     };

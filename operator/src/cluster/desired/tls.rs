@@ -214,7 +214,7 @@ fn without_pods(input: &SwitchInput<'_>, observed: &ObservedCluster, from: Trans
 /// The status message while the pods wait for their certificates.
 fn awaits_certificates(input: &SwitchInput<'_>) -> Option<String> {
     let awaits = input.certificates.is_some_and(CertificateState::awaits_certificates);
-    awaits.then(|| "The pods go on without TLS until there are certificates for them.".into())
+    awaits.then(|| "The pods keep running without TLS until their certificates are issued.".into())
 }
 
 /// A switch from `before`, the transport of the pod template, to `wanted`.
@@ -256,33 +256,35 @@ impl Switch<'_> {
         }
         if !self.wanted.has_tls() && self.auth_enabled != Some(false) {
             let next = match (self.auth_enabled, self.input.spec.auth) {
-                (Some(_), None) => "set spec.auth to {enabled: false}, or turn it off with etcdctl",
-                _ => "an agent is to say that it is",
+                (Some(_), None) => "set spec.auth to {enabled: false}, or disable it with etcdctl",
+                _ => "waiting for an agent to confirm that it is disabled",
             };
             return Some(format!(
-                "etcd's authentication has to be off before agents lose the certificates that it knows them by: {next}."
+                "etcd authentication must be disabled before TLS, because agents authenticate with certificates: \
+                 {next}."
             ));
         }
         if self.members.is_empty() {
-            return Some("The pods are of the same kind as before until the members are known.".into());
+            return Some("The pods keep their TLS settings until the member list is known.".into());
         }
         let place = format!(
-            "Members are to be reached {} at port {} before the next pods are made",
+            "Peer URLs must use {} on port {} before the pods are updated",
             match way {
-                PeerListener::Plain => "in plain text",
-                PeerListener::Transit | PeerListener::Tls => "over TLS",
+                PeerListener::Plain => "plain text",
+                PeerListener::Transit | PeerListener::Tls => "TLS",
             },
             way.port()
         );
         match self.behind(way) {
             Some(member) => Some(format!(
-                "{place}; the next one is still reached at {}.",
+                "{place}; the next member to switch still uses {}.",
                 member.peer_url
             )),
             None if self.named().is_some_and(|named| named != way) => Some(format!(
-                "{place}, and a move to another port has begun: it has to end before it is taken back. Members tell what it waits for."
+                "{place}, but a switch to another port must finish before it can be reverted. See status.seats for \
+                 its progress."
             )),
-            None => (!confirmed).then(|| format!("{place}, and an agent is to confirm that they are.")),
+            None => (!confirmed).then(|| format!("{place}; waiting for an agent to confirm that they do.")),
         }
     }
 

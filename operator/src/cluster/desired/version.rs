@@ -203,7 +203,8 @@ impl DataVersion {
                 ..
             } => format!("all members run {version}"),
             Invalid::OldLogs(_, pods) => format!(
-                "the agents of {pods} have renewed the logs of etcd 3.5, which it cannot read; that takes minutes while all members run"
+                "the agents of {pods} have cleared the etcd 3.5 log entries that it cannot read, which takes minutes \
+                 if all members are running"
             ),
             Invalid::AwaitsBackup(_, until) => until.clone(),
             _ => self.minors.awaited(refused, version, refusal)?,
@@ -212,7 +213,7 @@ impl DataVersion {
             version,
             image,
             options,
-            next: format!("The change to {refused} begins when {until}."),
+            next: format!("The change to {refused} starts when {until}."),
         })
     }
 
@@ -249,7 +250,8 @@ pub(crate) fn mismatch(observed: &ObservedCluster, published: &EtcdClusterStatus
     let runs = reported_version(pods.first()?, published)?;
     let names: Vec<&str> = pods.iter().map(|pod| pod.name.as_str()).collect();
     Some(format!(
-        "The version of this cluster is {version}, but etcd says {runs} in {}: set spec.version to {runs}, or correct spec.image.",
+        "The cluster's version is {version}, but etcd reports {runs} in {}. Set spec.version to {runs}, or correct \
+         spec.image.",
         names.join(", ")
     ))
 }

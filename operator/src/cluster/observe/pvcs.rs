@@ -106,11 +106,11 @@ pub(super) async fn read(
         Some(view)
     };
     let listed = response_limits::list(&api, &labelled, |pvc| view(pvc.meta())).await;
-    let mut pvcs = listed.map_err(ReconcileError::reading("volume claims"))?;
+    let mut pvcs = listed.map_err(ReconcileError::reading("PVCs"))?;
     let unseen = unseen(&pvcs, pods, all);
     let wanted: Vec<String> = unseen.map(|seat| names.claim(seat)).collect();
     let found = try_join_all(wanted.iter().map(|name| api.get_opt(name))).await;
-    let found = found.map_err(ReconcileError::reading("volume claims"))?;
+    let found = found.map_err(ReconcileError::reading("PVCs"))?;
     pvcs.extend(found.iter().flatten().filter_map(|pvc| view(pvc.meta())));
     Ok(pvcs)
 }

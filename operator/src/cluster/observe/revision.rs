@@ -26,7 +26,7 @@ pub(super) async fn read(
     let revisions: Api<Lenient<ControllerRevision>> = Api::namespaced(client.clone(), namespace);
     for name in candidates(set, pods) {
         let found = revisions.get_opt(&name).await;
-        let found = found.map_err(ReconcileError::reading("revision of the pod template"))?;
+        let found = found.map_err(ReconcileError::reading("ControllerRevision"))?;
         let found = found.map(Lenient::into_inner);
         let fits = |found: &ControllerRevision| match written.flatten() {
             Some(written) => template_digest::is_of(found, written),

@@ -50,7 +50,7 @@ pub(super) async fn read(
         Ok(())
     });
     let done: Result<Vec<()>, kube::Error> = try_join_all(reads).await;
-    done.map(drop).map_err(ReconcileError::reading("volume claims"))
+    done.map(drop).map_err(ReconcileError::reading("PVCs"))
 }
 
 /// The desired size of each volume in bytes; `None` if storage is ephemeral.

@@ -99,7 +99,7 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
         });
     };
     if !ownership::is_labelled(&record.metadata, cluster.spec.names.cluster()) {
-        let advice = "give the EtcdCluster another name";
+        let advice = "use a different EtcdCluster name";
         return Err(Blocked::Foreign {
             kind: "ConfigMap",
             name: record.name_any(),

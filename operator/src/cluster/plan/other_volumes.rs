@@ -17,7 +17,8 @@ pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<St
     );
     (!there.can_become(wanted)).then(|| {
         format!(
-            "Volumes are made with {}, and spec.storage asks for {}. To change them, give one seat after the other an empty one: kubectl muster replace {} SEAT.",
+            "Volumes were created with {}, but spec.storage requests {}. To change them, replace the members one at a \
+             time: kubectl muster replace {} SEAT.",
             in_words(&there),
             in_words(wanted),
             cluster.spec.names
@@ -27,7 +28,7 @@ pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<St
 
 fn in_words(PvcPlan { size, class }: &PvcPlan) -> String {
     match class {
-        Some(class) => format!("{size} of the class {class}"),
-        None => format!("{size} of the default class"),
+        Some(class) => format!("{size} of storage class {class}"),
+        None => format!("{size} of the default storage class"),
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn revert(observed: &ObservedCluster) -> Option<String> {
         names => format!(" by {}", names.join(", ")),
     };
     Some(format!(
-        "The pod template of StatefulSet {} was changed{by} and is put back: change the EtcdCluster instead.",
+        "The pod template of StatefulSet {} was changed{by} and is being reverted. Edit the EtcdCluster instead.",
         live.name_any()
     ))
 }

@@ -51,14 +51,14 @@ impl SmallVolumes {
     /// The report after the API server has rejected `request` with the error message `words`.
     pub(crate) fn refused(&self, request: &SizeRequest, words: &str) -> Self {
         let advice = match words.contains("must support resize") {
-            true => "If its driver can grow volumes, set allowVolumeExpansion: true in the storage class. If not,",
-            false => "It is tried again. If it is not to be,",
+            true => "If the driver supports expansion, set allowVolumeExpansion: true in the StorageClass. Otherwise,",
+            false => "The operator will retry. To cancel,",
         };
         let (pvc, size, words) = (&request.pvc, &self.size, words.trim_end_matches('.'));
         Self {
             reason: Reason::VolumeGrowthRefused,
             message: format!(
-                "Kubernetes refuses to grow {pvc} to {}: {words}. {advice} set spec.storage.size back to {size}.",
+                "Kubernetes refused to expand PVC {pvc} to {}: {words}. {advice} set spec.storage.size back to {size}.",
                 request.size
             ),
             size: size.clone(),
@@ -154,17 +154,17 @@ impl<'a> Expansion<'a> {
         let (wanted, count) = (self.wanted, self.small.len());
         let (reason, message) = match (failed, next, growing().next()) {
             _ if self.cluster.spec.paused => {
-                let message = format!("Volumes are to grow to {wanted}. This waits, as spec.paused is true.");
+                let message = format!("Volume expansion to {wanted} is on hold because spec.paused is true.");
                 (Reason::VolumesGrowing, message)
             }
             (Some((pvc, words)), ..) => {
                 let (name, words) = (&pvc.name, words.trim_end_matches('.'));
-                let message = format!("{name} does not grow to {wanted}, and is tried again by Kubernetes: {words}.");
+                let message = format!("Expansion of PVC {name} to {wanted} failed: {words}. Kubernetes will retry.");
                 (Reason::VolumeGrowthFailed, message)
             }
             (None, None, None) => {
                 let message = format!(
-                    "{count} of the volumes are to grow to {wanted}, one at a time. This waits until all members are ready."
+                    "{count} of the volumes will be expanded to {wanted}, one at a time, once all members are ready."
                 );
                 (Reason::VolumesGrowing, message)
             }
@@ -188,15 +188,17 @@ impl<'a> Expansion<'a> {
         let (name, wanted, pod) = (&pvc.name, self.wanted, self.cluster.spec.names.pod(pvc.seat));
         let follow = match self.small.len() {
             0 | 1 => String::new(),
-            count => format!(" {} more follow, one at a time.", count - 1),
+            count => format!(" {} more will follow, one at a time.", count - 1),
         };
         if volume.is_some_and(|volume| volume.file_system_is_small) {
             return format!(
-                "{name} grows to {wanted}: its file system follows within minutes. If it does not, the driver does that only when a pod starts: `kubectl delete pod {pod}`.{follow}"
+                "Expanding PVC {name} to {wanted}: waiting for the file system resize. If that takes more than a few \
+                 minutes, the driver needs a pod restart: `kubectl delete pod {pod}`.{follow}"
             );
         }
         format!(
-            "{name} grows to {wanted}. If that takes long, `kubectl describe persistentvolumeclaim {name}` shows why.{follow}"
+            "Expanding PVC {name} to {wanted}. If this takes long, check `kubectl describe persistentvolumeclaim \
+             {name}`.{follow}"
         )
     }
 }

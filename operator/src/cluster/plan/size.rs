@@ -126,9 +126,9 @@ fn create(input: &SizeInput) -> SizePlan {
     let taken_over = seats.last().map_or(0, |seat| seat + 1);
     let replicas = if size == 0 { 0 } else { size.max(taken_over) };
     let why = match (size, replicas) {
-        (0, _) => "The cluster is created without pods, as its size is 0.".to_owned(),
-        (_, 1) => "The cluster is created with 1 pod.".to_owned(),
-        _ => format!("The cluster is created with {replicas} pods."),
+        (0, _) => "Creating the cluster without pods because its size is 0.".to_owned(),
+        (_, 1) => "Creating the cluster with 1 pod.".to_owned(),
+        _ => format!("Creating the cluster with {replicas} pods."),
     };
     SizePlan {
         step: SizeStep::Create,
@@ -160,13 +160,17 @@ impl Sizing<'_> {
     fn decide(&self) -> SizeDecision {
         let (size, replicas) = (self.size, self.set.replicas);
         match (size, replicas) {
-            (0, 0) => SizeDecision::new(SizeStep::Keep, 0, "The cluster hibernates: it has no pods."),
+            (0, 0) => SizeDecision::new(SizeStep::Keep, 0, "The cluster is hibernated and has no pods."),
             (0, _) => SizeDecision::new(
                 SizeStep::Hibernate,
                 0,
-                "The cluster goes to sleep: its pods end, and no member leaves.",
+                "Hibernating the cluster: stopping its pods without removing members.",
             ),
-            (_, 0) => SizeDecision::new(SizeStep::Wake, size, format!("The cluster wakes with {}.", pods(size))),
+            (_, 0) => SizeDecision::new(
+                SizeStep::Wake,
+                size,
+                format!("Resuming from hibernation with {}.", pods(size)),
+            ),
             _ => self.awake(),
         }
     }
@@ -176,17 +180,17 @@ impl Sizing<'_> {
         if let Some((voters, enough)) = self.stranded() {
             let need = enough.max(size);
             let why = format!(
-                "The quorum is lost: the cluster has {voters} voters and {}; replicas are raised to {need}.",
+                "Quorum is lost: the cluster has {voters} voters but {}. Raising replicas to {need}.",
                 pods(replicas)
             );
             return SizeDecision::new(SizeStep::Rescue, need, why);
         }
         if size > replicas {
-            let why = format!("The cluster grows from {replicas} to {size} pods.");
+            let why = format!("Scaling up from {replicas} to {size} pods.");
             return SizeDecision::new(SizeStep::Grow, size, why);
         }
         if size == replicas {
-            let why = format!("The cluster has its {}.", pods(replicas));
+            let why = format!("The cluster has the desired {}.", pods(replicas));
             return SizeDecision::new(SizeStep::Keep, replicas, why);
         }
         self.shrink()
@@ -221,7 +225,7 @@ impl Sizing<'_> {
     fn shrink(&self) -> SizeDecision {
         let (size, replicas) = (self.size, self.set.replicas);
         if !self.input.formed {
-            let why = format!("The cluster was never formed: replicas go from {replicas} to {size}.");
+            let why = format!("The cluster was never bootstrapped: lowering replicas from {replicas} to {size}.");
             return SizeDecision::new(SizeStep::Lower, size, why);
         }
         let announced = self.set.shrink.filter(|shrink| shrink.from() == replicas);
@@ -230,14 +234,14 @@ impl Sizing<'_> {
             let leaving: Vec<u32> = self.input.members.range(size..).copied().collect();
             if self.input.members.is_empty() {
                 // For example, the StatefulSet was just taken over.
-                let why = "Pods stay until the cluster's members are published.";
+                let why = "Waiting for the member list before removing pods.";
                 return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
             }
             if leaving.is_empty() {
-                let why = format!("The unwanted members are gone: replicas go from {replicas} to {size}.");
+                let why = format!("The surplus members have left: lowering replicas from {replicas} to {size}.");
                 return SizeDecision::new(SizeStep::Lower, size, why);
             }
-            let why = format!("{} before the pods end.", must_leave(&leaving));
+            let why = format!("{} before the pods are deleted.", must_leave(&leaving));
             return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
         }
         // Reducing an announced shrink needs no wait.
@@ -245,15 +249,16 @@ impl Sizing<'_> {
         let unready: Vec<u32> = (0..size).filter(|seat| !self.is_sound(*seat)).collect();
         if !spared && !unready.is_empty() {
             let why = format!(
-                "The cluster shrinks from {replicas} to {size} once the seats that stay are ready; {}.",
+                "Waiting to scale down from {replicas} to {size} until the remaining seats are ready; {}.",
                 not_ready(&unready)
             );
             return SizeDecision::new(SizeStep::AwaitReady, replicas, why).with_shrink(announced);
         }
-        let why = format!("The cluster shrinks from {replicas} to {size}: members leave first, pods end afterwards.");
+        let why = format!("Scaling down from {replicas} to {size}: members leave before their pods are deleted.");
         let why = if replicas > MAX_SIZE as u32 {
             format!(
-                "A StatefulSet of {replicas} replicas is not adopted, as a cluster has {MAX_SIZE} members at most. {why}"
+                "The StatefulSet's {replicas} replicas were not adopted: a cluster has at most {MAX_SIZE} members. \
+                 {why}"
             )
         } else {
             why
@@ -289,8 +294,8 @@ fn must_leave(seats: &[u32]) -> String {
 
 fn not_ready(seats: &[u32]) -> String {
     match seats {
-        [seat] => format!("seat {seat} is not"),
-        _ => format!("seats {} are not", listed(seats)),
+        [seat] => format!("seat {seat} is not ready"),
+        _ => format!("seats {} are not ready", listed(seats)),
     }
 }
 

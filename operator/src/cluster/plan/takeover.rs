@@ -45,14 +45,15 @@ fn problem(
     let (names, spec) = (&cluster.names, set.spec.as_ref()?);
     let selector = spec.selector.match_labels.clone().unwrap_or_default();
     let remedy = match pvc_template(spec) {
-        Some(_) => "Delete it, which stops its pods: it is made again, over the same volumes",
+        Some(_) => "Delete the StatefulSet, which stops its pods; the operator recreates it with the same volumes",
         None => {
-            "Its data is in its pods, so do not delete it: back it up, and restore it into an EtcdCluster with another name"
+            "Do not delete it, because its storage is ephemeral: back it up, and restore into an EtcdCluster with a \
+             different name"
         }
     };
     if selector != format_v1::selector(names, legacy_selector) {
         return Some(format!(
-            "it selects its pods by other labels than {}, and Kubernetes changes no selector. {remedy}",
+            "its selector is immutable and differs from {}. {remedy}",
             names.selector_text()
         ));
     }
@@ -61,13 +62,14 @@ fn problem(
     }
     if spec.service_name.as_deref() != Some(&names.peer_service()) {
         return Some(format!(
-            "its pods have their names from another Service than {}, and Kubernetes does not change that. {remedy}",
+            "its serviceName is immutable and differs from {}. {remedy}",
             names.peer_service()
         ));
     }
     if !record.is_some_and(|record| ownership::is_labelled(&record.metadata, names.cluster())) {
         return Some(format!(
-            "it has no owner, and the ConfigMap {} is missing, which would say that it is an etcd cluster of Muster. The cluster's agents write it again while a member leads",
+            "it has no owner, and ConfigMap {}, which identifies it as a Muster cluster, is missing. The agents \
+             recreate the ConfigMap while the cluster has a leader",
             names.birth_record()
         ));
     }
@@ -78,7 +80,8 @@ fn problem(
     };
     (!same).then(|| {
         format!(
-            "it has other storage than the spec, and Kubernetes does not change that. Delete this EtcdCluster, which owns nothing yet, and create it with {}",
+            "its storage is immutable and differs from the spec. Delete this EtcdCluster, which owns nothing yet, and \
+             recreate it with {}",
             storage(pvc.as_ref())
         )
     })

@@ -126,7 +126,7 @@ async fn status_of_unreleased(spec: Value) -> Value {
     } }]);
     let (done, mut written) = reconciled(spec, pvcs).await;
     let error = done.unwrap_err().to_string();
-    assert!(error.contains("mark volume claim data-db-0"), "{error}");
+    assert!(error.contains("metadata of PVC data-db-0"), "{error}");
     let (_, path, body) = written.pop().unwrap();
     assert_eq!(path, format!("{CLUSTER}/status"));
     body["status"].clone()
@@ -138,7 +138,7 @@ async fn a_claim_that_cannot_be_given_up_hides_no_other_cause() {
     assert_eq!(wrong["reason"], "InvalidSpec");
     let stalled = wrong["conditions"].as_array().unwrap().last().unwrap();
     let message = stalled["message"].as_str().unwrap();
-    assert!(message.contains("mark volume claim data-db-0: not here"), "{message}");
+    assert!(message.contains("metadata of PVC data-db-0: not here"), "{message}");
     let paused = status_of_unreleased(json!({ "size": 3, "paused": true })).await;
     assert_eq!(paused["reason"], "RefusedByKubernetes");
     // Users wait for `observedGeneration` before they delete the EtcdCluster.

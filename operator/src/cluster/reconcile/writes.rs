@@ -145,7 +145,7 @@ impl<'a> Writes<'a> {
                 .state
                 .timers(self.cluster, |timers| timers.eviction_refused(Instant::now()));
             return Ok(match persists || matches!(answer, Eviction::Refused(_)) {
-                true => Replacement::Refused(format!("{} cannot be evicted in order to be replaced: {why}", pod.name)),
+                true => Replacement::Refused(format!("{} cannot be evicted for replacement: {why}", pod.name)),
                 false => Replacement::Waiting,
             });
         }
@@ -154,7 +154,7 @@ impl<'a> Writes<'a> {
         }
         self.state.timers(self.cluster, Timers::eviction_ended);
         self.state.context.vitals.metrics.evicted();
-        let note = format!("{} is replaced, as the pod template changed.", pod.name);
+        let note = format!("Replacing {} because the pod template changed.", pod.name);
         tracing::info!(cluster = named(self.cluster), pod = pod.name, "{note}");
         self.publish(EventType::Normal, Reason::PodReplaced, &note).await;
         Ok(Replacement::Done)

@@ -55,13 +55,13 @@ fn settings(pod: &PodSettings) -> Result<(), Invalid> {
         .find(|volume| OWN_VOLUMES.contains(&volume.name.as_str()))
     {
         return owned(format!(
-            "the volume {} belongs to Muster: choose another name",
+            "volume name {} is reserved for Muster: use a different name",
             volume.name
         ));
     }
     for container in &pod.containers {
         match container.name.as_str() {
-            "agent" => return owned("the container agent belongs to Muster: spec.agent has its settings".into()),
+            "agent" => return owned("container agent is managed by Muster: configure it in spec.agent".into()),
             "etcd" => etcd(container)?,
             _ => {}
         }
@@ -75,7 +75,7 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
     let mut settings = variables.filter(|variable| variable.name.starts_with("ETCD_"));
     if let Some(variable) = settings.next() {
         return Err(Invalid::Owned(format!(
-            "etcd's variable {} cannot be set: use spec.etcdOptions",
+            "environment variable {} cannot be set for etcd: use spec.etcdOptions",
             variable.name
         )));
     }
@@ -83,7 +83,7 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
     let mut folders = container.volume_mounts.iter().flatten().map(|mount| &mount.mount_path);
     if let Some(folder) = folders.find(|folder| is_own(folder)) {
         return Err(Invalid::Owned(format!(
-            "nothing can be mounted into etcd's container at {folder}: {DATA_DIR} and {RUN_DIR} belong to Muster"
+            "cannot mount a volume at {folder} in the etcd container: {DATA_DIR} and {RUN_DIR} are reserved for Muster"
         )));
     }
     let probes = [
@@ -95,7 +95,7 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
         probe.http_get.is_some() || probe.exec.is_some() || probe.tcp_socket.is_some() || probe.grpc.is_some()
     };
     if probes.into_iter().flatten().any(|probe| asks(&probe)) {
-        let problem = "of etcd's probes only the times and thresholds can be set: what they ask belongs to Muster";
+        let problem = "only the timings and thresholds of etcd's probes can be set: Muster manages their handlers";
         return Err(Invalid::Owned(problem.to_owned()));
     }
     Ok(())

@@ -16,7 +16,8 @@ use muster_api::workload::VERSION;
 pub(crate) enum Invalid {
     /// The name would give invalid pod or Service names.
     #[error(
-        "the name {0:?} cannot be used: at most {MAX_NAME_LENGTH} lower-case letters, digits and hyphens, beginning with a letter, ending with a letter or digit"
+        "name {0:?} is invalid: use at most {MAX_NAME_LENGTH} lowercase letters, digits and hyphens, starting with a \
+         letter and ending with a letter or digit"
     )]
     Name(String),
     #[error("size {0} is not between 0 and {MAX_SIZE}")]
@@ -26,7 +27,8 @@ pub(crate) enum Invalid {
     Version(#[from] VersionError),
     /// The version cannot follow the one that wrote the data.
     #[error(
-        "the field spec.version does not fit the cluster's data, which etcd {written} wrote: {error}. Set spec.version to {written} or to a version that may follow it"
+        "the field spec.version is incompatible with the cluster's data, written by etcd {written}: {error}. Set \
+         spec.version to {written} or to a supported upgrade from it"
     )]
     Data {
         /// The version that wrote the data.
@@ -35,15 +37,18 @@ pub(crate) enum Invalid {
     },
     /// The version cannot read etcd 3.5 entries, which the logs of the listed pods may still contain.
     #[error(
-        "etcd {0} cannot read what etcd 3.5 wrote, and would end for good: the logs of {1} may still have that. While all members run 3.6, agents of this release renew them within minutes, and the upgrade begins then. A cluster that does not run needs spec.version 3.6 for that first"
+        "etcd {0} would crash on etcd 3.5 log entries, which {1} may still have. With all members running 3.6, agents \
+         of this release clear them within minutes, and the upgrade then starts. If the cluster is not running, set \
+         spec.version to 3.6 first"
     )]
     OldLogs(Version, String),
     /// A minor upgrade waits for its backup. Holds the target version and the condition that it waits for.
-    #[error("the change to etcd {0} begins when {1}")]
+    #[error("the change to etcd {0} starts when {1}")]
     AwaitsBackup(Version, String),
     /// The version in the birth record cannot be parsed, and there is no StatefulSet to take it from.
     #[error(
-        "the key version of ConfigMap {name} is {text:?}, which is no version: correct it to the etcd version that wrote the cluster's data"
+        "ConfigMap {name} has an invalid value {text:?} for the key version: set it to the etcd version that wrote \
+         the cluster's data"
     )]
     Recorded {
         /// The name of the birth record.
@@ -52,7 +57,8 @@ pub(crate) enum Invalid {
     },
     /// The etcd version of an ownerless StatefulSet is unknown, so the operator cannot take it over.
     #[error(
-        "nothing says which etcd version the image of StatefulSet {0} holds, and it is not taken over without: kubectl annotate statefulset {0} {VERSION}=VERSION"
+        "cannot take over StatefulSet {0} because its etcd version is unknown: run kubectl annotate statefulset {0} \
+         {VERSION}=VERSION"
     )]
     UnknownVersion(String),
     /// An entry of `spec.etcdOptions` is invalid.
@@ -60,7 +66,7 @@ pub(crate) enum Invalid {
     Option(#[from] OptionError),
     /// The image's tag names another version than the one that the upgrade rules were checked against.
     #[error(
-        "spec.image is etcd {tagged}, and the cluster's version is {version}: set spec.version to {tagged} as well"
+        "spec.image is etcd {tagged}, but the cluster's version is {version}: set spec.version to {tagged} as well"
     )]
     Image {
         /// The version in the image's tag.
@@ -74,10 +80,10 @@ pub(crate) enum Invalid {
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,
     /// Ephemeral storage is combined with PVC settings.
-    #[error("ephemeral storage has no volume claim: remove storage.size and storage.storageClassName")]
+    #[error("ephemeral storage has no PVC: remove storage.size and storage.storageClassName")]
     TwoStorages,
     /// A label is reserved for Muster or Kubernetes. Holds the field that sets it, and its key.
-    #[error("spec.{0} cannot set the label {1:?}: it belongs to Muster or to Kubernetes")]
+    #[error("spec.{0} cannot set the label {1:?}: it is reserved for Muster or Kubernetes")]
     Label(&'static str, String),
     /// `spec.podTemplate` sets a part of the pod that Muster manages.
     #[error("spec.podTemplate: {0}")]
@@ -86,11 +92,12 @@ pub(crate) enum Invalid {
     #[error("spec.network.{0}: {1}")]
     Source(String, String),
     /// The transport does not match an endpoint of the cluster to migrate from. Holds the endpoint, and the remedy.
-    #[error("spec.tls does not fit {0} in spec.bootstrap.join.endpoints: {1}")]
+    #[error("spec.tls is incompatible with {0} in spec.bootstrap.join.endpoints: {1}")]
     MigrationTransport(String, &'static str),
     /// Size 0 during a migration would cost the old members their quorum.
     #[error(
-        "size 0 would end all seats at once, and the members at spec.bootstrap.join.endpoints count on them for their quorum: scale to 1, or set spec.bootstrap.join.retire first"
+        "size 0 would stop all pods at once, and the old members at spec.bootstrap.join.endpoints need them for \
+         quorum: scale to 1, or set spec.bootstrap.join.retire first"
     )]
     HibernationDuringMigration,
     /// The quota is lowered during a migration. A seat that exceeds it would stop all writes in the old cluster.
@@ -101,7 +108,8 @@ pub(crate) enum Invalid {
     /// The birth record shows a migration that the spec omits or gives other endpoints for. The seats would remain
     /// members of the other cluster unnoticed.
     #[error(
-        "the ConfigMap {0} says that the seats are members of an etcd cluster that runs elsewhere: set spec.bootstrap.join as it was. docs/guides/migration.md says how the seats leave that cluster again"
+        "ConfigMap {0} records a migration from an external etcd cluster: restore the previous spec.bootstrap.join. \
+         To leave that cluster, see \"Roll back a migration\" in docs/guides/migration.md"
     )]
     Joined(String),
     /// A value of `spec.tls` is invalid.
@@ -115,11 +123,12 @@ pub(crate) enum Invalid {
     UnknownTransport(UnknownTransport),
     /// Authentication is enabled without mandatory TLS. etcd identifies agents by their client certificates.
     #[error(
-        "spec.auth.enabled needs TLS for all clients: set it to false, or set spec.tls to a mode other than Disabled and without plaintextClients"
+        "spec.auth.enabled requires TLS for all clients: set it to false, or set spec.tls to a mode other than \
+         Disabled, without plaintextClients"
     )]
     Auth,
     /// The EtcdCluster has no name, namespace or UID yet.
-    #[error("the EtcdCluster has not been stored")]
+    #[error("the EtcdCluster has no name, namespace or UID yet")]
     Unstored,
 }
 
@@ -130,7 +139,9 @@ pub(crate) struct UnknownTransport;
 impl fmt::Display for UnknownTransport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(
-            "there are volumes with a cluster's data, and neither a StatefulSet nor a birth record says whether its members use TLS, without which they would not find each other: set spec.tls to {mode: Auto} if they do, or to {mode: Disabled}",
+            "existing volumes hold cluster data, but no StatefulSet or birth record shows whether the members use \
+             TLS, and the wrong setting would disconnect them: set spec.tls to {mode: Auto} if they do, otherwise to \
+             {mode: Disabled}",
         )
     }
 }
@@ -149,7 +160,8 @@ impl fmt::Display for TransportSkip {
                 "members and clients use plain text: set spec.tls.plaintextClients to Accepted first, and remove it when all clients use TLS"
             }
             Transport::Both => {
-                "members may be reached over TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when the cluster runs"
+                "members may still use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled \
+                 once the cluster is running"
             }
             Transport::Tls => {
                 "members and clients use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when all clients use plain text"

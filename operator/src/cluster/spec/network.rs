@@ -44,7 +44,7 @@ fn source(source: &NetworkPolicyPeer) -> Result<(), Fault> {
         Some(_) if selects => {
             return Err(fault(
                 "",
-                "ipBlock stands alone: make the selectors an entry of their own",
+                "ipBlock cannot be combined with selectors: use separate entries",
             ));
         }
         Some(block) => return addresses(block),
@@ -61,7 +61,7 @@ fn source(source: &NetworkPolicyPeer) -> Result<(), Fault> {
 
 fn addresses(block: &IPBlock) -> Result<(), Fault> {
     let range = |place: String, text: &str| {
-        let problem = format!("{text:?} is no range of addresses: write it as 192.0.2.0/24, or 2001:db8::/64");
+        let problem = format!("{text:?} is not a valid CIDR, such as 192.0.2.0/24 or 2001:db8::/64");
         text.parse::<IpNet>().map_err(|_| fault(place, problem))
     };
     let whole = range(".ipBlock.cidr".into(), &block.cidr)?;
@@ -69,7 +69,7 @@ fn addresses(block: &IPBlock) -> Result<(), Fault> {
         let place = format!(".ipBlock.except[{index}]");
         let part = range(place.clone(), text)?;
         if part == whole || !whole.contains(&part) {
-            return Err(fault(place, format!("{text} is no part of {}", block.cidr)));
+            return Err(fault(place, format!("{text} is not a strict subset of {}", block.cidr)));
         }
     }
     Ok(())
@@ -88,11 +88,11 @@ fn expression(expression: &LabelSelectorRequirement) -> Result<(), String> {
     self::key(key)?;
     let values = values.as_deref().unwrap_or_default();
     match (operator.as_str(), values) {
-        ("In" | "NotIn", []) => Err(format!("the operator {operator} needs values")),
-        ("Exists" | "DoesNotExist", [_, ..]) => Err(format!("the operator {operator} takes no values")),
+        ("In" | "NotIn", []) => Err(format!("operator {operator} requires values")),
+        ("Exists" | "DoesNotExist", [_, ..]) => Err(format!("operator {operator} takes no values")),
         ("In" | "NotIn" | "Exists" | "DoesNotExist", _) => values.iter().try_for_each(|value| self::value(value)),
         _ => Err(format!(
-            "the operator {operator:?} is none of In, NotIn, Exists, DoesNotExist"
+            "operator {operator:?} is not one of In, NotIn, Exists, DoesNotExist"
         )),
     }
 }
@@ -110,7 +110,7 @@ fn key(key: &str) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "{key:?} is no key of a label: {NAME}; before it may stand a domain in lower case, and '/'"
+        "{key:?} is not a valid label key: {NAME}, optionally prefixed with a lowercase domain and '/'"
     ))
 }
 
@@ -118,11 +118,11 @@ fn value(value: &str) -> Result<(), String> {
     if value.is_empty() || is_name(value) {
         return Ok(());
     }
-    Err(format!("{value:?} is no value of a label: {NAME}"))
+    Err(format!("{value:?} is not a valid label value: {NAME}"))
 }
 
 /// The rule of [`is_name`], for error messages.
-const NAME: &str = "at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
+const NAME: &str = "use at most 63 letters, digits, '-', '_' and '.', starting and ending with a letter or digit";
 
 fn is_name(text: &str) -> bool {
     let ends = |c: Option<char>| c.is_some_and(|c| c.is_ascii_alphanumeric());
@@ -155,37 +155,48 @@ mod tests {
             (json!({}), "[1]: set podSelector"),
             (
                 json!({ "ipBlock": { "cidr": "::/0" }, "podSelector": {} }),
-                "[1]: ipBlock stands alone",
+                "[1]: ipBlock cannot be combined",
             ),
-            (range("10.0.0.0", &[]), "[1].ipBlock.cidr: \"10.0.0.0\" is no range"),
+            (
+                range("10.0.0.0", &[]),
+                "[1].ipBlock.cidr: \"10.0.0.0\" is not a valid CIDR",
+            ),
             (range("10.0.0.0/33", &[]), "[1].ipBlock.cidr: "),
             (
                 range("10.0.0.0/8", &["10.1.0.0/16", "10.0.0.0/8"]),
-                "[1].ipBlock.except[1]: 10.0.0.0/8 is no part",
+                "[1].ipBlock.except[1]: 10.0.0.0/8 is not a strict subset",
             ),
             (range("10.0.0.0/8", &["11.0.0.0/16"]), "[1].ipBlock.except[0]: "),
             (
                 expression("in", &["a"]),
-                "[1].podSelector: the operator \"in\" is none of",
+                "[1].podSelector: operator \"in\" is not one of",
             ),
-            (expression("In", &[]), "[1].podSelector: the operator In needs values"),
+            (expression("In", &[]), "[1].podSelector: operator In requires values"),
             (
                 expression("Exists", &["a"]),
-                "[1].podSelector: the operator Exists takes no values",
+                "[1].podSelector: operator Exists takes no values",
             ),
-            (expression("In", &["a b"]), "[1].podSelector: \"a b\" is no value"),
+            (
+                expression("In", &["a b"]),
+                "[1].podSelector: \"a b\" is not a valid label value",
+            ),
             (
                 label(json!({ "matchLabels": { "an app": "a" } })),
-                "[1].podSelector: \"an app\" is no key",
+                "[1].podSelector: \"an app\" is not a valid label key",
             ),
             (
                 label(json!({ "matchLabels": { "Example.com/app": "a" } })),
-                "is no key of a label: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends; before it may stand a domain in lower case",
+                "is not a valid label key: use at most 63 letters, digits, '-', '_' and '.', starting and ending with \
+                 a letter or digit, optionally prefixed with a lowercase domain",
             ),
-            (label(json!({ "matchLabels": { "example.com/": "a" } })), "is no key"),
+            (
+                label(json!({ "matchLabels": { "example.com/": "a" } })),
+                "is not a valid label key",
+            ),
             (
                 json!({ "namespaceSelector": { "matchLabels": { "a": "-" } } }),
-                "[1].namespaceSelector: \"-\" is no value of a label: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends",
+                "[1].namespaceSelector: \"-\" is not a valid label value: use at most 63 letters, digits, '-', '_' \
+                 and '.', starting and ending with a letter or digit",
             ),
         ] {
             let said = problem(&source).unwrap_or_else(|| panic!("{source} was let through"));

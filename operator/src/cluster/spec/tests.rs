@@ -188,7 +188,7 @@ fn nothing_takes_the_place_of_etcds_volume_or_of_what_its_probes_ask() {
         "/run/muster/.",
     ] {
         let said = with(mount(folder)).unwrap_err().to_string();
-        assert!(said.contains(folder) && said.contains("belong to Muster"), "{said}");
+        assert!(said.contains(folder) && said.contains("reserved for Muster"), "{said}");
     }
     for folder in ["/certificates", "/var/lib/etcd-backup", "/var/lib/etcd/../x"] {
         assert!(with(mount(folder)).is_ok(), "{folder}");

@@ -14,19 +14,22 @@ pub(super) fn finding(cluster: &DesiredCluster) -> Option<Finding> {
     let (reason, step, task, hold) = match next {
         RotationStep::Sign => (
             Reason::NewCAPending,
-            "etcd starts to serve a certificate of the new CA",
-            format!("load the new ca.crt, which has both CAs (Secret {secret}, if Muster issues their certificate)"),
+            "etcd starts serving a certificate from the new CA",
+            format!(
+                "load the new ca.crt, which contains both CAs (Secret {secret}, if Muster issues their certificate)"
+            ),
             "BeforeSigning",
         ),
         RotationStep::Retire => (
             Reason::OldCARetiring,
-            "etcd stops accepting certificates of the old CA",
-            format!("load a certificate of the new CA (Secret {secret}, if Muster issues it)"),
+            "etcd stops accepting certificates from the old CA",
+            format!("load a certificate from the new CA (Secret {secret}, if Muster issues it)"),
             "BeforeRetiring",
         ),
     };
     let task = format!(
-        "Before that, clients must {task}; restart those that read their files only once, such as kube-apiserver."
+        "Before that, clients must {task}; restart those that read certificates only at startup, such as \
+         kube-apiserver."
     );
     let (reason, message) = match (held, at) {
         (false, Some(at)) => (

@@ -61,7 +61,7 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
     }
     let rotates = conditions.iter().any(|condition| condition.type_ == CA_ROTATION);
     if previous(cluster, CA_ROTATION).is_some() && !rotates {
-        let note = "The CA rotation is over: members trust only the present CA once their pods are replaced.";
+        let note = "The CA rotation is complete. Members trust only the new CA once their pods are replaced.";
         events.push(event(EventType::Normal, Reason::CARotated, note));
     }
     events

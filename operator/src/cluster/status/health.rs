@@ -87,13 +87,13 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
     let stalled = stalled.map(|trouble| Finding::new(STALLED, true, trouble.reason, trouble.message.clone()));
     let phase = input.phase(quorum, trouble.as_ref(), progress.as_ref());
     let lost = match quorum {
-        Quorum::Ok => Finding::new(QUORUM_LOST, false, Reason::QuorumPresent, "The cluster serves."),
+        Quorum::Ok => Finding::new(QUORUM_LOST, false, Reason::QuorumPresent, "The cluster has quorum."),
         Quorum::Lost => Finding::new(QUORUM_LOST, true, Reason::QuorumLost, input.lost_quorum()),
         Quorum::Unknown => Finding::new(
             QUORUM_LOST,
             None,
             Reason::Unknown,
-            "No member says whether there is a quorum.",
+            "No member has reported whether the cluster has quorum.",
         ),
     };
     let mut findings = vec![
@@ -109,7 +109,7 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
         },
         match trouble {
             Some(trouble) => Finding::new(DEGRADED, true, trouble.reason, trouble.message),
-            None => Finding::new(DEGRADED, false, Reason::AsExpected, "Nothing is out of order."),
+            None => Finding::new(DEGRADED, false, Reason::AsExpected, "No problems detected."),
         },
         lost,
     ];
@@ -122,11 +122,17 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
 fn lost(input: &HealthInput<'_>, message: &str) -> Health {
     // The seat's message ends with a command that starts an empty cluster, unless the spec names a snapshot.
     let last = input.status.last_backup.as_ref();
-    let last = last.map(|backup| format!(" (the last good one is {} of {})", backup.name, backup.taken_at));
+    let last = last.map(|backup| {
+        format!(
+            " (the last successful one is {}, taken at {})",
+            backup.name, backup.taken_at
+        )
+    });
     let message = match input.cluster.spec.snapshot {
         Some(_) => message.to_owned(),
         None => format!(
-            "To restore a backup{}, first delete the EtcdCluster and create it with spec.bootstrap.restore. {message}",
+            "To restore a backup{}, first delete the EtcdCluster and recreate it with spec.bootstrap.restore. \
+             {message}",
             last.unwrap_or_default()
         ),
     };
@@ -236,7 +242,7 @@ impl<'a> HealthInput<'a> {
         let seat = self.current_seats().find(|seat| seat.phase == SeatPhase::Lost)?;
         // The message omits the seat's name, so that it is the same whichever seat reports it.
         let nobody_runs = self.current_seats().all(|seat| seat.quorum == Quorum::Unknown);
-        (settled && nobody_runs).then(|| format!("A person has to decide: {}", seat.why))
+        (settled && nobody_runs).then(|| format!("Manual intervention is required: {}", seat.why))
     }
 
     /// The value of `status.phase`. The worst state takes precedence.
@@ -267,7 +273,7 @@ impl<'a> HealthInput<'a> {
         Progress {
             phase: Phase::Paused,
             reason: Reason::Paused,
-            message: format!("This waits, as spec.paused is true: {}", progress.message),
+            message: format!("On hold because spec.paused is true: {}", progress.message),
         }
     }
 
@@ -275,15 +281,19 @@ impl<'a> HealthInput<'a> {
     fn available(&self, quorum: Quorum) -> Finding {
         let finding = |holds, reason, message: &str| Finding::new(AVAILABLE, holds, reason, message);
         match quorum {
-            _ if self.sleeps() => finding(Some(false), Reason::Hibernated, "The cluster hibernates."),
+            _ if self.sleeps() => finding(Some(false), Reason::Hibernated, "The cluster is hibernated."),
             _ if self.is_raised("CORRUPT") => finding(
                 Some(false),
                 Reason::MembersDiffer,
-                "etcd refuses its clients (alarm CORRUPT).",
+                "etcd is rejecting requests (alarm CORRUPT).",
             ),
-            Quorum::Ok => finding(Some(true), Reason::QuorumPresent, "A quorum of the members serves."),
-            Quorum::Lost => finding(Some(false), Reason::QuorumLost, "No quorum serves."),
-            Quorum::Unknown => finding(None, Reason::Unknown, "No member says whether there is a quorum."),
+            Quorum::Ok => finding(Some(true), Reason::QuorumPresent, "A quorum of members is serving."),
+            Quorum::Lost => finding(Some(false), Reason::QuorumLost, "The cluster has no quorum."),
+            Quorum::Unknown => finding(
+                None,
+                Reason::Unknown,
+                "No member has reported whether the cluster has quorum.",
+            ),
         }
     }
 
@@ -294,8 +304,8 @@ impl<'a> HealthInput<'a> {
         match (trouble, progress) {
             (_, None) if self.sleeps() => {
                 let data = match self.cluster.spec.pvc {
-                    Some(_) => "The cluster has no pods, and all its data is kept.",
-                    None => "The cluster has no pods. Its storage is ephemeral, so its data went with them.",
+                    Some(_) => "The cluster has no pods. All its data is retained.",
+                    None => "The cluster has no pods. Its storage is ephemeral, so its data was deleted.",
                 };
                 let next = self.cluster.versions.next.iter().map(String::as_str);
                 let message: Vec<&str> = std::iter::once(data).chain(next).collect();
@@ -307,7 +317,8 @@ impl<'a> HealthInput<'a> {
                 Some(next) => {
                     let version = self.cluster.spec.version;
                     let message = format!(
-                        "{} {next} Until then pods keep the image and the options that they have: to change those, set spec.version to {version}.",
+                        "{} {next} Until then, pods keep their current image and options. To change those, set \
+                         spec.version to {version}.",
                         trouble.message
                     );
                     finding(trouble.reason, &message)
@@ -317,8 +328,8 @@ impl<'a> HealthInput<'a> {
             (None, Some(progress)) => finding(progress.reason, &progress.message),
             (None, None) => {
                 let all_ready = match self.plan.size {
-                    1 => "The one member votes and is ready.".to_owned(),
-                    size => format!("All {size} members vote and are ready."),
+                    1 => "The only member is a ready voter.".to_owned(),
+                    size => format!("All {size} members are ready voters."),
                 };
                 Finding::new(READY, true, Reason::MembersReady, all_ready)
             }
@@ -351,7 +362,7 @@ impl<'a> HealthInput<'a> {
             return (!self.pods.is_empty()).then(|| Progress {
                 phase: Phase::Hibernating,
                 reason: Reason::Hibernating,
-                message: "The pods end; no member leaves.".into(),
+                message: "Pods are terminating; no member is removed.".into(),
             });
         }
         if self.status.cluster_id.is_none() || self.unrecorded {
@@ -376,7 +387,7 @@ impl<'a> HealthInput<'a> {
         let extra = extra.saturating_sub(origin::old_members(self.cluster, self.status));
         if extra > 0 {
             let message = format!(
-                "The member list still has {extra} more than the {} that are wanted.",
+                "The member list still has {extra} more than the desired {}.",
                 self.plan.size
             );
             return Some(Progress {
@@ -387,13 +398,13 @@ impl<'a> HealthInput<'a> {
         }
         let replaced = (self.outdated > 0).then(|| {
             format!(
-                "{} of {} pods wait to be replaced, one at a time.",
+                "{} of {} pods are waiting to be replaced, one at a time.",
                 self.outdated, self.plan.size
             )
         });
         let unseen = self
             .unseen
-            .then(|| "Kubernetes is about to look at the changed StatefulSet.".to_owned());
+            .then(|| "Waiting for Kubernetes to observe the StatefulSet update.".to_owned());
         let replaced = replaced.or(unseen);
         let (upgrade, switch) = (self.cluster.versions.next.clone(), self.cluster.switch.waits.clone());
         let sentences = replaced
@@ -413,7 +424,12 @@ impl<'a> HealthInput<'a> {
     fn held_growth(&self) -> Option<String> {
         let (size, version) = (self.cluster.spec.size, self.cluster.spec.version);
         let held = self.cluster.versions.holds_growth && size > self.plan.size;
-        held.then(|| format!("The cluster grows to {size} members when the first one runs {version}: until then etcd lets nobody join."))
+        held.then(|| {
+            format!(
+                "The cluster scales up to {size} members once the first member runs {version}. Until then, etcd \
+                 rejects new members."
+            )
+        })
     }
 
     /// The message about authentication that the agents are about to enable or disable.
@@ -424,7 +440,7 @@ impl<'a> HealthInput<'a> {
             .auth
             .filter(|_| self.cluster.spec.awaits_auth(self.status))?;
         let turned = if wanted { "on" } else { "off" };
-        let sentence = format!("The agent beside the leader turns etcd's authentication {turned}.");
+        let sentence = format!("The leader's agent is turning etcd authentication {turned}.");
         self.unsettled_auth().is_none().then_some(sentence)
     }
 

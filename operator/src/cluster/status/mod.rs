@@ -104,7 +104,7 @@ impl Outcome<'_> {
         let add = |mut blocker: Blocker| {
             let (message, more) = (blocker.message.trim_end_matches('.'), error.to_string());
             if message != more {
-                blocker.message = format!("{message}. Volumes would still end with the EtcdCluster: {more}");
+                blocker.message = format!("{message}. Deleting the EtcdCluster would still delete its volumes: {more}");
             }
             blocker
         };
@@ -271,14 +271,15 @@ fn expiring(cluster: &DesiredCluster, now: Timestamp) -> Option<Finding> {
     let noted = cluster.certificates.as_ref();
     let end = noted.filter(|noted| !noted.awaits_certificates())?.end;
     let cause = match (cluster.spec.paused, &cluster.spec.tls) {
-        (true, _) => "the operator is paused for this cluster",
+        (true, _) => "they are not renewed while spec.paused is true",
         (false, None) => {
-            "nobody renews them on the way to plain text, which takes long: if it cannot end before, set spec.tls to what it was, with plaintextClients: Accepted"
+            "they are not renewed during the switch to plain text (if that cannot finish in time, restore the \
+             previous spec.tls, with plaintextClients: Accepted)"
         }
-        (false, Some(_)) => "they should have been renewed long ago",
+        (false, Some(_)) => "their renewal is overdue",
     };
     let message = format!(
-        "Certificates end at {}, when members and clients will refuse each other: {cause}.",
+        "Certificates expire at {}: {cause}. Peer and client connections will then fail.",
         end.at
     );
     (end.warning <= now).then(|| Finding::new(CERTIFICATES_EXPIRING, true, Reason::CertificatesExpiring, message))
@@ -289,10 +290,12 @@ fn expiring(cluster: &DesiredCluster, now: Timestamp) -> Option<Finding> {
 fn plain_text(cluster: &EtcdCluster, valid: &DesiredCluster) -> Option<Finding> {
     let message = match valid.spec.transport {
         Transport::Plain => {
-            "Traffic is plain text, as the cluster was created without TLS: set spec.tls to {plaintextClients: Accepted}, and to {mode: Auto} when all clients use TLS; or to {mode: Disabled}."
+            "Traffic is unencrypted because the cluster was created without TLS. Set spec.tls to {plaintextClients: \
+             Accepted}, then to {mode: Auto} once all clients use TLS. To keep plain text, set {mode: Disabled}."
         }
         Transport::Both => {
-            "Clients may use plain text, and the spec does not ask for it: set spec.tls to {mode: Auto} when all of them use TLS, or to {plaintextClients: Accepted}."
+            "Plain text clients are accepted, but the spec does not request this. Set spec.tls to {mode: Auto} once \
+             all clients use TLS, or to {plaintextClients: Accepted}."
         }
         Transport::Tls => return None,
     };
@@ -302,7 +305,7 @@ fn plain_text(cluster: &EtcdCluster, valid: &DesiredCluster) -> Option<Finding> 
 
 /// The `Paused` condition, if `spec.paused` is set.
 fn paused(cluster: &EtcdCluster) -> Option<Finding> {
-    let message = "The operator changes nothing of this cluster, as spec.paused is true. Its agents go on.";
+    let message = "The operator does not change this cluster because spec.paused is true. The agents keep running.";
     cluster
         .spec
         .paused

@@ -57,7 +57,8 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
     let has_founder = formed.claim.is_some() && record.predecessors.is_empty();
     if !joins.is_empty() && has_founder {
         return Some(format!(
-            "The cluster has not joined the one at {}: it goes on with the data that volumes of its name had before. To join that one, create an EtcdCluster with another name.",
+            "The cluster did not join {}: it is using the existing data on volumes with its name. To join that \
+             cluster, create an EtcdCluster with a different name.",
             joins.join(", ")
         ));
     }
@@ -69,7 +70,9 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
     };
     (is_other || is_inherited(object)).then(|| {
         format!(
-            "Nothing was restored from {wanted} for this EtcdCluster: it continues with the data that was on its volumes. To get the snapshot, create an EtcdCluster with another name, or discard this one's data first (docs/guides/restore.md). Otherwise remove spec.bootstrap."
+            "Nothing was restored from {wanted}: this EtcdCluster is using the existing data on its volumes. To \
+             restore the snapshot, create an EtcdCluster with a different name, or discard the existing data first \
+             (docs/guides/restore.md). Otherwise, remove spec.bootstrap."
         )
     })
 }
@@ -113,11 +116,7 @@ mod tests {
     #[test]
     fn a_cluster_with_a_founder_of_its_own_has_joined_no_other() {
         let reported = |pairs| not_restored(None, &["http://old:2379".to_owned()], Some(&record(pairs)));
-        assert!(
-            reported(FOUNDED)
-                .unwrap()
-                .contains("has not joined the one at http://old:2379")
-        );
+        assert!(reported(FOUNDED).unwrap().contains("did not join http://old:2379"));
         assert_eq!(reported("phase=formed clusterID=7"), None);
     }
 

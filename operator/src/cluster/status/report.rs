@@ -35,7 +35,7 @@ pub(crate) async fn report(
     publish(context, &observed.cluster, status).await?;
     let is_new = source != observed.published().restored_from && !super::origin::is_inherited(observed.record.as_ref());
     if let Some(source) = source.filter(|_| is_new) {
-        let note = format!("The cluster started from {}.", source.describe());
+        let note = format!("The cluster was restored from {}.", source.describe());
         let event = crate::k8s::events::event(EventType::Normal, Reason::Restored, &note);
         log(&named(&observed.cluster), &event, Level::INFO);
         context.events.publish(&observed.cluster, &[event]).await;
@@ -116,7 +116,7 @@ async fn publish(context: &Context, cluster: &EtcdCluster, status: EtcdClusterSt
     let patch = json!({ "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster", "status": status });
     apply_status(&context.client, cluster, OPERATOR_MANAGER, &patch)
         .await
-        .map_err(ReconcileError::writing("write the status"))?;
+        .map_err(ReconcileError::writing("update the status"))?;
     let events = events::of_conditions(cluster, &status.conditions);
     for event in &events {
         log(&named(cluster), event, level(event, &status.conditions));

@@ -201,7 +201,7 @@ fn certificates_that_nobody_has_renewed_are_told_before_they_end() {
     cluster.certificates = Some(noted.parse().unwrap());
     assert_eq!(expiring(&cluster, at(4).0), None);
     let told = expiring(&cluster, at(5).0).unwrap();
-    assert!(told.message.contains("end at 1970-01-01T00:00:06Z") && told.message.contains("long ago"));
+    assert!(told.message.contains("expire at 1970-01-01T00:00:06Z") && told.message.contains("overdue"));
     cluster.spec.tls = None;
     assert!(expiring(&cluster, at(5).0).unwrap().message.contains("plain text"));
     cluster.spec.paused = true;

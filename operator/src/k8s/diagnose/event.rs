@@ -23,7 +23,7 @@ const COMBINED: &str = "(combined from similar events): ";
 const SETTING_UP: &[(Reason, &str)] = &[
     (Reason::FailedMount, "a volume cannot be mounted"),
     (Reason::FailedAttachVolume, "a volume cannot be attached to the node"),
-    (Reason::FailedCreatePodSandBox, "the pod's sandbox cannot be created"),
+    (Reason::FailedCreatePodSandBox, "the pod sandbox cannot be created"),
 ];
 /// Reasons that supersede earlier setup failures.
 const PROGRESS: &[&str] = &["SuccessfulAttachVolume", "Pulling", "Pulled", "Created", "Started"];
@@ -105,7 +105,7 @@ pub(crate) fn not_provisioned(events: &[Event], pvc: &str, now: Timestamp) -> Op
         .into_iter()
         .find(of)
         .filter(|event| lasts(event, now))?;
-    let what = format!("volume claim {pvc} gets no volume");
+    let what = format!("PVC {pvc} cannot be provisioned");
     Some(Obstacle::new(
         Reason::ProvisioningFailed,
         introduced(&what, words(failed)),
@@ -343,7 +343,7 @@ mod tests {
             ),
             event("ProvisioningFailed", "11:58:10", "11:59:50", words),
         ];
-        let clause = format!("volume claim data-q-0 gets no volume: {words}");
+        let clause = format!("PVC data-q-0 cannot be provisioned: {words}");
         assert_eq!(
             told(not_provisioned(&events, "data-q-0", at("12:00:00"))),
             Some(("ProvisioningFailed", clause))

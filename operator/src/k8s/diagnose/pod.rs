@@ -66,7 +66,8 @@ pub(crate) fn stuck(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     let end = pod.metadata.deletion_timestamp.as_ref()?.0;
     (now.duration_since(end) >= ENDING).then(|| {
         let clause = format!(
-            "the pod should have ended at {end}, and its node does not say that it has: if that node is gone for good, delete its Node object"
+            "the pod should have terminated at {end}, but its node has not confirmed this: if the node is permanently \
+             gone, delete its Node object"
         );
         Obstacle::new(Reason::StuckTerminating, clause)
     })
@@ -110,7 +111,7 @@ fn unscheduled(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     (scheduled.status == "False" && lasts).then(|| {
         Obstacle::new(
             Reason::Unschedulable,
-            introduced("the scheduler finds no node", message),
+            introduced("the pod cannot be scheduled", message),
         )
     })
 }
@@ -136,12 +137,12 @@ fn held_up(container: &ContainerStatus, now: Timestamp) -> Option<Obstacle> {
         return Some(Obstacle::new(Reason::CreateContainerError, clause));
     }
     if how == Reason::OOMKilled.name() {
-        let clause = format!("container {name} was killed because it needs more memory than its limit (OOMKilled)");
+        let clause = format!("container {name} was killed because it exceeded its memory limit (OOMKilled)");
         return Some(Obstacle::new(Reason::OOMKilled, clause));
     }
     loops(container, ended).then(|| {
         let what = format!(
-            "container {name} ends again and again, last with exit code {} ({how})",
+            "container {name} keeps exiting, most recently with code {} ({how})",
             ended.exit_code
         );
         let clause = introduced(&what, ended.message.as_deref().unwrap_or_default());
@@ -267,7 +268,7 @@ mod tests {
         assert_eq!(reason, "Unschedulable");
         assert_eq!(
             clause,
-            format!("the scheduler finds no node: {}", message.trim_end_matches('.'))
+            format!("the pod cannot be scheduled: {}", message.trim_end_matches('.'))
         );
         assert_eq!(
             of_status(status("2026-11-27T11:59:58Z")),
@@ -341,7 +342,7 @@ mod tests {
     fn a_crash_loop_is_told_the_same_while_the_container_waits_runs_and_ends() {
         let last = || ended("Error", 2, None);
         let waits = told_of(etcd(waiting("CrashLoopBackOff", "back-off 20s restarting"), 3, last()));
-        let sentence = "container etcd ends again and again, last with exit code 2 (Error)";
+        let sentence = "container etcd keeps exiting, most recently with code 2 (Error)";
         assert_eq!(waits, ("CrashLoopBackOff".into(), sentence.into()));
         for state in [
             running_since("2026-11-27T11:58:30Z"),

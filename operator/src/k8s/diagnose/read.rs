@@ -98,9 +98,9 @@ impl Events {
         let problem = match tokio::time::timeout(EVENTS_TIMEOUT, self.api.list(&of_object)).await {
             Ok(Ok(events)) => return events.items,
             Ok(Err(error)) => error_message(&error),
-            Err(_) => "no answer in time".to_owned(),
+            Err(_) => "request timed out".to_owned(),
         };
-        tracing::debug!(cluster = self.cluster, problem, "Events cannot be read");
+        tracing::debug!(cluster = self.cluster, problem, "cannot read Events");
         Vec::new()
     }
 }

@@ -26,13 +26,13 @@ pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
         // The kubelet updates both conditions. For an unreachable node, the node controller updates only `Ready`.
         let gated = pod.spec.as_ref().is_some_and(|spec| spec.readiness_gates.is_some());
         let since = unready_since(pod).filter(|_| condition_is(pod, "ContainersReady", "True") && !gated)?;
-        let cause = "its node does not answer";
+        let cause = "its node is not responding";
         return Some(Silence { since, cause });
     }
     let ended = agent.and_then(|agent| Some(last_end(agent)?.finished_at.as_ref()?.0));
     let created = pod.metadata.creation_timestamp.as_ref().map(|time| time.0);
     let since = ended.or(created).filter(|_| !is_ready(pod))?;
-    let cause = "its agent does not run";
+    let cause = "its agent is not running";
     Some(Silence { since, cause })
 }
 
@@ -48,8 +48,8 @@ mod tests {
         for (ready, containers, agent, cause) in [
             ("True", "True", "running", None),
             ("False", "False", "running", None),
-            ("False", "True", "running", Some("its node does not answer")),
-            ("False", "False", "waiting", Some("its agent does not run")),
+            ("False", "True", "running", Some("its node is not responding")),
+            ("False", "False", "waiting", Some("its agent is not running")),
         ] {
             let pod = json!({ "status": {
                 "conditions": [

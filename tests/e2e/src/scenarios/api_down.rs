@@ -105,7 +105,7 @@ async fn blink(cx: &Ctx) -> Result<()> {
         let log = Kubectl::new(SYSTEM)
             .run_line(&format!("logs deployment/{OPERATOR} --since-time={begin:.0}"))
             .await?;
-        lost.push(log.matches("the Lease was lost").count());
+        lost.push(log.matches("lost the leader Lease").count());
     }
     ensure!(
         lost == [0, 1, 2, 3],

@@ -118,7 +118,7 @@ async fn node_silent(cx: &Ctx) -> Result<()> {
     cx.fault(&format!("kill-node {node}")).await?;
     let words = format!("{} has not reported since 20", cluster.seat(seat));
     let said = cluster.says("SeatsSilent", &words, secs(120)).await?;
-    ensure!(said.contains("its node does not answer"), "{said}");
+    ensure!(said.contains("its node is not responding"), "{said}");
     cx.note(format!("after {:.1} s: {said}", start.elapsed().as_secs_f64()));
     let taint = format!("taint node {node} node.kubernetes.io/out-of-service=dead:NoExecute");
     cx.kubectl.run_line(&taint).await?;

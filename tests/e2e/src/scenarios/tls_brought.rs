@@ -135,7 +135,7 @@ async fn own_secrets(cx: &Ctx) -> Result<()> {
         })
         .await
     };
-    said("Secret my-server is not there").await?;
+    said("Secret my-server does not exist").await?;
     let make = async |name: &str, more: Value| {
         let mut spec =
             json!({ "secretName": name, "issuerRef": { "name": "ca" }, "usages": ["client auth", "server auth"] });
@@ -154,7 +154,7 @@ async fn own_secrets(cx: &Ctx) -> Result<()> {
         json!({ "commonName": "somebody", "dnsNames": [service, peers] }),
     )
     .await?;
-    let message = said("needs").await?;
+    let message = said("is required").await?;
     let member = message.split("muster-member-").nth(1).context("no common name")?;
     let member = format!("muster-member-{}", member.split(['"', '\\']).next().unwrap_or_default());
     cx.step(format!("certificates with the common name {member}"));

@@ -171,7 +171,7 @@ async fn backed_up(cx: &Ctx) -> Result<()> {
     until("the upgrade to wait for its backup", secs(60), async || {
         let said = cluster.condition("Ready").await?;
         ensure!(
-            said.contains("EtcdBackupSchedule yearly is complete"),
+            said.contains("EtcdBackupSchedule yearly has completed"),
             "Ready says {said:?}"
         );
         Ok(())

@@ -53,7 +53,7 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
     let said = until("the status to name the member", secs(300), async || {
         let said = cluster.condition("Degraded").await?;
         ensure!(
-            said.contains("not those of most members") && said.contains(&name),
+            said.contains("differs from the majority") && said.contains(&name),
             "{said:?}"
         );
         Ok(said)

@@ -369,7 +369,10 @@ fn tls_stays_until_authentication_is_known_to_be_off() {
         enabled: true,
         message: String::new(),
     };
-    for (known, next) in [(None, "an agent is to say"), (Some(on), "set spec.auth")] {
+    for (known, next) in [
+        (None, "an agent to confirm that it is disabled"),
+        (Some(on), "set spec.auth"),
+    ] {
         let (wish, waits) = wanted(known);
         // The operator does not disable authentication that a user has enabled.
         assert!(wish == AuthWish::Tell && waits.contains(next), "{waits}");

@@ -248,7 +248,7 @@ fn a_version_that_only_some_pods_run_has_not_taken_the_data_over() {
     // The next upgrade waits for the present one, which continues.
     assert_eq!(case.validated(Some("3.6.16")), Ok(v("3.5.30")));
     let next = case.next_version("3.6.16").unwrap();
-    assert!(next.contains("to 3.6.16 begins when all members run 3.5.30"), "{next}");
+    assert!(next.contains("to 3.6.16 starts when all members run 3.5.30"), "{next}");
     assert_eq!(case.validated(Some("3.5.30")), Ok(v("3.5.30")));
     let mut mixed = running("3.6.16").reports(0, Some("3.5.35")).outdated(&[0]);
     mixed.published.members = voters(3);
@@ -297,7 +297,7 @@ fn a_minor_upgrade_that_waits_for_its_backup_holds_up_nothing_else() {
             .resolve(&cluster, Some("a backup is complete"))
             .map(|valid| (valid.spec.version, valid.versions.next))
     };
-    let told = "The change to 3.7.3 begins when a backup is complete.";
+    let told = "The change to 3.7.3 starts when a backup is complete.";
     assert_eq!(waiting("3.7.3"), Ok((v("3.6.16"), Some(told.into()))));
     assert_eq!(waiting("3.6.20"), Ok((v("3.6.20"), None)));
     let is_upgrade = |case: &Case, version| case.existing().version.is_minor_upgrade(v(version));

@@ -153,7 +153,7 @@ fn the_volume_of_a_member_that_is_down_grows_first_and_no_other() {
             .small
             .unwrap()
             .message
-            .contains("until all members are ready")
+            .contains("once all members are ready")
     );
 }
 
@@ -183,7 +183,7 @@ fn a_growth_that_fails_is_told_in_the_words_of_who_tried_and_stops_the_others() 
     assert_eq!(case.asks(), (None, Some(Reason::VolumeGrowthFailed)));
     let small = case.plan().small.unwrap();
     assert!(
-        small.message.ends_with("by Kubernetes: no space in the pool."),
+        small.message.ends_with("no space in the pool. Kubernetes will retry."),
         "{}",
         small.message
     );

@@ -137,7 +137,7 @@ fn a_shrink_starts_only_when_the_seats_that_stay_are_ready() {
     let mut input = SizeInput { size: 3, ..at_rest(5) };
     input.ready.remove(&1);
     assert_eq!(outcome(&input), (SizeStep::AwaitReady, 5, None));
-    assert!(plan(&input).why.contains("seat 1 is not"));
+    assert!(plan(&input).why.contains("seat 1 is not ready"));
 }
 
 #[test]
@@ -318,7 +318,7 @@ fn replicas_beyond_the_largest_size_are_not_adopted() {
     let plan = plan(&input);
     assert_eq!((plan.adopt, plan.size, plan.shrink), (None, 3, Shrink::new(12, 3)));
     assert!(
-        plan.why.contains("12 replicas is not adopted") && plan.why.contains("9 members"),
+        plan.why.contains("12 replicas were not adopted") && plan.why.contains("9 members"),
         "{}",
         plan.why
     );

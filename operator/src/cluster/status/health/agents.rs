@@ -23,7 +23,8 @@ impl HealthInput<'_> {
         let behind: Vec<String> = behind.collect();
         (!behind.is_empty()).then(|| {
             format!(
-                "The agents of {} are of an earlier release than {OWN}. They are replaced with the next change of the pods, or one by one with spec.agent.update: Rolling.",
+                "The agents of {} are older than {OWN}. They are updated with the next pod template change, or one at \
+                 a time if you set spec.agent.update: Rolling.",
                 behind.join(", ")
             )
         })

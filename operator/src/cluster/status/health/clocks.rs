@@ -9,12 +9,13 @@ impl HealthInput<'_> {
             let ahead = seat.clock_ahead_seconds?;
             let side = if ahead > 0 { "ahead of" } else { "behind" };
             let minutes = ahead.unsigned_abs().div_ceil(60);
-            Some(format!("{} is {minutes} min {side} the API server's", seat.name))
+            Some(format!("{} is {minutes} min {side} the API server", seat.name))
         });
         let wrong: Vec<String> = wrong.collect();
         (!wrong.is_empty()).then(|| {
             format!(
-                "The clock of the node of {}. One of the two is wrong: set it right. A member with a wrong clock may refuse valid certificates, and then reaches no other.",
+                "The node clock of {}. A member with clock skew may reject valid certificates and lose contact with \
+                 its peers. Correct whichever clock is wrong.",
                 wrong.join(", that of ")
             )
         })

@@ -17,17 +17,22 @@ impl HealthInput<'_> {
         let (reason, message) = if self.is_raised("CORRUPT") {
             (
                 Reason::MembersDiffer,
-                "etcd refuses writes, as members have different data (alarm CORRUPT). Find the wrong one with `etcdctl endpoint hashkv --cluster`, replace it, and end the alarm with `etcdctl alarm disarm`.",
+                "etcd is rejecting writes because member data is inconsistent (alarm CORRUPT). Find the corrupt \
+                 member with `etcdctl endpoint hashkv --cluster`, replace it, then run `etcdctl alarm disarm`.",
             )
         } else if self.is_raised("NOSPACE") && self.cluster.migrating {
             (
                 Reason::DatabaseFull,
-                "etcd refuses writes, as a member's database has reached its quota (alarm NOSPACE). Raise --quota-backend-bytes in spec.etcdOptions or on the old members, whichever is lower, and then run `etcdctl alarm disarm`: during a migration the agents do not clear the alarm.",
+                "etcd is rejecting writes because a member has reached its space quota (alarm NOSPACE). Raise \
+                 --quota-backend-bytes in spec.etcdOptions or on the old members, whichever is lower, then run \
+                 `etcdctl alarm disarm`: the agents do not clear the alarm during a migration.",
             )
         } else if self.is_raised("NOSPACE") {
             (
                 Reason::DatabaseFull,
-                "etcd refuses writes, as its database has reached its quota (alarm NOSPACE). Have it forget old revisions (`etcdctl compact`) and give the room back (`kubectl muster defrag`), or raise --quota-backend-bytes in spec.etcdOptions. The alarm ends by itself when there is room.",
+                "etcd is rejecting writes because it has reached its space quota (alarm NOSPACE). Compact old \
+                 revisions (`etcdctl compact`) and defragment (`kubectl muster defrag`), or raise \
+                 --quota-backend-bytes in spec.etcdOptions. The alarm clears automatically once there is free space.",
             )
         } else {
             return self.difference().map(|message| Trouble {
@@ -51,14 +56,16 @@ impl HealthInput<'_> {
         let name = self.names();
         Some(if 2 * names.len() < self.plan.size as usize {
             format!(
-                "The data of {} are not those of most members, up to revision {revision}: who reads there may get what is wrong. Replace {}: kubectl muster replace {name} {}.",
+                "The data of {} differs from the majority's, up to revision {revision}, so reads may return wrong \
+                 results. Replace {}: kubectl muster replace {name} {}.",
                 names.join(" and "),
-                if names.len() == 1 { "it" } else { "one after the other" },
+                if names.len() == 1 { "it" } else { "them one at a time" },
                 names[0]
             )
         } else {
             format!(
-                "The members have different data up to revision {revision}, and none is like most: {} differ. docs/troubleshooting/failure-modes.md says what to do.",
+                "Member data is inconsistent up to revision {revision}, and no majority agrees: {} differ. See \
+                 docs/troubleshooting/failure-modes.md.",
                 names.join(" and ")
             )
         })
@@ -70,7 +77,8 @@ impl HealthInput<'_> {
         let names: Vec<&str> = full.map(|seat| seat.name.as_str()).collect();
         (!names.is_empty()).then(|| {
             format!(
-                "Less than a fifth of the quota is left for the database of {}. Beyond it etcd refuses writes: `kubectl muster status {} --output wide` shows how much is in use.",
+                "The database of {} has less than 20% of its space quota left. etcd rejects writes at the quota. \
+                 Check usage with `kubectl muster status {} --output wide`.",
                 names.join(" and "),
                 self.names()
             )

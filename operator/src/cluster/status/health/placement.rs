@@ -21,16 +21,17 @@ impl HealthInput<'_> {
             .filter(|(_, pods)| pods.len() > 1)
             .map(|(node, pods)| {
                 let cost = if size as usize - pods.len() > size as usize / 2 {
-                    format!("its loss costs {} of {size} members", pods.len())
+                    format!("a node failure would take down {} of {size} members", pods.len())
                 } else {
-                    "its loss costs the quorum".to_owned()
+                    "a node failure would cause quorum loss".to_owned()
                 };
                 format!("{} run on node {node}: {cost}.", listed(pods))
             })
             .collect();
         (!shared.is_empty()).then(|| {
             format!(
-                "{} If other nodes can run them, delete one of these pods while all members are ready: Kubernetes places it anew.",
+                "{} If other nodes are available, delete one of these pods while all members are ready, so that \
+                 Kubernetes reschedules it.",
                 shared.join(" ")
             )
         })

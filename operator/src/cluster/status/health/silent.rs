@@ -9,7 +9,7 @@ impl HealthInput<'_> {
     pub(super) fn silent_seats(&self) -> Option<String> {
         let silent = self.current_seats().filter_map(|seat| self.silence(seat));
         let silent: Vec<String> = silent.collect();
-        (!silent.is_empty()).then(|| format!("{}. status.seats has the news from before.", silent.join(". ")))
+        (!silent.is_empty()).then(|| format!("{}. status.seats shows the last known state.", silent.join(". ")))
     }
 
     /// The message to show instead of the seat's own, if its entry is stale.

@@ -239,10 +239,9 @@ fn a_lost_quorum_comes_with_the_next_command() {
     let message = |case: &Case| case.assess().finding(QUORUM_LOST).unwrap().message.clone();
     assert_eq!(
         message(&case),
-        "1 of 3 voters answer without a quorum: db-0. It is back as soon as enough of the others are: \
-         kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. \
-         db-0 (Voter): save its data so and so. \
-         db-1 (Waiting): its volume is empty. db-2 (Waiting): its volume is empty."
+        "1 of 3 voters are responding but have no quorum: db-0. Quorum returns once enough of the others are back. \
+         Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): save its data \
+         so and so. db-1 (Waiting): its volume is empty. db-2 (Waiting): its volume is empty."
     );
     case.plan.step = SizeStep::Rescue;
     case.plan.why = "Replicas are raised.".into();
@@ -321,9 +320,9 @@ fn a_cluster_that_hibernates_is_what_was_asked_for() {
             .unwrap()
             .message
     };
-    assert!(message(health).contains("all its data is kept"));
+    assert!(message(health).contains("All its data is retained"));
     case.cluster.spec.pvc = None;
-    assert!(message(case.assess()).contains("its data went with them"));
+    assert!(message(case.assess()).contains("its data was deleted"));
     case.pods = at_rest(1).pods;
     let health = case.assess();
     assert_eq!(
@@ -471,12 +470,12 @@ fn members_that_share_a_node_are_warned_about_and_nothing_else() {
     assert_eq!(told(&at_rest(3)), None);
     let three = told(&on(&["a", "b", "a"])).unwrap();
     assert!(
-        three.starts_with("db-0 and db-2 run on node a: its loss costs the quorum. "),
+        three.starts_with("db-0 and db-2 run on node a: a node failure would cause quorum loss. "),
         "{three}"
     );
     let five = told(&on(&["a", "b", "b", "c", "d"])).unwrap();
     assert!(
-        five.starts_with("db-1 and db-2 run on node b: its loss costs 2 of 5 members. "),
+        five.starts_with("db-1 and db-2 run on node b: a node failure would take down 2 of 5 members. "),
         "{five}"
     );
     let health = on(&["a", "a", "a"]).assess();

@@ -32,7 +32,8 @@ impl HealthInput<'_> {
         let record = self.names().birth_record();
         if self.record_missing {
             let message = format!(
-                "ConfigMap {record} is missing, and no agent has published the cluster's ID yet; until one does, no member can join."
+                "ConfigMap {record} is missing, and no agent has published the cluster ID yet. No member can join \
+                 until one does."
             );
             return trouble(Reason::BirthRecordMissing, message);
         }
@@ -77,9 +78,9 @@ impl HealthInput<'_> {
         if let Some((noted, problem)) = noted.and_then(|noted| Some((noted, noted.problem.as_ref()?))) {
             let end = noted.end.at;
             let message = if noted.awaits_certificates() {
-                format!("{problem}. The cluster goes on without TLS until then.")
+                format!("{problem}. The cluster keeps running without TLS until this is resolved.")
             } else {
-                format!("{problem}. The cluster keeps the certificates that it has; the first of them ends at {end}.")
+                format!("{problem}. The cluster keeps its current certificates, the first of which expires at {end}.")
             };
             return trouble(Reason::CertificateUnusable, message);
         }
@@ -96,7 +97,7 @@ impl HealthInput<'_> {
         let said = published.filter(|message| !message.is_empty());
         let problem = self.cluster.root_problem.as_ref();
         problem
-            .map(|problem| format!("There is no password for etcd's user root: {problem}."))
+            .map(|problem| format!("The etcd root user has no password: {problem}."))
             .or(said)
     }
 
@@ -128,13 +129,16 @@ impl HealthInput<'_> {
         let scale = format!("{} scale etcdcluster {} --replicas=3", self.kubectl(), self.names());
         match hold {
             RolloutHold::Ephemeral => format!(
-                "Outdated pods are not replaced: storage is ephemeral, and with fewer than 3 members an eviction would lose the data or the quorum. Scale up, and down again when the cluster is ready: {scale}."
+                "Outdated pods are not being replaced: with ephemeral storage and fewer than 3 members, an eviction \
+                 would lose data or quorum. Scale up, then back down once the cluster is ready: {scale}."
             ),
             RolloutHold::OldMembersDown(count) => format!(
-                "Outdated pods are not replaced: {count} of the old members at spec.bootstrap.join.endpoints are not known to be live, and an eviction could cost the quorum. Start them, or set spec.bootstrap.join.retire."
+                "Outdated pods are not being replaced: {count} of the old members at spec.bootstrap.join.endpoints \
+                 may be down, so an eviction could cause quorum loss. Start them, or set spec.bootstrap.join.retire."
             ),
             RolloutHold::TooFewVoters => format!(
-                "Outdated pods are not replaced: the old cluster has no quorum without the one seat. Scale up first: {scale}."
+                "Outdated pods are not being replaced: the old cluster would lose quorum without the only pod. Scale \
+                 up first: {scale}."
             ),
         }
     }
@@ -153,15 +157,18 @@ impl HealthInput<'_> {
         let scale = format!("{} scale etcdcluster {names}", self.kubectl());
         let remedy = match self.cluster.spec.pvc {
             Some(_) => format!(
-                "All data is kept if every pod gets new certificates at once, which stops the cluster meanwhile: {scale} --replicas=0, and when the pods are gone {scale} --replicas={}.",
+                "Restart all pods at once to issue new certificates, which causes downtime but keeps all data: \
+                 {scale} --replicas=0, and once the pods are gone, {scale} --replicas={}.",
                 self.plan.size
             ),
             None => format!(
-                "Storage is ephemeral, so do not delete the pods or scale down: the data would be lost. Put the Secrets back from a copy, or save the data (kubectl muster snapshot {names} FILE) and restore it into another EtcdCluster."
+                "Storage is ephemeral, so do not delete the pods or scale down: the data would be lost. Restore the \
+                 Secrets from a copy, or save a snapshot (kubectl muster snapshot {names} FILE) and restore it into \
+                 another EtcdCluster."
             ),
         };
         Some(format!(
-            "The Secrets {} are gone or no longer valid, and the pods trust no other authority. {remedy}",
+            "Secrets {} are missing or no longer valid, and the pods trust no other CA. {remedy}",
             lost.join(" and "),
         ))
     }
@@ -206,7 +213,7 @@ impl HealthInput<'_> {
         }
         let names: Vec<String> = unready.iter().map(|seat| self.names().pod(*seat)).collect();
         match names.as_slice() {
-            [] => "Every pod is ready.".to_owned(),
+            [] => "All pods are ready.".to_owned(),
             [name] => format!("{name} is not ready."),
             _ => format!("{} are not ready.", names.join(", ")),
         }
@@ -233,7 +240,8 @@ impl HealthInput<'_> {
         }
         let kubectl = self.kubectl();
         format!(
-            "{} of {voters} voters answer without a quorum: {}. It is back as soon as enough of the others are: {kubectl} get pods --selector {}.{own}{said}",
+            "{} of {voters} voters are responding but have no quorum: {}. Quorum returns once enough of the others \
+             are back. Check them: {kubectl} get pods --selector {}.{own}{said}",
             lost.len(),
             names.join(", "),
             muster_api::names::selector_text(&self.cluster.selector()),

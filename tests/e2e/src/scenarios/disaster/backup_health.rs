@@ -29,7 +29,7 @@ async fn pod_stuck(cx: &Ctx) -> Result<()> {
     reason(&demo, "BackedUp", "BackedUp", 180).await?;
     cx.kubectl.run_line("delete secret store").await?;
     let said = reason(&demo, "BackedUp", "BackupOverdue", 840).await?;
-    ensure!(said.contains("does not run"), "{said}");
+    ensure!(said.contains("is not running"), "{said}");
     cx.note(said);
     cx.kubectl
         .run_line("delete etcdbackupschedule minutely")

@@ -38,7 +38,10 @@ fn a_cluster_goes_back_by_one_minor_version_once_its_data_is_readable() {
     let case = running("3.7.3").say([("3.7.3", "3.7"); 3]);
     assert_eq!(case.validated(Some(back)), Ok(v("3.7.3")));
     let next = case.next_version(back).unwrap();
-    assert!(next.contains("to 3.6.16 begins when etcd has made the data"), "{next}");
+    assert!(
+        next.contains("to 3.6.16 starts when etcd has downgraded the data"),
+        "{next}"
+    );
     assert_eq!(case.asks_for(back), old);
     assert_eq!(case.asks_for("3.7.3"), None);
     // A downgrade cannot skip a minor version.

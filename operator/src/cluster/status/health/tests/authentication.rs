@@ -13,7 +13,7 @@ fn authentication_that_is_not_as_wanted_is_told_with_what_the_agent_says() {
             .finding(RECONCILING)
             .map(|finding| finding.message.clone())
     };
-    assert!(said(&case).unwrap().ends_with("turns etcd's authentication on."));
+    assert!(said(&case).unwrap().ends_with("turning etcd authentication on."));
     let state = |message: &str| {
         Some(AuthStatus {
             enabled: true,
@@ -28,10 +28,7 @@ fn authentication_that_is_not_as_wanted_is_told_with_what_the_agent_says() {
     case.status.auth = state("The password is missing.");
     troubled(&case, "The password is missing.");
     case.cluster.root_problem = Some("nobody may make a Secret".into());
-    troubled(
-        &case,
-        "There is no password for etcd's user root: nobody may make a Secret.",
-    );
+    troubled(&case, "The etcd root user has no password: nobody may make a Secret.");
     case.cluster.root_problem = None;
     case.status.auth = state("");
     assert_eq!(case.assess().phase.name(), "Ready");

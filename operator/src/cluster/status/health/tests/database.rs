@@ -34,10 +34,10 @@ fn members_with_other_data_are_named_or_nobody_knows_who_is_right() {
     };
     let one = said(&[1]);
     assert!(
-        one.contains("db-1 are not those of most") && one.contains("Replace it: kubectl muster replace db db-1"),
+        one.contains("db-1 differs from the majority") && one.contains("Replace it: kubectl muster replace db db-1"),
         "{one}"
     );
-    assert!(said(&[0, 1, 2]).contains("none is like most"));
+    assert!(said(&[0, 1, 2]).contains("no majority agrees"));
 }
 
 #[test]

@@ -27,7 +27,7 @@ fn a_node_with_another_time_is_named() {
     let health = case.assess();
     let told = &health.finding(CLOCK_SKEW).unwrap().message;
     let expected =
-        "the node of db-1 is 60 min ahead of the API server's, that of db-2 is 2 min behind the API server's.";
+        "The node clock of db-1 is 60 min ahead of the API server, that of db-2 is 2 min behind the API server.";
     assert!(told.contains(expected), "{told}");
 }
 
@@ -38,7 +38,7 @@ fn the_last_words_of_a_silent_seat_are_not_told_as_news() {
     case.pods[1].ready = false;
     case.pods[1].silence = Some(crate::k8s::diagnose::silence::Silence {
         since: "2027-01-01T03:00:00Z".parse().unwrap(),
-        cause: "its node does not answer",
+        cause: "its node is not responding",
     });
     let health = case.assess();
     for condition in [SEATS_SILENT, READY, DEGRADED] {
