@@ -21,7 +21,7 @@ pub const OPERATOR_IMAGE: &str = concat!("registry.invalid/muster/operator:", en
 #[derive(Debug, Parser)]
 #[command(name = "muster-operator", version)]
 pub struct Arguments {
-    /// Task of this process.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: Task,
 }
@@ -31,7 +31,7 @@ pub struct Arguments {
 pub enum Task {
     /// Run the operator.
     Run(Settings),
-    /// Write the manifests that belong to this release.
+    /// Generate the manifests and reference pages for this release.
     Generate(Generate),
     /// Print Secrets with new certificates, for a cluster that runs without the operator.
     Certificates(NewCertificates),
@@ -40,7 +40,7 @@ pub enum Task {
 /// The certificates of a cluster that runs without the operator.
 #[derive(Debug, Clone, Args)]
 pub struct NewCertificates {
-    /// Name of the cluster, which is its StatefulSet's.
+    /// Name of the cluster and of its StatefulSet.
     #[arg(long, default_value = "etcd")]
     pub name: String,
     /// Namespace of the cluster.
@@ -49,10 +49,10 @@ pub struct NewCertificates {
     /// DNS domain of the Kubernetes cluster.
     #[arg(long, default_value = "cluster.local")]
     pub cluster_domain: String,
-    /// Life of the certificates, from 10m to 3650d.
+    /// Validity period of the certificates, from 10m to 3650d.
     #[arg(long, default_value = "3650d")]
     pub duration: String,
-    /// Further DNS names under which clients reach etcd.
+    /// Additional DNS name that clients use to reach etcd. Can be repeated.
     #[arg(long = "dns-name")]
     pub dns_names: Vec<String>,
 }
@@ -60,35 +60,34 @@ pub struct NewCertificates {
 /// Settings of the operator.
 #[derive(Debug, Clone, Args)]
 pub struct Settings {
-    /// Image of the agent in new pods.
+    /// Agent image for new pods.
     #[arg(long, env = "MUSTER_AGENT_IMAGE", default_value = AGENT_IMAGE)]
     pub agent_image: String,
-    /// Image of the Jobs that back clusters up and restore them.
+    /// Image for backup and restore Jobs.
     #[arg(long, env = "MUSTER_BACKUP_IMAGE", default_value = BACKUP_IMAGE)]
     pub backup_image: String,
-    /// The namespaces to look after, separated by commas. Default: all.
+    /// Comma-separated list of namespaces to watch. Default: all namespaces.
     #[arg(long = "namespaces", env = "MUSTER_NAMESPACES", value_delimiter = ',')]
     named_namespaces: Vec<String>,
-    /// Deprecated: one more namespace for --namespaces.
+    /// Deprecated: use --namespaces. Adds one namespace to that list.
     #[arg(long, env = "MUSTER_NAMESPACE", hide = true)]
     namespace: Option<String>,
-    /// Namespace of the Lease that elects one operator.
+    /// Namespace of the leader election Lease.
     #[arg(long, env = "POD_NAMESPACE", default_value = "muster-system")]
     pub lease_namespace: String,
-    /// Name under which this operator holds the Lease.
+    /// Identity of this replica in leader election.
     #[arg(long, env = "POD_NAME", default_value = "muster-operator")]
     pub identity: String,
-    /// DNS domain of the Kubernetes cluster, for the names in certificates. Default: the one in this process' resolver
-    /// configuration.
+    /// DNS domain of the Kubernetes cluster, used in certificates. Default: detected from /etc/resolv.conf.
     #[arg(long, env = "MUSTER_CLUSTER_DOMAIN", default_value = "")]
     cluster_domain: String,
-    /// Address for /livez, /readyz and /metrics.
+    /// Listen address for /livez, /readyz and /metrics.
     #[arg(long, env = "MUSTER_LISTEN", default_value = "[::]:8080")]
     pub listen: SocketAddr,
-    /// Log level, or directives such as muster_operator=debug.
+    /// Log level, or filter directives such as muster_operator=debug.
     #[arg(long, env = "MUSTER_LOG", default_value = "info,kube_runtime=warn")]
     pub log: String,
-    /// Format of log lines.
+    /// Log format.
     #[arg(long, env = "MUSTER_LOG_FORMAT", value_enum, default_value_t)]
     pub log_format: LogStyle,
 }
@@ -120,16 +119,16 @@ impl Settings {
 /// Manifests to write, and their folder.
 #[derive(Debug, Clone, Args)]
 pub struct Generate {
-    /// One manifest, to standard output. Default: all files, into their folders.
+    /// Print this manifest to standard output. Default: write all files to --dir and --docs.
     #[arg(value_enum)]
     pub manifest: Option<Manifest>,
-    /// Folder of the manifests and the chart.
+    /// Directory for the manifests and the Helm chart.
     #[arg(long, default_value = "deploy")]
     pub dir: PathBuf,
-    /// Folder of the documentation, where operations.md has the list of reasons.
+    /// Documentation directory, which contains reference/api.md and reference/conditions-and-reasons.md.
     #[arg(long, default_value = "docs")]
     pub docs: PathBuf,
-    /// Write nothing, and fail if a file differs from what would be written.
+    /// Write nothing, and fail if a generated file is out of date.
     #[arg(long)]
     pub check: bool,
 }
@@ -137,19 +136,19 @@ pub struct Generate {
 /// A generated manifest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Manifest {
-    /// The definition of EtcdCluster.
+    /// The CRDs.
     Crd,
-    /// Everything that an installation needs.
+    /// The namespace, CRDs, admission policies and operator.
     Install,
-    /// The operator for all namespaces.
+    /// The operator, watching all namespaces.
     Operator,
-    /// The operator for the namespace that it is installed in.
+    /// The operator, watching only its own namespace.
     OneNamespace,
-    /// The admission policies that keep the operator to its own objects.
+    /// The admission policies that restrict the operator to its own objects.
     Policy,
-    /// One etcd cluster that needs neither operator nor definition.
+    /// An etcd cluster that runs without the operator or the CRDs.
     NoOperator,
-    /// The same with TLS.
+    /// An etcd cluster with TLS that runs without the operator or the CRDs.
     NoOperatorTls,
 }
 

@@ -92,7 +92,8 @@ impl Default for Metrics {
         let unwatched = Gauge::default();
         registry.register(
             "reconciliations",
-            "Reconciliations by result: ok, or the category of the error (blocked, conflict, deadline, refused, read, unreadable, write)",
+            "Reconciliations by result: ok, or the error category (blocked, certificate, conflict, deadline, refused, \
+             read, unreadable, write)",
             reconciliations.clone(),
         );
         registry.register_with_unit(
@@ -103,30 +104,31 @@ impl Default for Metrics {
         );
         registry.register(
             "queued_reconciliations",
-            "EtcdClusters that are being reconciled or wait for their turn",
+            "EtcdClusters that are being reconciled or are queued",
             queue.clone(),
         );
         registry.register(
             "last_success_timestamp_seconds",
-            "Time of the last reconciliation that succeeded, in seconds since 1970; at rest there is none for long",
+            "Unix time of the last successful reconciliation; can be old while all clusters are idle",
             last_success.clone(),
         );
         registry.register(
             "sizing_steps",
-            "Changes of a cluster's size by step, which is the reason of the Event",
+            "Cluster size changes by step, which is the reason of the corresponding Event",
             steps.clone(),
         );
-        registry.register("evictions", "Pods evicted in order to be replaced", evictions.clone());
-        registry.register("leading", "1 if this operator holds the Lease, else 0", leading.clone());
+        registry.register("evictions", "Pods evicted for replacement", evictions.clone());
+        registry.register("leading", "1 if this replica is the leader, else 0", leading.clone());
         registry.register(
             "cluster_conditions",
-            "EtcdClusters by condition, its status and its reason; of the operator that holds the Lease",
+            "EtcdClusters by condition, status and reason; reported by the leader only",
             conditions.clone(),
         );
         let (certificates, ca_rotations) = certificates(&mut registry);
         registry.register(
             "unwatched_namespaces",
-            "Watched namespaces in which a watch keeps failing, so that changes are not seen; 1 for all namespaces together",
+            "Namespaces in which a watch keeps failing, so that changes are not detected; at most 1 when watching all \
+             namespaces",
             unwatched.clone(),
         );
         let (backups, last_backups) = backups(&mut registry);
@@ -154,12 +156,12 @@ fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Famil
     let (ends, rotations) = (Family::default(), Family::default());
     registry.register(
         "certificates_end_timestamp_seconds",
-        "End of the certificate of an EtcdCluster that ends first, in seconds since 1970; of clusters with TLS",
+        "Unix time at which the first certificate of an EtcdCluster expires; only for clusters with TLS",
         ends.clone(),
     );
     registry.register(
         "ca_rotation_deadline_timestamp_seconds",
-        "Time by which the clients of an EtcdCluster must have reloaded their certificates, in seconds since 1970; during a CA rotation",
+        "Unix time by which the clients of an EtcdCluster must reload their certificates; only during a CA rotation",
         rotations.clone(),
     );
     (ends, rotations)
@@ -168,14 +170,10 @@ fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Famil
 /// Registers the backup counter and the gauge of the last backup's time.
 fn backups(registry: &mut Registry) -> (Family<ResultLabel, Counter>, Family<ClusterLabels, Gauge>) {
     let (ended, last) = (Family::default(), Family::default());
-    registry.register(
-        "backups",
-        "Backups that have ended, by result: ok or failed",
-        ended.clone(),
-    );
+    registry.register("backups", "Finished backups by result: ok or failed", ended.clone());
     registry.register(
         "last_backup_timestamp_seconds",
-        "Time of the last good backup of an EtcdCluster, in seconds since 1970; of clusters that have one",
+        "Unix time of the last successful backup of an EtcdCluster; absent if there is none",
         last.clone(),
     );
     (ended, last)
