@@ -9,10 +9,11 @@ use super::crd;
 
 const HEADER: &str = "\
 <!-- Generated: make generate -->
-# The API
+# API reference
 
-Three kinds of `apiVersion: etcd.etcd.io/v1alpha1`. `kubectl explain etcdcluster.spec` has the same words. Where a
-field has the type of a pod's, for example `affinity`, `kubectl explain pod.spec.affinity` describes what is in it.
+Muster defines three kinds in `apiVersion: etcd.etcd.io/v1alpha1`. `kubectl explain etcdcluster.spec` shows the same
+descriptions. Fields that use a Kubernetes type, such as `affinity`, are not expanded here: see, for example,
+`kubectl explain pod.spec.affinity`. [Conditions and reasons](conditions-and-reasons.md) lists the values of `reason`.
 ";
 
 /// The page.

@@ -29,7 +29,10 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
     let mut object = EtcdCluster::new(&wanted.name, spec);
     object.metadata.namespace = Some(wanted.namespace.clone());
     let cluster = spec::validate(&object, &object.spec)?;
-    let plan = cluster.tls.as_ref().ok_or_else(|| anyhow::anyhow!("no TLS"))?;
+    let plan = cluster
+        .tls
+        .as_ref()
+        .ok_or_else(|| anyhow::anyhow!("TLS is not enabled"))?;
     let request = Request::new(&cluster.names, &wanted.namespace, &wanted.cluster_domain, plan);
     let made = advance(
         &Secrets::default(),
@@ -60,7 +63,7 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
         }
     }
     let comment = format!(
-        "The certificates of the etcd cluster {}, which end after {}. Clients use those in {}.",
+        "Certificates for etcd cluster {}, valid for {}. The client certificate is in Secret {}.",
         wanted.name,
         wanted.duration,
         cluster.names.certificate(Certificate::Client),

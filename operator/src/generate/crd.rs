@@ -16,8 +16,8 @@ use super::{manifest, yaml};
 const INT64_MAX: f64 = 9_223_372_036_854_774_784.0;
 
 const COMMENT: &str = "\
-Generated. The definitions of EtcdCluster, EtcdBackup and EtcdBackupSchedule. Deleting them deletes every such object of every
-namespace. What is in the stores of backups stays.";
+Generated. The EtcdCluster, EtcdBackup and EtcdBackupSchedule CRDs. Deleting a CRD deletes all objects of its kind
+in all namespaces. Snapshots in backup stores are not deleted.";
 
 pub(super) fn text() -> anyhow::Result<String> {
     let definitions = definitions().iter().map(yaml).collect::<anyhow::Result<_>>()?;

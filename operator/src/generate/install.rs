@@ -6,12 +6,13 @@ use serde_json::json;
 use super::{crd, manifest, operator, policy, yaml};
 
 const COMMENT: &str = "\
-Generated. The namespace, the definitions, the admission policies and the operator at once, for Kubernetes 1.30 or newer:
+Generated. The namespace, CRDs, admission policies and operator in one file, for Kubernetes 1.30 or later:
   kubectl apply --server-side -f install.yaml
-Never delete by this file: with the definitions go all etcd clusters. operator.yaml has the objects that may go.";
+Never run kubectl delete on this file: deleting the CRDs deletes all etcd clusters. To uninstall, use operator.yaml.";
 
 const KUSTOMIZATION: &str = "\
-Generated. The same objects as in install.yaml, for an overlay with the names of your images: docs/getting-started/install.md has one.";
+Generated. The objects of install.yaml, as a base for an overlay that sets your image names.
+See docs/getting-started/install.md.";
 
 /// The manifest with all objects.
 pub(super) fn text() -> anyhow::Result<String> {

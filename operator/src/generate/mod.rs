@@ -123,8 +123,12 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
 /// The page of the documentation that has the list of reasons.
 fn reasons_page(docs: &Path) -> anyhow::Result<File> {
     let path = docs.join("reference/conditions-and-reasons.md");
-    let page = fs::read_to_string(&path)
-        .with_context(|| format!("cannot read {}: name its folder with --docs", path.display()))?;
+    let page = fs::read_to_string(&path).with_context(|| {
+        format!(
+            "cannot read {}: set --docs to the documentation directory",
+            path.display()
+        )
+    })?;
     let text = reasons::page(&page).with_context(|| format!("in {}", path.display()))?;
     Ok(File { path, text })
 }

@@ -16,11 +16,13 @@ use super::{manifest, yaml};
 const API: &str = "monitoring.coreos.com/v1";
 
 const POD_MONITORS: &str = "\
-Generated. Has the Prometheus of a Prometheus Operator ask etcd, agents and operator, with the labels that alerts and dashboards expect:
+Generated. Prometheus Operator PodMonitors that scrape etcd, the agents and the operator, with the labels that the
+alerts and dashboards expect:
   kubectl apply --server-side -f pod-monitors.yaml -f prometheus-rule.yaml";
 
 const ALERTS: &str = "\
-Generated from alerts.yaml, which Prometheus takes without its operator. docs/guides/monitoring.md explains the alerts.";
+Generated from alerts.yaml, the rules file for a Prometheus that runs without the Prometheus Operator.
+docs/reference/metrics-and-alerts.md describes the alerts.";
 
 /// The rules file in the folder `dir` of the manifests.
 ///
@@ -30,7 +32,7 @@ pub(super) fn alerts(dir: &Path) -> anyhow::Result<String> {
     let path = dir.join("monitoring/alerts.yaml");
     fs::read_to_string(&path).with_context(|| {
         format!(
-            "cannot read {}, from which the PrometheusRule is made: name its folder with --dir",
+            "cannot read {}, the source of the PrometheusRule: set --dir to the manifest directory",
             path.display()
         )
     })

@@ -24,15 +24,16 @@ const LEASE_ROLE: &str = "muster-operator-lease";
 pub(super) const NAMESPACES: &str = "MUSTER_NAMESPACES";
 
 const COMMENT: &str = "\
-Generated. The operator, for all namespaces. Apply the definitions first; policy.yaml needs Kubernetes 1.30:
+Generated. The operator, watching all namespaces. Apply the CRDs first; policy.yaml requires Kubernetes 1.30 or later:
   kubectl apply --server-side -f crd.yaml -f namespace.yaml -f policy.yaml -f operator.yaml
-Deleting this file's objects ends no etcd cluster.";
+Deleting the objects in this file leaves etcd clusters running.";
 
 const OF_NAMESPACE: &str = "\
-Generated. The operator's namespace. It is no part of operator.yaml: with a namespace go all etcd clusters in it.";
+Generated. The operator's namespace. It is separate from operator.yaml, because deleting a namespace deletes all
+etcd clusters in it.";
 
 const ONE_NAMESPACE: &str = "\
-Generated. The operator, for the one namespace that it is installed in, without rights anywhere else:
+Generated. The operator, watching only the namespace that it is installed in, with no RBAC permissions elsewhere:
   kubectl apply --server-side -f crd.yaml
   kubectl apply --server-side --namespace NAMESPACE -f one-namespace.yaml";
 
@@ -256,7 +257,8 @@ pub(super) fn everywhere() -> ObjectMeta {
 
 /// The same with the reason for the right that nobody likes to give.
 fn described(metadata: ObjectMeta) -> ObjectMeta {
-    let text = "The operator makes and renews the Secrets of clusters with TLS, and reads by name those that a spec names. It lists and watches none.";
+    let text = "The operator creates and renews the Secrets of TLS clusters, and gets the Secrets that a spec \
+         references by name. It does not list or watch Secrets.";
     ObjectMeta {
         annotations: Some([("kubernetes.io/description".to_owned(), text.to_owned())].into()),
         ..metadata

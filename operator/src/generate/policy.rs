@@ -33,7 +33,8 @@ const CLAIM_FIELDS: [&str; 8] = [
 ];
 
 const COMMENT: &str = "\
-Generated. Keeps the operator to the objects of EtcdClusters, and volumes that are to stay. Kubernetes 1.30 or newer:
+Generated. Admission policies that restrict the operator to the objects of EtcdClusters and block unsafe deletions.
+Requires Kubernetes 1.30 or later:
   kubectl apply --server-side -f policy.yaml";
 
 pub(super) fn text() -> anyhow::Result<String> {
@@ -80,7 +81,7 @@ fn of_clusters() -> ValidatingAdmissionPolicy {
     let others: Vec<String> = others.map(|field| same(&format!("spec.{field}"))).collect();
     let size = validation(
         others.join(" && "),
-        "of an EtcdCluster's spec the operator changes the size and nothing else",
+        "the operator may change only the size in an EtcdCluster's spec",
     );
     policy("clusters", vec![of(GROUP, &["etcdclusters"], &["UPDATE"])], vec![size])
 }
@@ -97,9 +98,9 @@ fn quorum_elsewhere(deletes_the_pods: &str) -> Validation {
     let (seats, others) = (voters(&seat), voters(&format!("!{seat}")));
     validation(
         format!("!({deletes_the_pods}) || !({has}) || {others} == 0 || {others} > {seats}"),
-        "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, \
-         and wait until the other seats have left (docs/guides/migration.md, \"The way back\"). If both are to go, or the old members \
-         are gone already: delete it with --cascade=orphan, and then its StatefulSet",
+        "deleting this EtcdCluster would make the old cluster lose quorum. Scale it to 1 first, and wait until its \
+         other members have left (docs/guides/migration.md, \"Roll back a migration\"). To delete both clusters, or \
+         if the old members are already gone, delete it with --cascade=orphan, then delete its StatefulSet",
     )
 }
 
@@ -121,8 +122,9 @@ fn of_deletions() -> ValidatingAdmissionPolicy {
     let ends = "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)";
     let kept = validation(
         format!("!({in_effect}) || ({wanted}) || ({ends}) || ({orphans})"),
-        "the volumes would be deleted, although storage.whenDeleted is Retain: the operator has not acted on that yet. \
-         Try again when status.whenDeleted is Retain; without an operator, --cascade=orphan deletes the EtcdCluster alone",
+        "the volumes would be deleted, because the operator has not yet applied storage.whenDeleted: Retain. Try \
+         again when status.whenDeleted is Retain. If no operator is running, use --cascade=orphan to delete only the \
+         EtcdCluster",
     );
     let deletions = of(GROUP, &["etcdclusters"], &["DELETE"]);
     let joined = quorum_elsewhere(&format!("!({ends}) && !({orphans})"));
@@ -190,7 +192,9 @@ fn of_objects() -> ValidatingAdmissionPolicy {
             is_clusters("it"),
             labels_legacy_record()
         ),
-        format!("the operator writes only objects with the label {CLUSTER_LABEL}, or with an EtcdCluster as owner"),
+        format!(
+            "the operator may write only objects that have the label {CLUSTER_LABEL} or are owned by an EtcdCluster"
+        ),
     );
     policy("objects", kinds, vec![ours])
 }
@@ -200,7 +204,9 @@ fn of_backups() -> ValidatingAdmissionPolicy {
     let scheduled = format!("has(it.metadata.labels) && '{BACKUP_SCHEDULE}' in it.metadata.labels");
     let ours = validation(
         format!("[object, oldObject].all(it, it == null || ({scheduled}))"),
-        format!("the operator creates and deletes only EtcdBackups of a schedule, with the label {BACKUP_SCHEDULE}"),
+        format!(
+            "the operator may create and delete only scheduled EtcdBackups, which have the label {BACKUP_SCHEDULE}"
+        ),
     );
     policy(
         "backups",
@@ -215,11 +221,11 @@ fn of_new_claims() -> ValidatingAdmissionPolicy {
     let validations = vec![
         validation(
             is_clusters("object"),
-            format!("the operator creates only volume claims with the label {CLUSTER_LABEL}"),
+            format!("the operator may create only PVCs with the label {CLUSTER_LABEL}"),
         ),
         validation(
             none.join(" && "),
-            "the operator creates only volume claims for new and empty volumes",
+            "the operator may create only PVCs for new, empty volumes",
         ),
     ];
     let pvcs = of("", &["persistentvolumeclaims"], &["CREATE"]);
@@ -234,18 +240,19 @@ fn of_claims() -> ValidatingAdmissionPolicy {
         validation(
             format!("{} || ({})", is_clusters("oldObject"), is_legacy_claim()),
             format!(
-                "the operator writes only volume claims that have the label {CLUSTER_LABEL} already, or an EtcdCluster as owner"
+                "the operator may write only PVCs that already have the label {CLUSTER_LABEL} or are owned by an \
+                 EtcdCluster"
             ),
         ),
         validation(
             format!("object == null || ({})", same.join(" && ")),
-            "of a volume claim the operator changes its metadata and the size that it asks for, and nothing else",
+            "the operator may change only the metadata and the requested size of a PVC",
         ),
         validation(
             format!(
                 "object != null || (has(oldObject.metadata.annotations) && '{CLAIM_CLUSTER}' in oldObject.metadata.annotations)"
             ),
-            format!("the operator deletes only volume claims that a cluster has used: {CLAIM_CLUSTER} is missing"),
+            format!("the operator may delete only PVCs that a cluster has used: annotation {CLAIM_CLUSTER} is missing"),
         ),
     ];
     policy("claims", vec![pvcs], validations)
@@ -256,7 +263,7 @@ fn of_evictions() -> ValidatingAdmissionPolicy {
     let evictions = of("", &["pods/eviction"], &["CREATE"]);
     let seat = validation(
         format!("request.name.matches('-[0-{}]$')", MAX_SIZE - 1),
-        "the operator evicts only pods of StatefulSets, whose names end with a number",
+        "the operator may evict only StatefulSet pods, whose names end with an ordinal",
     );
     policy("evictions", vec![evictions], vec![seat])
 }

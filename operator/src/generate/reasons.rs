@@ -6,21 +6,27 @@ use muster_api::reasons::{Place, Reason};
 const BEGIN: &str = "<!-- reasons:begin -->";
 const END: &str = "<!-- reasons:end -->";
 
-/// Each place, with the words that introduce its table.
+/// Each place, with the heading and the introduction of its section.
 const PLACES: &[(Place, &str)] = &[
     (
         Place::Condition,
-        "Reasons of the EtcdCluster's conditions (`status.conditions[].reason`):",
+        "Condition reasons\n\nThese appear in `status.conditions[].reason` of an EtcdCluster.",
     ),
-    (Place::OperatorEvent, "Reasons of the operator's Events:"),
-    (Place::AgentEvent, "Reasons of the agents' Events:"),
+    (
+        Place::OperatorEvent,
+        "Operator Event reasons\n\nThe operator emits Events with these reasons.",
+    ),
+    (
+        Place::AgentEvent,
+        "Agent Event reasons\n\nThe agents emit Events with these reasons.",
+    ),
     (
         Place::Seat,
-        "Reasons of seats (`status.seats[].reason`, and `/status` of an agent):",
+        "Seat reasons\n\nThese appear in `status.seats[].reason` of an EtcdCluster, and in an agent's `/status`.",
     ),
     (
         Place::Backup,
-        "Reasons of backups (`status.reason` of an EtcdBackup), and of restores:",
+        "Backup and restore reasons\n\nThese appear in `status.reason` of an EtcdBackup, and in restore failures.",
     ),
 ];
 
@@ -29,10 +35,12 @@ const PLACES: &[(Place, &str)] = &[
 /// # Errors
 /// The page lacks one of the two comments, or has them in the wrong order.
 pub(super) fn page(page: &str) -> anyhow::Result<String> {
-    let (before, rest) = page.split_once(BEGIN).context("there is no comment `reasons:begin`")?;
+    let (before, rest) = page
+        .split_once(BEGIN)
+        .context("the `reasons:begin` comment is missing")?;
     let (_, after) = rest
         .split_once(END)
-        .context("there is no comment `reasons:end` after `reasons:begin`")?;
+        .context("the `reasons:end` comment is missing after `reasons:begin`")?;
     let tables: Vec<String> = PLACES.iter().map(|(place, title)| table(*place, title)).collect();
     Ok(format!("{before}{BEGIN}\n{}{END}{after}", tables.concat()))
 }
@@ -42,7 +50,7 @@ fn table(place: Place, title: &str) -> String {
     let rows: Vec<String> = told
         .map(|reason| format!("| `{reason}` | {} |\n", reason.meaning()))
         .collect();
-    format!("\n{title}\n\n| Reason | Meaning |\n|---|---|\n{}\n", rows.concat())
+    format!("\n## {title}\n\n| Reason | Meaning |\n|---|---|\n{}\n", rows.concat())
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
     let rules = format!("!has(object.rules) || object.rules.all(it, {})", known.join(" || "));
     let ours = validation(
         format!("{} && ({rules})", is_agents()),
-        "of Roles the operator writes only those of agents, NAME-agent, with the rights that agents need",
+        "the operator may write only agent Roles, named <cluster>-agent, with the permissions that agents need",
     );
     Ok(policy("roles", vec![writes(GROUP, &["roles"])], vec![ours]))
 }
@@ -38,7 +38,8 @@ pub(super) fn of_bindings() -> ValidatingAdmissionPolicy {
     let subjects = format!("has(object.subjects) && object.subjects.size() == 1 && object.subjects.all(it, {account})");
     let ours = validation(
         format!("{} && {role} && {subjects}", is_agents()),
-        "of RoleBindings the operator writes only those of agents: the Role NAME-agent for the service account NAME-agent",
+        "the operator may write only agent RoleBindings, which bind Role <cluster>-agent to the service account of \
+         the same name",
     );
     policy("bindings", vec![writes(GROUP, &["rolebindings"])], vec![ours])
 }

@@ -58,9 +58,9 @@ pub(super) fn of_pods() -> ValidatingAdmissionPolicy {
     let account = format!(
         "has({TEMPLATE}.spec.serviceAccountName) && {TEMPLATE}.spec.serviceAccountName == object.metadata.name + '-agent'"
     );
-    let own = (account, "run under the service account of its agents, NAME-agent");
+    let own = (account, "run under the agent service account, <cluster>-agent");
     let sets = writes("apps", &["statefulsets"]);
-    policy("pods", vec![sets], checked(TEMPLATE, "an etcd cluster", own))
+    policy("pods", vec![sets], checked(TEMPLATE, "etcd", own))
 }
 
 /// The pods of backups and restores. They may run under any account, which stores know them by, and get no token of it.
@@ -69,8 +69,8 @@ pub(super) fn of_jobs() -> [ValidatingAdmissionPolicy; 2] {
         let pod = format!("{template}.spec");
         let token = format!("has({pod}.automountServiceAccountToken) && !{pod}.automountServiceAccountToken");
         let volumes = absent_or(&pod, "volumes", &format!("{pod}.volumes.all(it, !has(it.projected))"));
-        let own = (format!("{token} && {volumes}"), "get no token for the API server");
-        policy(kind, vec![writes("batch", &[kind])], checked(template, "a backup", own))
+        let own = (format!("{token} && {volumes}"), "not mount a service account token");
+        policy(kind, vec![writes("batch", &[kind])], checked(template, "backup", own))
     })
 }
 
@@ -83,31 +83,28 @@ fn checked(template: &str, whose: &str, own: (String, &'static str)) -> Vec<Vali
     let pod = &format!("{template}.spec");
     let checks = [
         own,
-        (
-            own_namespaces(pod),
-            "have namespaces of their own, not those of the node, and no ports of the node",
-        ),
+        (own_namespaces(pod), "not use host namespaces or host ports"),
         (
             format!("!has({pod}.volumes) || {pod}.volumes.all(it, !has(it.hostPath))"),
-            "use no folder of the node",
+            "not use hostPath volumes",
         ),
         (
             every_container(pod, &no_privileges()),
-            "have containers with allowPrivilegeEscalation: false, and without privileges",
+            "run unprivileged containers with allowPrivilegeEscalation: false",
         ),
         (
             format!("{} && {}", every_container(pod, &profiles("it")), profiles(pod)),
-            "keep the profiles of seccomp, AppArmor and SELinux, and run no process of the host",
+            "keep seccomp, AppArmor and SELinux confinement, and not run host processes",
         ),
-        (app_armor(template), "keep the profiles of AppArmor"),
-        (sysctls(pod), "set only kernel parameters that a pod has for itself"),
+        (app_armor(template), "keep AppArmor confinement"),
+        (sysctls(pod), "set only safe sysctls"),
         (
             every_container(pod, &own_addresses()),
-            "have probes and hooks that ask the pod itself, and no other host",
+            "not set a host in probes or lifecycle hooks",
         ),
     ];
     let validations = checks.map(|(expression, message)| {
-        let message = format!("the pods of {whose} {message}");
+        let message = format!("{whose} pods must {message}");
         validation(format!("({unchanged}) || ({expression})"), message)
     });
     validations.into()

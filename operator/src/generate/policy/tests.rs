@@ -109,9 +109,13 @@ fn the_jobs_of_backups_pass_and_get_no_token() {
             _ => "/spec/jobTemplate/spec/template/spec",
         };
         for (field, value, sentence) in [
-            ("automountServiceAccountToken", json!(true), "no token"),
-            ("volumes", json!([{ "name": "a", "projected": {} }]), "no token"),
-            ("hostNetwork", json!(true), "not those of the node"),
+            ("automountServiceAccountToken", json!(true), "service account token"),
+            (
+                "volumes",
+                json!([{ "name": "a", "projected": {} }]),
+                "service account token",
+            ),
+            ("hostNetwork", json!(true), "host namespaces"),
         ] {
             let mut other = job.clone();
             other.pointer_mut(path).unwrap()[field] = value;
@@ -190,7 +194,7 @@ fn no_role_gives_more_than_agents_have() {
         *wide.pointer_mut(path).unwrap() = value;
         let said = created("roles", &wide);
         assert!(
-            said.len() == 1 && said[0].contains("the rights that agents need"),
+            said.len() == 1 && said[0].contains("the permissions that agents need"),
             "{wide}: {said:?}"
         );
     }
@@ -213,7 +217,7 @@ fn no_role_is_bound_but_to_the_agents_of_its_cluster() {
         *other.pointer_mut(path).unwrap() = value;
         let said = created("rolebindings", &other);
         assert!(
-            said.len() == 1 && said[0].contains("only those of agents"),
+            said.len() == 1 && said[0].contains("only agent RoleBindings"),
             "{other}: {said:?}"
         );
     }
@@ -232,7 +236,7 @@ fn an_object_of_somebody_else_is_refused_also_with_a_label_that_it_is_only_given
     ] {
         let said = written(&of_objects(), old, new);
         assert!(
-            said.len() == 1 && said[0].contains("only objects with the label"),
+            said.len() == 1 && said[0].contains("only objects that have the label"),
             "{old} {new}: {said:?}"
         );
     }
@@ -281,13 +285,13 @@ fn are_refused(sentence: &str, additions: &[(&str, Value)]) {
 #[test]
 fn pods_that_reach_for_other_tokens_or_for_the_node_are_refused() {
     are_refused(
-        "service account of its agents",
+        "agent service account",
         &[("spec/serviceAccountName", json!("default"))],
     );
     let folder = json!([{ "name": "a", "hostPath": { "path": "/" } }]);
-    are_refused("no folder of the node", &[("spec/volumes", folder)]);
+    are_refused("hostPath volumes", &[("spec/volumes", folder)]);
     are_refused(
-        "not those of the node",
+        "host namespaces",
         &[
             ("spec/hostNetwork", json!(true)),
             ("spec/hostPID", json!(true)),
@@ -297,7 +301,7 @@ fn pods_that_reach_for_other_tokens_or_for_the_node_are_refused() {
     );
     let to_node = json!({ "httpGet": { "host": "10.0.0.1", "port": 80 } });
     are_refused(
-        "no other host",
+        "host in probes",
         &[
             ("spec/containers/0/livenessProbe", to_node.clone()),
             ("spec/containers/0/lifecycle/postStart", to_node),
@@ -312,7 +316,7 @@ fn pods_with_privileges_are_refused() {
         "spec/initContainers/0/securityContext",
     );
     are_refused(
-        "without privileges",
+        "unprivileged containers",
         &[
             (etcd, Value::Null),
             (&format!("{agent}/privileged"), json!(true)),
@@ -322,7 +326,7 @@ fn pods_with_privileges_are_refused() {
         ],
     );
     are_refused(
-        "profiles of seccomp",
+        "keep seccomp",
         &[
             ("spec/securityContext/seccompProfile/type", json!("Unconfined")),
             ("spec/securityContext/seLinuxOptions/type", json!("spc_t")),
@@ -332,9 +336,9 @@ fn pods_with_privileges_are_refused() {
         ],
     );
     let unconfined = json!({ format!("{APP_ARMOR}etcd"): "unconfined" });
-    are_refused("profiles of AppArmor", &[("metadata/annotations", unconfined)]);
+    are_refused("keep AppArmor", &[("metadata/annotations", unconfined)]);
     let sysctls = json!([{ "name": "kernel.msgmax", "value": "1" }]);
-    are_refused("kernel parameters", &[("spec/securityContext/sysctls", sysctls)]);
+    are_refused("safe sysctls", &[("spec/securityContext/sysctls", sysctls)]);
 }
 
 #[test]
@@ -400,10 +404,7 @@ fn of_a_spec_only_the_size_is_changed() {
         json!({ "size": 3, "version": "3.5.21", "image": "a" }),
     ] {
         let said = written(&of_clusters(), &old, &cluster(spec.clone()));
-        assert!(
-            said.len() == 1 && said[0].contains("the size and nothing else"),
-            "{spec}: {said:?}"
-        );
+        assert!(said.len() == 1 && said[0].contains("only the size"), "{spec}: {said:?}");
     }
 }
 
@@ -424,7 +425,7 @@ fn volume_claims_are_marked_and_deleted_by_their_mark() {
     moved["spec"]["volumeName"] = json!("another");
     for (old, new, sentence) in [
         (&new, &Value::Null, "that a cluster has used"),
-        (&new, &moved, "and nothing else"),
+        (&new, &moved, "only the metadata and the requested size"),
         (&theirs, &marked, "have the label"),
     ] {
         let said = written(&of_claims(), old, new);
@@ -442,10 +443,10 @@ fn new_volume_claims_are_of_a_cluster_and_get_new_volumes() {
     );
     for (claim, sentence) in [
         (claim("app", size), "with the label"),
-        (claim(CLUSTER_LABEL, json!({ "volumeName": "theirs" })), "new and empty"),
+        (claim(CLUSTER_LABEL, json!({ "volumeName": "theirs" })), "new, empty"),
         (
             claim(CLUSTER_LABEL, json!({ "dataSource": { "name": "theirs" } })),
-            "new and empty",
+            "new, empty",
         ),
     ] {
         let said = written(&of_new_claims(), &Value::Null, &claim);

@@ -189,7 +189,7 @@ async fn changed_and_deleted(cx: &Ctx) -> Result<()> {
     apply(&cluster, 1, json!({ "whenDeleted": "Retain" })).await?;
     let delete = format!("delete etcdcluster {} --wait=false", cluster.name());
     let refusal = cx.kubectl.run_line(&delete).await.err().context("it is deleted")?;
-    let words = "although storage.whenDeleted is Retain";
+    let words = "not yet applied storage.whenDeleted: Retain";
     ensure!(format!("{refusal:#}").contains(words), "{refusal:#}");
     cx.kubectl
         .run_line(&format!("{delete} --cascade=orphan --dry-run=server"))

@@ -203,15 +203,15 @@ async fn foreign_objects(cx: &Ctx) -> Result<()> {
     for (manifest, said) in [
         (
             object("v1", "ConfigMap", json!({ "data": { "a": "b" } })),
-            "writes only objects with the label",
+            "write only objects that have the label",
         ),
         (
             object("v1", "Service", json!({ "spec": { "ports": [{ "port": 80 }] } })),
-            "writes only objects with the label",
+            "write only objects that have the label",
         ),
         (
             object("apps/v1", "StatefulSet", set.clone()),
-            "writes only objects with the label",
+            "write only objects that have the label",
         ),
         (
             object("v1", "PersistentVolumeClaim", claim),
@@ -231,7 +231,7 @@ async fn foreign_objects(cx: &Ctx) -> Result<()> {
         cx,
         &["create", "-f", "-"],
         Some(&pods_of_others),
-        "writes only objects with the label",
+        "write only objects that have the label",
     )
     .await?;
     pods_of_others["metadata"]["labels"] = json!({ "etcd.etcd.io/cluster": THEIRS });
@@ -240,7 +240,7 @@ async fn foreign_objects(cx: &Ctx) -> Result<()> {
         cx,
         &["create", "-f", "-"],
         Some(&pods_of_others),
-        "the service account of its agents",
+        "the agent service account",
     )
     .await
 }
@@ -273,9 +273,9 @@ async fn detours(cx: &Ctx) -> Result<()> {
     cx.step("the operator's token gives rights away, and asks for pods that own their node");
     let create = ["create", "-f", "-"];
     for (wrong, said, right) in [
-        (role("create"), "the rights that agents need", role("get")),
-        (binding("default"), "only those of agents", binding(agents)),
-        (set(module), "without privileges", set(root)),
+        (role("create"), "the permissions that agents need", role("get")),
+        (binding("default"), "only agent RoleBindings", binding(agents)),
+        (set(module), "unprivileged containers", set(root)),
     ] {
         refused(cx, &create, Some(&wrong), said).await?;
         // What an agent has, and an ordinary pod, is the operator's to make.
