@@ -47,7 +47,7 @@ pub(crate) fn address(observed: &Observed, status: &EtcdStatus, now: Time) -> Op
     if list.learners().next().is_some() {
         return None;
     }
-    let why = format!("serves; the other members are to reach it at {wanted} from now on");
+    let why = format!("serving; changing the peer URL to {wanted}");
     let action = Action::ChangePeerUrl { url: wanted.clone() };
     let draft = Draft::act(Phase::Voter, Reason::ChangingPeerUrl, why, [action]);
     Some(draft.within(RETRY_INTERVAL).reading(needs))

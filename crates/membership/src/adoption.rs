@@ -25,10 +25,10 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
         let (reason, clause) = cause.of_birth_record();
         wait(
             reason,
-            &format!("the volume has the data of another cluster, and the birth record cannot be read: {clause}"),
+            &format!("the volume holds another cluster's data, and the birth record cannot be read: {clause}"),
         )
     })?;
-    let why = "the volume has the data of another cluster, and the birth record is missing: the operator writes it";
+    let why = "the volume holds another cluster's data; waiting for the operator to create the missing birth record";
     let birth = record.as_ref().ok_or_else(|| wait(Reason::BirthRecordMissing, why))?;
     let wanted = wanted_to_found(observed, &all, now)?;
     if let Some(draft) = recovery::without_etcd(observed, wal, now) {
@@ -41,7 +41,7 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
         (BirthPhase::Formed, Some(cluster)) => {
             let list = Need::List(Some(cluster));
             let nobody = |clause: String| wait(Reason::NoMemberAnswers, &clause).reading([list]);
-            let text = format!("no member of cluster {cluster} answers a linearizable read");
+            let text = format!("no member of cluster {cluster} responds to a linearizable read");
             let members = observed
                 .list
                 .need(now, &[list, all[0], all[1]], |cause| nobody(cause.of_etcd(&text)))?;
@@ -49,7 +49,7 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
                 return Err(nobody(text));
             }
             let why = format!(
-                "the cluster has begun with the data of another volume as {cluster}: what is here is set aside, and the seat joins"
+                "cluster {cluster} was bootstrapped from another volume: archiving this volume's data to join it"
             );
             let aside = Action::Archive(ArchiveReason::Superseded);
             Ok(Draft::act(Phase::Joining, Reason::Superseded, why, [aside]))
@@ -65,7 +65,7 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
     let peers = observed
         .peers
         .need(now, &[Need::Peers, Need::Birth, Need::Workload], |cause| {
-            unread(cause, "whether a lower seat has data is not known").reading([Need::Peers])
+            unread(cause, "cannot check whether a lower seat has data").reading([Need::Peers])
         })?;
     for seat in wanted.seats().filter(|seat| *seat != observed.me.seat) {
         match peers.get(&seat).and_then(|peer| peer.agent.fresh(now)) {
@@ -77,11 +77,11 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
             }
             Some(report) if report.has_data => {
                 let Some(revision) = report.foreign_revision else {
-                    let why = format!("{seat} has data, too, and has not reported its revision");
+                    let why = format!("{seat} also has data, but has not reported its revision");
                     return Err(again(Reason::OlderDataPossible, why));
                 };
                 if (revision, observed.me.seat) > (observed.disk.foreign_revision, seat) {
-                    let why = format!("{seat} has data up to revision {revision}, and goes first");
+                    let why = format!("{seat} has data up to revision {revision} and takes precedence");
                     return Err(again(Reason::WaitingForFounder, why));
                 }
             }
@@ -90,7 +90,7 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
     }
     let token = observed.token.clone();
     let cluster = founding_cluster_id(&observed.me.peer_url, &token);
-    let why = "the volume has the data of another cluster, with which this one is to begin: it claims the founding";
+    let why = "bootstrapping from another cluster's data on this volume: claiming the birth record";
     let claim = Action::ClaimRecovery { token, cluster };
     Ok(Draft::act(Phase::Founding, Reason::Recovering, why, [claim]).reading([Need::Birth]))
 }

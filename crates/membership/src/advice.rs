@@ -37,7 +37,8 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
 /// The command that says that data without a name is this cluster's.
 pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
     format!(
-        "if this is no copy, but the cluster itself: {} patch configmap {}-birth --type merge -p '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\"{}}}}}'",
+        "if this is the original cluster and not a copy: {} patch configmap {}-birth --type merge -p \
+         '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\"{}}}}}'",
         kubectl(me),
         me.cluster_name(),
         namespace(me).map_or_else(String::new, |name| format!(",\"namespace\":\"{name}\"")),
@@ -46,23 +47,24 @@ pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
 
 /// The two ways out when something knows of an older cluster and the birth record does not.
 pub(crate) fn restore_or_give_up(cluster: ClusterId) -> String {
-    format!("restore the record, or give the old cluster up by setting abandoned={cluster} in it")
+    format!("restore the birth record, or set abandoned={cluster} in it to abandon the old cluster")
 }
 
 /// The two ways out if the last copy of the data is that of an abandoned recovery.
 pub(crate) fn resume_or_discard() -> &'static str {
-    "if no member is left, remove the key abandoned from the birth record to resume it, or delete this seat's PVC and pod to start without the data"
+    "if no member is left, remove the key abandoned from the birth record to resume it, or delete this seat's PVC \
+     and pod to start without the data"
 }
 
 /// The two ways out of a record that is claimed and names no cluster.
 pub(crate) fn complete_the_record() -> &'static str {
-    "restore its clusterID, or set phase to unclaimed if the cluster never was"
+    "restore its clusterID, or set phase to unclaimed if the cluster never formed"
 }
 
 /// The command that brings back enough pods for a quorum.
 pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
     format!(
-        "where no operator brings them back, do it: {} scale statefulset {} --replicas={replicas}",
+        "if no operator scales it up, run: {} scale statefulset {} --replicas={replicas}",
         kubectl(me),
         me.cluster_name()
     )
@@ -71,7 +73,7 @@ pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
 /// The command that goes on from one seat's data.
 pub(crate) fn recover(me: &Me) -> String {
     format!(
-        "the cluster can go on from one seat's data: {} muster recover {}",
+        "recover the cluster from one seat's data: {} muster recover {}",
         kubectl(me),
         me.cluster_name()
     )

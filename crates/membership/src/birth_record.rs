@@ -73,7 +73,7 @@ pub(crate) fn birth_record(
         Draft::act(
             Phase::Voter,
             Reason::WritingBirthRecord,
-            "the birth record is to say that the cluster is formed",
+            "marking the cluster as formed in the birth record",
             [write],
         )
         .reading([Need::Birth]),

@@ -25,14 +25,18 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
         let (reason, clause) = cause.of_birth_record();
         wait(
             reason,
-            format!("the volume is empty, and whether the cluster exists already is in the birth record, which cannot be read: {clause}"),
+            format!(
+                "the volume is empty, and the birth record, which shows whether the cluster exists, cannot be read: \
+                 {clause}"
+            ),
             RETRY_INTERVAL,
         )
     })?;
     let Some(birth) = record else {
         return Err(wait(
             Reason::BirthRecordMissing,
-            "the volume is empty and the birth record is missing: the operator writes it, or the agent beside the leader",
+            "the volume is empty and the birth record is missing: waiting for the operator or the leader's agent to \
+             write it",
             RETRY_INTERVAL,
         ));
     };
@@ -49,7 +53,7 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
         }
         _ if observed.holds_abandoned_recovery() => {
             let why = format!(
-                "this volume has the data of a recovery that was given up: {}",
+                "this volume holds the data of an abandoned recovery: {}",
                 advice::resume_or_discard()
             );
             Err(wait_to_bootstrap(Reason::OlderDataPossible, &why))
@@ -70,7 +74,7 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
                 Phase::Refused,
                 Reason::BirthRecordDamaged,
                 format!(
-                    "the birth record is claimed but names no cluster ID: {}",
+                    "the birth record is claimed but has no cluster ID: {}",
                     advice::complete_the_record()
                 ),
                 REST_INTERVAL,
@@ -90,21 +94,21 @@ fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
     };
     match &birth.snapshot {
         None => start(
-            "this volume claimed the founding: etcd starts as the first member",
+            "this volume holds the bootstrap claim: starting etcd as the first member",
             false,
         ),
         Some(_) if observed.disk.snapshot.as_deref() == Some(token) => start(
-            "the snapshot is here: etcd's data is made from it, and etcd starts as the first member",
+            "snapshot received: restoring it and starting etcd as the first member",
             true,
         ),
         Some(snapshot) => wait(
             Reason::WaitingForSnapshot,
             match &observed.failed_starts {
                 Some(failed) => format!(
-                    "the cluster is to begin with the data of {snapshot}: what was handed in could not be used ({}), and another one is waited for",
+                    "cannot restore from {snapshot}: {}; waiting for another snapshot",
                     failed.words
                 ),
-                None => format!("the cluster is to begin with the data of {snapshot}: waiting until it is handed in"),
+                None => format!("restoring from {snapshot}: waiting for the snapshot to be uploaded"),
             },
             RETRY_INTERVAL,
         ),
@@ -123,10 +127,10 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     let given_up =
         |known: &ClusterId| birth.abandoned == Some(*known) || (took_place && birth.predecessors.contains(known));
     let in_status = observed.status_cluster.need(now, &all, |cause| {
-        unread(cause, "the EtcdCluster's status may know an older cluster").reading([Need::StatusCluster])
+        unread(cause, "cannot check the EtcdCluster's status for an older cluster").reading([Need::StatusCluster])
     })?;
     if let Some(known) = in_status.filter(|known| !given_up(known)) {
-        let what = format!("the EtcdCluster's status knows cluster {known}, but its birth record is unclaimed");
+        let what = format!("the EtcdCluster's status names cluster {known}, but the birth record is unclaimed");
         return Err(refuse_a_second_cluster(&what, known).reading([Need::StatusCluster]));
     }
     // What this volume itself remembers of a cluster: the record must have been lost and made anew.
@@ -140,7 +144,8 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     // Only who gives the cluster up asks for an empty one.
     if birth.adopts && !birth.is_given_up() {
         let why = format!(
-            "it is to begin with volumes from elsewhere, and all are empty: scale to 0, make the claim data-{} anew from the clone, and scale up again",
+            "it must start from existing data, but all volumes are empty: scale to 0, recreate PVC data-{} from the \
+             clone, and scale up again",
             observed.me.name
         );
         return Err(wait_to_bootstrap(Reason::WaitingForVolume, &why).reading([Need::Peers]));
@@ -151,7 +156,7 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     Ok(Draft::act(
         Phase::Founding,
         Reason::Founding,
-        "no older data exists: this volume claims the founding",
+        "no existing data found: claiming the birth record to bootstrap",
         [Action::ClaimBirth {
             token: observed.token.clone(),
             cluster: founding_cluster_id(&observed.me.peer_url, &observed.token),
@@ -166,8 +171,8 @@ pub(crate) fn wanted_to_found(observed: &Observed, needs: &[Need], now: Time) ->
     observed.wanted_here(
         now,
         needs,
-        |cause| unread(cause, "the StatefulSet says who founds the cluster"),
-        || wait_to_bootstrap(Reason::SeatNotWanted, "the StatefulSet does not want this seat"),
+        |cause| unread(cause, "cannot read the StatefulSet to choose the founder"),
+        || wait_to_bootstrap(Reason::SeatNotWanted, "this seat is not wanted by the StatefulSet"),
     )
 }
 
@@ -176,13 +181,18 @@ pub(crate) fn wait(reason: Reason, why: impl Into<String>, pause: Duration) -> D
 }
 
 pub(crate) fn wait_for_founder() -> Draft {
-    let why = "waiting for seat 0 to found the cluster";
+    let why = "waiting for seat 0 to bootstrap the cluster";
     wait(Reason::WaitingForFounder, why, ASK_INTERVAL)
 }
 
 /// Founding goes on when something changes; until then the sentence stands.
 pub(crate) fn wait_to_bootstrap(reason: Reason, why: &str) -> Draft {
-    wait(reason, format!("the cluster is not founded yet: {why}"), ASK_INTERVAL).reading([Need::Workload])
+    wait(
+        reason,
+        format!("the cluster is not bootstrapped yet: {why}"),
+        ASK_INTERVAL,
+    )
+    .reading([Need::Workload])
 }
 
 pub(crate) fn unread(cause: &Unread, rest: &str) -> Draft {
@@ -192,7 +202,7 @@ pub(crate) fn unread(cause: &Unread, rest: &str) -> Draft {
 
 fn refuse_a_second_cluster(what: &str, known: ClusterId) -> Draft {
     let why = format!(
-        "{what}: a second cluster is not founded; {}",
+        "{what}: refusing to bootstrap a second cluster; {}",
         advice::restore_or_give_up(known)
     );
     Draft::wait(Phase::Refused, Reason::SecondCluster, why, REST_INTERVAL).reading([Need::Birth])
@@ -202,18 +212,18 @@ fn nobody_has_data(observed: &Observed, wanted: Wanted, attested: bool, now: Tim
     let possible = |why: String| Err((Reason::OlderDataPossible, why));
     let peers = match observed.peers.check(now) {
         Freshness::Fresh(peers) => peers,
-        Freshness::Stale => return possible("the pods of the other seats are not known".into()),
+        Freshness::Stale => return possible("the other seats' pods are unknown".into()),
         Freshness::Failed(cause) => {
             let (reason, clause) = cause.of_api_server();
-            return Err((reason, format!("the pods of the other seats are not known: {clause}")));
+            return Err((reason, format!("cannot list the other seats' pods: {clause}")));
         }
     };
     for (seat, peer) in peers {
         if peer.etcd.fresh(now).is_some() {
-            return possible(format!("{seat} answers as a member of a cluster already"));
+            return possible(format!("{seat} is already a member of a cluster"));
         }
         if peer.agent.fresh(now).is_some_and(|report| report.has_data) {
-            return possible(format!("the volume of {seat} holds data of a cluster"));
+            return possible(format!("the volume of {seat} already holds etcd data"));
         }
     }
     if attested {

@@ -32,7 +32,7 @@ pub(crate) fn give_back(observed: &Observed, memory: &Memory, now: Time) -> Opti
     if observed.me.seat != Seat(0) || !empty || !idle || !memory.hook_since.is_some_and(in_time) {
         return None;
     }
-    let why = "the pod is ending before etcd had a log: the seat's next volume may found the cluster";
+    let why = "the pod is terminating before etcd wrote a WAL: releasing the bootstrap claim to the seat's next volume";
     let draft = match observed.birth.check(now) {
         Freshness::Stale => return Some(Draft::look([Need::Birth])),
         Freshness::Failed(_) => Draft::wait(Phase::Waiting, Reason::PodEnding, why, RETRY_INTERVAL),
@@ -74,13 +74,13 @@ pub(crate) fn take_over(observed: &Observed, birth: &Birth, now: Time) -> Result
     // They also say whether this very pod ends: it may be the one that has just given the claim back.
     // One that is not published, or no longer, may be ending unseen.
     let endpoint = observed.endpoint.need(now, &all, |cause| {
-        unread(cause, "the EndpointSlices say whether this pod is ending").reading([Need::Peers])
+        unread(cause, "cannot check whether this pod is terminating").reading([Need::Peers])
     })?;
     if *endpoint != Endpoint::Published {
-        let why = "this pod is not in the EndpointSlices yet, which say whether it is ending";
+        let why = "this pod is not in the EndpointSlices yet, so it may be terminating";
         return Err(wait_to_bootstrap(Reason::NameNotPublished, why).reading([Need::Peers]));
     }
-    let why = "the seat's last volume gave the claim back before etcd had a log: this volume takes it over";
+    let why = "taking over the bootstrap claim, which the seat's previous volume released before etcd wrote a WAL";
     let take = Action::ClaimBirth {
         token: token.clone(),
         // The corrected spec may have changed the seat's URL, and with it the ID.

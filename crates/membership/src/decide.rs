@@ -41,7 +41,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
                 Draft::wait(
                     Phase::Waiting,
                     Reason::WaitingForEtcdContainer,
-                    "the pod is ending; waiting for the etcd container to say whether etcd runs",
+                    "the pod is terminating; waiting for the etcd container to report its state",
                     BUSY_INTERVAL,
                 )
             }
@@ -57,7 +57,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             Launcher::Blocked => Draft::wait(
                 Phase::Waiting,
                 Reason::VolumeLocked,
-                "waiting for the lock on the volume: another pod of this seat still holds it",
+                "waiting for the volume lock: another pod of this seat still holds it",
                 RETRY_INTERVAL,
             ),
             Launcher::LockFails { why } => lock_fails(why),
@@ -81,7 +81,7 @@ fn nothing_to_leave(observed: &Observed) -> Draft {
     Draft::act(
         Phase::Waiting,
         Reason::PodEnding,
-        "the pod is ending and etcd does not run: there is nothing to leave",
+        "the pod is terminating and etcd is not running: nothing to do",
         [Action::ReleaseHook {
             left: observed.disk.tombstone.is_some(),
         }],
@@ -97,7 +97,7 @@ fn awaiting_plan(observed: &Observed, corrupt: bool, memory: &mut Memory, now: T
         None if observed.container_ends => Draft::wait(
             Phase::Waiting,
             Reason::PodEnding,
-            "the pod is ending: its seat joins when it comes back",
+            "the pod is terminating: the seat will join after it restarts",
             REST_INTERVAL,
         ),
         None => bootstrap::without_data(observed, memory, now),
@@ -109,8 +109,8 @@ fn lock_fails(why: &str) -> Draft {
         Phase::Waiting,
         Reason::VolumeLockFailed,
         format!(
-            "the lock on the volume cannot be taken: {why}; etcd starts once it can: the volume must be mounted for \
-             writing, writable for the pod's group and not full, and its file system must have locks"
+            "cannot lock the volume: {why}; etcd cannot start until the volume is mounted read-write, is writable \
+             by the pod's group, has free space, and supports file locks"
         ),
         RETRY_INTERVAL,
     )

@@ -39,10 +39,7 @@ pub(crate) fn tell(draft: &mut Draft, observed: &Observed, now: Time) {
     }
     draft.phase = Some(Phase::Waiting);
     draft.reason = Some(Reason::EtcdDoesNotStart);
-    draft.why = format!(
-        "etcd does not start: {}; it is tried again, with growing pauses",
-        failed.words
-    );
+    draft.why = format!("etcd fails to start: {}; retrying with backoff", failed.words);
 }
 
 /// The pause after these failures: shorter for a joiner, whose failure others may mend at any moment. Data is started

@@ -66,23 +66,23 @@ pub(crate) fn scene(observed: &Observed, cluster: ClusterId, now: Time) -> Resul
     let all = needs(cluster);
     let workload = observed.workload.need(now, &all, |cause| {
         let (reason, clause) = cause.of_api_server();
-        busy(reason, &format!("the StatefulSet cannot be read: {clause}"), all)
+        busy(reason, &format!("cannot read the StatefulSet: {clause}"), all)
     })?;
     let wanted = workload
         .seats()
-        .ok_or_else(|| busy(Reason::Serving, "the StatefulSet says nothing about members", all))?;
+        .ok_or_else(|| busy(Reason::Serving, "the StatefulSet gives no desired size", all))?;
     match (observed.list.check(now), observed.peers.check(now)) {
         (Freshness::Stale, _) | (_, Freshness::Stale) => Err(Draft::look(all)),
         (Freshness::Fresh(list), Freshness::Fresh(_)) if list.cluster == cluster => Ok((wanted, list)),
         (_, Freshness::Failed(cause)) => {
             let (reason, clause) = cause.of_api_server();
-            Err(busy(reason, &format!("the other pods are not known: {clause}"), all))
+            Err(busy(reason, &format!("cannot list the other pods: {clause}"), all))
         }
         (Freshness::Failed(cause), _) => {
-            let why = cause.of_etcd("the members cannot be read");
+            let why = cause.of_etcd("cannot read the member list");
             Err(busy(Reason::NoMemberAnswers, &why, all))
         }
-        (Freshness::Fresh(_), _) => Err(busy(Reason::NoMemberAnswers, "the members cannot be read", all)),
+        (Freshness::Fresh(_), _) => Err(busy(Reason::NoMemberAnswers, "cannot read the member list", all)),
     }
 }
 
@@ -95,7 +95,7 @@ fn forget_notes(memory: &mut Memory) {
 
 /// A wait of a member that serves meanwhile.
 pub(crate) fn busy(reason: Reason, why: &str, needs: impl IntoIterator<Item = Need>) -> Draft {
-    Draft::wait(Phase::Voter, reason, format!("serves; {why}"), RETRY_INTERVAL).reading(needs)
+    Draft::wait(Phase::Voter, reason, format!("serving; {why}"), RETRY_INTERVAL).reading(needs)
 }
 
 /// A step for another member.
@@ -132,7 +132,7 @@ impl Household<'_> {
         let (possible, waiting): (Vec<_>, Vec<_>) = duties.into_iter().flatten().partition(Result::is_ok);
         match possible.into_iter().chain(waiting).next() {
             Some(Ok(duty)) => {
-                let why = format!("serves; {}", duty.why);
+                let why = format!("serving; {}", duty.why);
                 Draft::act(Phase::Voter, duty.reason, why, [duty.action])
                     .within(RETRY_INTERVAL)
                     .reading(all)
@@ -164,7 +164,7 @@ impl Household<'_> {
         if leaving.is_empty() {
             "a learner is catching up".into()
         } else {
-            format!("{} should leave by itself", leaving.join(", "))
+            format!("waiting for {} to leave", leaving.join(", "))
         }
     }
 
@@ -267,7 +267,7 @@ impl Household<'_> {
                 Ok(()) => {
                     return Some(Ok(Duty {
                         reason: Reason::RemovingMember,
-                        why: format!("{label} is not wanted and has not left by itself: it is removed"),
+                        why: format!("removing {label}, which is not wanted and did not leave on its own"),
                         action: Action::Remove { member: *id },
                     }));
                 }
@@ -288,10 +288,10 @@ impl Household<'_> {
         Some(match quorum::may_promote(self.list, &self.live, *id) {
             Ok(()) => Ok(Duty {
                 reason: Reason::Promoting,
-                why: format!("{label} has caught up and was not promoted by its own agent: it is promoted"),
+                why: format!("promoting {label}, which has caught up but was not promoted by its own agent"),
                 action: Action::Promote { member: *id },
             }),
-            Err(why) => Err(format!("{label} has caught up and cannot be promoted yet: {why}")),
+            Err(why) => Err(format!("{label} has caught up but cannot be promoted yet: {why}")),
         })
     }
 
@@ -309,11 +309,11 @@ impl Household<'_> {
         Some(match quorum::may_remove(self.list, &self.live, self.wanted, id) {
             Ok(()) => Ok(Duty {
                 reason: Reason::EvictingLearner,
-                why: format!("the learner of {label} has made no progress for long: it is removed, and may join again"),
+                why: format!("removing the stalled learner of {label}; it can join again"),
                 action: Action::Remove { member: id },
             }),
             Err(why) => Err(format!(
-                "the learner of {label} makes no progress and cannot be removed: {why}"
+                "the learner of {label} is stalled but cannot be removed: {why}"
             )),
         })
     }

@@ -25,16 +25,16 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
     let wanted = observed.wanted_here(
         now,
         &all,
-        |cause| unread(cause, "a seat joins only while the StatefulSet wants it").reading([Need::Workload]),
+        |cause| unread(cause, "cannot check whether this seat is wanted").reading([Need::Workload]),
         || {
-            let why = "the StatefulSet does not want this seat";
+            let why = "this seat is not wanted by the StatefulSet";
             wait(Reason::SeatNotWanted, why, REST_INTERVAL).reading([Need::Workload])
         },
     )?;
     // A name that is looked up before it is published may be answered "no such name" from caches for
     // 30 s, by everyone: nobody dials this seat before its name is there.
     let endpoint = observed.endpoint.need(now, &all, |cause| {
-        unread(cause, "this pod's name may not be published yet").reading([Need::Peers])
+        unread(cause, "cannot check whether this pod's name is published").reading([Need::Peers])
     })?;
     if *endpoint == Endpoint::Unpublished {
         let why = "waiting for this pod's name to be published in the EndpointSlice";
@@ -44,7 +44,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         // What was on its way before may be carried out when there is a leader again.
         memory.line = None;
     }
-    let nobody = format!("no member of cluster {cluster} answers a linearizable read");
+    let nobody = format!("no member of cluster {cluster} responds to a linearizable read");
     Ok(match observed.list.check(now) {
         Freshness::Stale => Draft::look(all),
         Freshness::Fresh(members) if members.cluster == cluster && formed => {
@@ -56,7 +56,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         }
         _ if !formed => wait(
             Reason::WaitingForFounder,
-            format!("waiting for cluster {cluster}, which was claimed, to be formed by its founder"),
+            format!("waiting for the founder to finish bootstrapping cluster {cluster}"),
             TURN_INTERVAL,
         )
         .reading([Need::Birth, Need::Peers, list]),
@@ -71,16 +71,13 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
 /// Every volume that could be asked is empty. Only a person can know that none is left elsewhere.
 fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
     let restore = observed.known_record().and_then(|birth| birth.restore.as_deref());
-    let what = if formed {
-        "was formed"
-    } else {
-        "one of them claimed to found"
-    };
+    let what = if formed { "was formed" } else { "began to bootstrap" };
     Draft::wait(
         Phase::Lost,
         Reason::ClusterLost,
         format!(
-            "no volume of the wanted seats holds data of cluster {cluster}, which {what}: it is lost, unless a volume comes back or a higher seat that is not wanted now has one (then scale up to it); {}",
+            "cluster {cluster} {what}, but no wanted seat's volume holds its data: it is lost unless a volume comes \
+             back or a higher, unwanted seat has the data (if so, scale up to include it); {}",
             advice::start_over(&observed.me, cluster, restore)
         ),
         REST_INTERVAL,
@@ -92,7 +89,7 @@ pub(crate) fn lost_wal() -> Draft {
     Draft::act(
         Phase::Joining,
         Reason::VolumeLost,
-        "the WAL that was on this volume is gone: what is left is set aside, and the seat joins as new",
+        "the WAL on this volume is missing: archiving the remaining data to rejoin as a new member",
         [Action::Archive(ArchiveReason::LostWal)],
     )
 }
@@ -143,7 +140,7 @@ fn step(
         return Ok(Draft::act(
             Phase::Joining,
             Reason::Joining,
-            "this seat is registered: etcd starts and catches up",
+            "the member is registered: starting etcd to catch up",
             [Action::Start(StartPlan::Existing {
                 initial_cluster: initial_cluster(observed, list, join),
                 learner_places,
@@ -155,7 +152,7 @@ fn step(
         return Ok(Draft::act(
             Phase::Joining,
             Reason::Joining,
-            "files of an earlier start under a member that is gone are set aside",
+            "archiving files left behind by a removed member",
             [Action::Archive(ArchiveReason::Leftovers)],
         ));
     }
@@ -165,9 +162,9 @@ fn step(
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (
             Reason::RefusedByEtcd,
-            format!("asking to join as a learner; etcd refused so far: {refusal}"),
+            format!("requesting to join as a learner; last error from etcd: {refusal}"),
         ),
-        None => (Reason::Joining, "asking to join as a learner".into()),
+        None => (Reason::Joining, "requesting to join as a learner".into()),
     };
     Ok(Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
         .within(pause(observed))
@@ -198,17 +195,17 @@ fn remove_old(
     let all = [Need::Birth, Need::Workload, again[0], again[1]];
     observed.peers.need(now, &all, |cause| {
         let (reason, clause) = cause.of_api_server();
-        let why = format!("this seat's member {old} has lost its volume; who else answers is not known: {clause}");
+        let why = format!("this seat's member {old} lost its volume; cannot check the other members: {clause}");
         wait(reason, why, RETRY_INTERVAL).reading(again)
     })?;
     quorum::may_remove(list, &observed.staying(list, wanted, now), wanted, old).map_err(|why| {
-        let why = format!("this seat's member {old} has lost its volume and cannot be removed yet: {why}");
+        let why = format!("this seat's member {old} lost its volume but cannot be removed yet: {why}");
         wait(Reason::QuorumAtRisk, why, RETRY_INTERVAL).reading(again)
     })?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::ReplacingMember,
-        format!("the volume of this seat's member {old} is gone: that member is removed first"),
+        format!("this seat's member {old} lost its volume: removing it before rejoining"),
         [Action::Remove { member: old }],
     )
     .within(pause(observed))

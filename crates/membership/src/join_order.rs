@@ -61,7 +61,7 @@ pub(crate) fn wait_in_line(
     };
     if known.iter().any(|report| report.downgrades) {
         memory.line = None;
-        let why = "waiting until etcd has gone back to the earlier version: nobody can join before";
+        let why = "waiting for the etcd downgrade to finish: no member can join until then";
         return Err(wait(Reason::Downgrading, why.into()));
     }
     let in_the_way = |member: &Member| slots != Slots::Several || !member.started();
@@ -74,7 +74,7 @@ pub(crate) fn wait_in_line(
         return Err(wait(Reason::LearnerSlotTaken, why));
     }
     if list.learners().count() >= LEARNER_PLACES as usize {
-        let why = format!("waiting for one of the {LEARNER_PLACES} places for learners");
+        let why = format!("waiting for one of the {LEARNER_PLACES} learner slots");
         return Err(wait(Reason::LearnerSlotTaken, why));
     }
     if slots == Slots::One {
@@ -90,14 +90,14 @@ pub(crate) fn wait_in_line(
     match (slots, lower) {
         (Slots::Several, Some(seat)) if lasted < TIME_TO_JOIN_FIRST => Err(wait(
             Reason::LearnerSlotTaken,
-            format!("waiting for {seat}, which joins first"),
+            format!("waiting for {seat} to join first"),
         )),
         (Slots::Uneven, Some(seat)) => {
-            let why = format!("waiting for {seat}, which joins first: members of etcd 3.5 have one place for learners");
+            let why = format!("waiting for {seat} to join first: etcd 3.5 members have one learner slot");
             Err(wait(Reason::LearnerSlotTaken, why))
         }
         (Slots::Uneven, None) if lasted < TIME_TO_SETTLE => {
-            let why = "waiting until no other seat can be joining: members of etcd 3.5 have one place for learners";
+            let why = "waiting until no other seat can be joining: etcd 3.5 members have one learner slot";
             Err(wait(Reason::LearnerSlotTaken, why.into()))
         }
         _ => Ok(()),
@@ -118,7 +118,7 @@ pub(crate) fn wait_to_start(
     if let Some(seat) = first.filter(|seat| *seat < observed.me.seat)
         && now.since(*memory.held_since.get_or_insert(now)) < TIME_TO_HOLD
     {
-        let why = format!("this seat is registered; waiting for {seat}, whose etcd starts first");
+        let why = format!("the member is registered; waiting for {seat} to start etcd first");
         let draft = Draft::wait(Phase::Waiting, Reason::LearnerSlotTaken, why, TURN_INTERVAL);
         return Err(draft.reading([Need::List(Some(list.cluster))]));
     }
@@ -128,7 +128,7 @@ pub(crate) fn wait_to_start(
 
 /// The wait of a seat that does not know yet how many learner slots to start etcd with.
 pub(crate) fn unknown(list: &MemberList) -> Draft {
-    let why = "waiting for the agent of a member to say how many learners the members have places for";
+    let why = "waiting for a member's agent to report the number of learner slots";
     Draft::wait(Phase::Waiting, Reason::NoMemberAnswers, why, TURN_INTERVAL)
         .reading([Need::Peers, Need::List(Some(list.cluster))])
 }

@@ -32,15 +32,14 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
             return Some(Draft::act(
                 serving_phase(status),
                 Reason::PodEnding,
-                "the StatefulSet is deleted and its seats stay members: the pod may end",
+                "the StatefulSet was deleted: the pod can terminate, and its seat remains a member",
                 [Action::ReleaseHook { left: false }],
             ));
         }
         Freshness::Failed(cause) if observed.hook_waits || memory.leaving_since.is_some() => {
             let (reason, clause) = cause.of_api_server();
-            let why = format!(
-                "{clause}, so whether the seat is still wanted is not known: it stays a member until that is certain"
-            );
+            let why =
+                format!("{clause}; the seat remains a member until the agent can check whether it is still wanted");
             let draft = Draft::wait(serving_phase(status), reason, why, RETRY_INTERVAL);
             return Some(draft.reading([Need::Workload]));
         }
@@ -88,16 +87,17 @@ fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, mem
     let mut draft = match hand_over(observed, status, workload, lasted, now) {
         Err(look) => return look,
         Ok(Some(to)) => {
-            let why = "the pod is ending: leadership is handed on first";
+            let why = "the pod is terminating: transferring leadership first";
             let steps = std::iter::once(Action::MoveLeader { to }).chain(release);
             Draft::act(Phase::Voter, Reason::MovingLeader, why, steps).reading([Need::Peers, list(status)])
         }
         Ok(None) if drained => {
-            let why = "the pod is ending and its seat stays a member";
+            let why = "the pod is terminating; its seat remains a member";
             Draft::act(serving_phase(status), Reason::PodEnding, why, release)
         }
         Ok(None) => {
-            let why = "the pod is ending and its seat stays a member: it serves until Services send it no new clients";
+            let why =
+                "the pod is terminating; its seat remains a member and serves until Services stop sending new clients";
             Draft::wait(serving_phase(status), Reason::PodEnding, why, BUSY_INTERVAL).reading([Need::Peers])
         }
     };
@@ -168,13 +168,10 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
         (Freshness::Fresh(members), Freshness::Fresh(_)) if members.cluster == status.identity.cluster => members,
         (_, Freshness::Failed(cause)) => {
             let (reason, clause) = cause.of_api_server();
-            return retry(
-                reason,
-                format!("the other pods are not known: {clause}; it serves until then"),
-            );
+            return retry(reason, format!("cannot list the other pods: {clause}; still serving"));
         }
         (members, _) => {
-            let why = "no linearizable read succeeds, so there may be no quorum; it serves until then";
+            let why = "linearizable reads fail, so quorum may be lost; still serving";
             let why = match members {
                 Freshness::Failed(cause) => cause.of_etcd(why),
                 Freshness::Fresh(_) | Freshness::Stale => why.into(),
@@ -184,14 +181,14 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     };
     let live = observed.live(status.identity.cluster, now);
     let Some(member) = members.members.get(&me) else {
-        let why = "the seat is not wanted, and its member is removed";
+        let why = "the seat is not wanted, and its member was removed";
         return Draft::act(Phase::Left, Reason::Left, why, GONE);
     };
     let first = go_first(observed, members, &live, wanted, now);
     let patience = TIME_TO_GO_FIRST * (1 + u32::try_from(first.len()).unwrap_or(u32::MAX));
     if let Some(first) = first.last().filter(|_| now.since(since) < patience) {
         let imminent = observed.drained && now.since(since) < TIME_TO_DRAIN;
-        return wait(Reason::AwaitingTurn, format!("{first} goes first"))
+        return wait(Reason::AwaitingTurn, format!("{first} leaves first"))
             .within(if imminent { LEAVE_INTERVAL } else { TURN_INTERVAL })
             .reading(again);
     }
@@ -199,14 +196,14 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     // beside the new leader looks after them; this one does not.
     let leads = status.leader == Some(me);
     if leads && !member.learner {
-        let why = "the seat is not wanted: leadership is handed on before it leaves";
+        let why = "the seat is not wanted: transferring leadership before leaving";
         return match successor(observed, status, members, wanted, now) {
             Some(to) => Draft::act(Phase::Leaving, Reason::MovingLeader, why, [Action::MoveLeader { to }])
                 .within(TURN_INTERVAL)
                 .reading(again),
             None => retry(
                 Reason::MovingLeader,
-                "no voter of a wanted seat answers that could lead".into(),
+                "no voter of a wanted seat is available to take over leadership".into(),
             ),
         };
     }
@@ -215,7 +212,7 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
         return retry(Reason::QuorumAtRisk, why);
     }
     if !member.learner && !is_drained(observed, now.since(since)) {
-        return wait(Reason::Leaving, "it serves until Services send it no new clients")
+        return wait(Reason::Leaving, "serving until Services stop sending new clients")
             .within(TURN_INTERVAL)
             .reading([Need::Peers]);
     }
@@ -230,9 +227,9 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
 /// The last steps of this member. With `ends`, its clients are sent away first: its removal would fail what it is asked.
 fn go(me: MemberId, ends: bool) -> Draft {
     let why = if ends {
-        "the seat is not wanted: its clients are sent to the others, and its member is removed"
+        "the seat is not wanted: disconnecting its clients and removing its member"
     } else {
-        "the seat is not wanted: its member is removed"
+        "the seat is not wanted: removing its member"
     };
     let steps = ends.then_some(Action::End).into_iter();
     let steps = steps.chain([Action::Remove { member: me }]).chain(GONE);
@@ -249,7 +246,7 @@ pub(crate) fn cut_short(observed: &Observed, memory: &Memory, now: Time) -> Opti
     let corrupt = match observed.launcher {
         Launcher::AwaitingPlan { corrupt } => corrupt,
         // Between the end of etcd and the question for the next plan.
-        Launcher::Absent => return Some(wait(Reason::Leaving, "its removal did not succeed")),
+        Launcher::Absent => return Some(wait(Reason::Leaving, "the member removal failed")),
         _ => return None,
     };
     let removed = |members: &MemberList| members.cluster == wal.cluster && !members.members.contains_key(&wal.member);

@@ -33,7 +33,7 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     ];
     let there = birth.joins.join(", ");
     let wait = |reason, clause: String| {
-        wait_to_bootstrap(reason, &format!("it is to join the one at {there}; {clause}")).reading(all)
+        wait_to_bootstrap(reason, &format!("waiting to join the cluster at {there}; {clause}")).reading(all)
     };
     let answer = |url: &String| observed.elsewhere.get(url)?.fresh(now);
     if let Some(silent) = birth.joins.iter().find(|url| answer(url).is_none()) {
@@ -42,32 +42,34 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     // etcd would add the seat all the same, and only then fail to start.
     if let Some(VersionGap { there, here, fitting }) = &observed.version_gap {
         let remedy = match fitting {
-            Some(release) => format!("set spec.version to {release}, or to another release of its minor version"),
-            None => "that one is not supported: upgrade the cluster there if it is older, and Muster if it is newer"
-                .to_owned(),
+            Some(release) => format!("set spec.version to {release} or another patch release of that minor version"),
+            None => {
+                "that version is not supported: upgrade the old cluster if it is too old, or Muster if it is too new"
+                    .to_owned()
+            }
         };
-        let why =
-            format!("the cluster that the seats are to join runs etcd {there}, and they would run {here}: {remedy}");
+        let why = format!("the cluster to join runs etcd {there}, but the new members would run {here}: {remedy}");
         return Err(Draft::wait(Phase::Refused, Reason::VersionMismatch, why, REST_INTERVAL).reading(all));
     }
     limits_fit(observed).map_err(|refusal| refusal.reading(all))?;
     let list = observed.list.need(now, &all, |cause| {
         wait(
             Reason::NoMemberAnswers,
-            cause.of_etcd("no member there answers a linearizable read"),
+            cause.of_etcd("no member of it responds to a linearizable read"),
         )
     })?;
     let stranger = |url: &&String| answer(url).is_some_and(|status| status.identity.cluster != list.cluster);
     if let Some(url) = birth.joins.iter().find(stranger) {
         let why = format!(
-            "the seats are to join the cluster at {there}, and {url} is a member of another one than {}: create the EtcdCluster with the endpoints of one cluster",
+            "cannot join the cluster at {there}: {url} is not a member of cluster {}; create the EtcdCluster with \
+             the endpoints of a single cluster",
             list.cluster
         );
         return Err(Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL).reading(all));
     }
     if let Some(member) = list.members.values().find(|member| member.seat.is_some()) {
         let why = format!(
-            "{} is a member of the cluster that the seats are to join, and has the name of a seat: give the EtcdCluster another name",
+            "member {} of the cluster to join has the same name as a seat: give the EtcdCluster another name",
             member.peer_urls.join(", ")
         );
         return Err(Draft::wait(Phase::Refused, Reason::NameTaken, why, REST_INTERVAL).reading(all));
@@ -77,13 +79,13 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
     if let Some((id, member)) = list.members.iter().find(|(id, _)| !answering.contains(id)) {
         let label = member.label();
         let clause = match member.name.is_empty() {
-            true => format!("{label} was added there and never started: start it, or remove member {id}"),
-            false => format!("{label} is a member there, too, and its client URL is missing"),
+            true => format!("{label} was added to it but never started: start it, or remove member {id}"),
+            false => format!("{label} is also a member, but its client URL is not listed"),
         };
         return Err(wait(Reason::NoMemberAnswers, clause));
     }
     let why = format!(
-        "the seats join cluster {}, which runs at {there}: the birth record is to say so",
+        "joining cluster {} at {there}: recording this in the birth record",
         list.cluster
     );
     let named = Action::RepublishBirth { cluster: list.cluster };
@@ -110,7 +112,7 @@ pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
 
 /// The clause about a member that returned no Status. Later versions of etcd require authentication even for that.
 fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
-    let clause = format!("{url} does not answer");
+    let clause = format!("{url} is not responding");
     match observed.elsewhere.get(url).map(|status| status.check(now)) {
         Some(Freshness::Failed(cause)) => cause.of_etcd(&clause),
         _ => clause,
@@ -138,12 +140,12 @@ pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, 
         members.any(|(id, member)| !member.learner && live.following_one_leader.contains(id))
     };
     if let Some(seat) = wanted.seats().find(|seat| !votes(*seat)) {
-        let why = format!("members elsewhere stay until {seat} votes");
+        let why = format!("keeping the external members until {seat} is a voter");
         return Some(housekeeping::busy(Reason::AwaitingMembers, &why, all));
     }
     if !leads {
         let me = status.identity.member;
-        let why = "serves; leadership comes from a member elsewhere to this seat";
+        let why = "serving; transferring leadership from an external member to this seat";
         let lead = Draft::act(Phase::Voter, Reason::MovingLeader, why, [Action::MoveLeader { to: me }]);
         return is_deputy(observed, list, status, now).then(|| lead.within(RETRY_INTERVAL).reading(all));
     }
@@ -158,7 +160,7 @@ pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, 
     for (id, member) in others {
         match quorum::may_remove(list, &live, wanted, *id) {
             Ok(()) => {
-                let why = format!("serves; {} is a member elsewhere, and is removed", member.label());
+                let why = format!("serving; removing external member {}", member.label());
                 let remove = [Action::Remove { member: *id }];
                 let draft = Draft::act(Phase::Voter, Reason::RemovingMember, why, remove);
                 return Some(draft.within(RETRY_INTERVAL).reading(all));

@@ -27,12 +27,12 @@ pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(
         let why = unknown(wal, &format!("the birth record cannot be read: {clause}"));
         Draft::wait(Phase::Waiting, reason, why, RETRY_INTERVAL).reading(all)
     })?;
-    let own_volume = "give the seat its own volume, or an empty one";
+    let own_volume = "give the seat its own volume or an empty one";
     match record {
         None => {
             let why = unknown(
                 wal,
-                "the birth record is missing: the operator writes it, or the agent beside the leader",
+                "the birth record is missing: waiting for the operator or the leader's agent to write it",
             );
             Err(Draft::wait(Phase::Waiting, Reason::BirthRecordMissing, why, RETRY_INTERVAL).reading(all))
         }
@@ -41,10 +41,12 @@ pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(
                 return Ok(());
             }
             let clause = match birth.founder {
-                Some(_) => format!("the birth record is a copy, too, of a cluster with other names: {own_volume}"),
+                Some(_) => {
+                    format!("the birth record is also a copy, from a cluster with different names: {own_volume}")
+                }
                 None => {
                     let adopt = advice::adopt(&observed.me, wal.cluster);
-                    format!("the birth record does not say that it is of this namespace: {own_volume}; {adopt}")
+                    format!("the birth record does not name this namespace: {own_volume}; {adopt}")
                 }
             };
             Err(refused(wal, unknown(wal, &clause)))
@@ -71,7 +73,8 @@ fn listed_here(observed: &Observed, wal: Identity, list: &MemberList) -> Result<
         Some(member) if !member.peer_urls.iter().any(|url| observed.me.is_reached_at(url)) => Err(refused(
             wal,
             format!(
-                "the volume is a copy: it holds the data of member {}, which cluster {} lists under {}; give the seat its own volume, or an empty one",
+                "the volume is a copy: it holds the data of member {}, which cluster {} lists at {}; give the seat \
+                 its own volume or an empty one",
                 wal.member,
                 wal.cluster,
                 member.peer_urls.join(", ")
@@ -93,7 +96,8 @@ fn founded_here(observed: &Observed, birth: &Birth) -> bool {
 
 fn unknown(wal: Identity, clause: &str) -> String {
     format!(
-        "the volume holds data of cluster {}, does not say whose, and may be a copy; no member of that cluster answers here, and {clause}",
+        "the volume holds data of cluster {}, has no recorded owner, and may be a copy; no member of that cluster \
+         responds here, and {clause}",
         wal.cluster
     )
 }

@@ -10,7 +10,7 @@ use crate::timing::ELECTION_TIME;
 /// The sentence that says what is missing, and, when it lasts, the next command that a person can give.
 pub(crate) fn no_leader(observed: &Observed, now: Time) -> String {
     since_start(observed, now).unwrap_or_else(|| {
-        "etcd has no leader: fewer members than a quorum answer; it serves again as soon as enough are back".into()
+        "etcd has no leader: too few members respond to form a quorum; it recovers when enough are back".into()
     })
 }
 
@@ -25,11 +25,12 @@ pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
     let need = quorum(voters);
     Some(match (observed.replicas, replicas_for_quorum(list)) {
         (Some(replicas), Some(enough)) if replicas < enough => format!(
-            "etcd has no leader: {need} of the {voters} voters are a quorum, and the StatefulSet has too few pods for that; {}",
+            "etcd has no leader: quorum needs {need} of {voters} voters, but the StatefulSet has too few pods; {}",
             advice::scale_up(&observed.me, enough)
         ),
         _ => format!(
-            "etcd has no leader: fewer than {need} of the {voters} voters answer; it serves again as soon as enough are back; if they are gone for good, {}",
+            "etcd has no leader: fewer than {need} of {voters} voters respond; it recovers when enough are back; if \
+             they are permanently lost, {}",
             advice::recover(&observed.me)
         ),
     })

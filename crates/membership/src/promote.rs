@@ -24,7 +24,7 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
     let all = [Need::Workload, again[0], again[1]];
     let retry = |reason, why: String| wait(reason, why).within(RETRY_INTERVAL).reading(all);
     if observed.container_ends {
-        let why = "is not promoted: the pod is ending";
+        let why = "not promoted: the pod is terminating";
         return Err(wait(Reason::PodEnding, why).within(REST_INTERVAL));
     }
     let wanted = observed.wanted_here(
@@ -32,18 +32,18 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         &all,
         |cause| {
             let (reason, clause) = cause.of_api_server();
-            let why = format!("is not promoted yet: {clause}, so whether the seat is wanted is not known");
+            let why = format!("not promoted yet: cannot check whether the seat is wanted: {clause}");
             retry(reason, why)
         },
         || {
-            let why = "is not promoted: the StatefulSet does not want this seat".into();
+            let why = "not promoted: this seat is not wanted by the StatefulSet".into();
             retry(Reason::SeatNotWanted, why)
         },
     )?;
     if observed.peers.is_stale(now) {
         return Err(Draft::look(all));
     }
-    let nobody = "catches up; no member answers a linearizable read, so the promotion waits";
+    let nobody = "catching up; promotion is delayed: no member responds to a linearizable read";
     let list = observed
         .list
         .need(now, &all, |cause| retry(Reason::NoMemberAnswers, cause.of_etcd(nobody)))?;
@@ -52,38 +52,38 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
     }
     match list.members.get(&me) {
         None => {
-            let why = "is no longer listed as a member; etcd ends by itself";
+            let why = "no longer in the member list; waiting for etcd to exit";
             return Err(wait(Reason::MemberRemoved, why).reading(again));
         }
         Some(listed) if !listed.learner => {
-            let why = "was promoted; etcd is about to notice";
+            let why = "promoted; waiting for etcd to apply it";
             return Err(wait(Reason::Promoted, why).reading(again));
         }
         Some(_) => {}
     }
     let Some(lag) = lag_behind_leader(observed, status, now) else {
-        let why = "catches up; the leader does not answer";
+        let why = "catching up; the leader is not responding";
         return Err(wait(Reason::LeaderNotAnswering, why).reading(again));
     };
     if lag > PROMOTION_LAG {
-        return Err(wait(Reason::CatchingUp, "catches up with the leader").reading(again));
+        return Err(wait(Reason::CatchingUp, "catching up with the leader").reading(again));
     }
     if let Some(seat) = join_order::next_to_come(observed, list, wanted, now)
         && now.since(*memory.held_since.get_or_insert(now)) < TIME_TO_HOLD
     {
-        let why = format!("has caught up; {seat} is added first: with this vote, etcd would keep it waiting");
+        let why = format!("caught up; waiting for {seat} to be added first, which this promotion would delay");
         return Err(wait(Reason::AwaitingMembers, why).reading(again));
     }
     quorum::may_promote(list, &observed.live(cluster, now), me).map_err(|why| {
-        let why = format!("has caught up, and is not promoted yet: {why}");
+        let why = format!("caught up, but cannot be promoted yet: {why}");
         wait(Reason::QuorumAtRisk, why).reading(again)
     })?;
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (
             Reason::RefusedByEtcd,
-            format!("has caught up: asks to become a voter; etcd refused so far: {refusal}"),
+            format!("caught up: requesting promotion; last error from etcd: {refusal}"),
         ),
-        None => (Reason::Promoting, "has caught up: asks to become a voter".into()),
+        None => (Reason::Promoting, "caught up: requesting promotion".into()),
     };
     Ok(Draft::act(Phase::Learner, reason, why, [Action::Promote { member: me }]).reading(again))
 }

@@ -79,8 +79,8 @@ pub(crate) fn publication(
     }
     list.members.get(&leader)?;
     Attempts::note(&mut memory.publish_attempts, now);
-    let why = "serves; the members in the EtcdCluster's status are out of date, and the agent beside the leader does not \
-               publish them: they are published";
+    let why = "serving; publishing the member list, because the EtcdCluster's status is stale and the leader's \
+         agent has not updated it";
     let draft = Draft::act(Phase::Voter, Reason::PublishingMembers, why, [Action::PublishMembers]);
     Some(draft.within(RETRY_INTERVAL).reading([Need::Published]))
 }

@@ -16,7 +16,7 @@ pub fn quorum(voters: usize) -> usize {
 /// A sentence that says what is missing.
 pub fn may_remove(list: &MemberList, live: &Live, wanted: Wanted, target: MemberId) -> Result<(), String> {
     let Some(member) = list.members.get(&target) else {
-        return Err(format!("member {target} is not in the list"));
+        return Err(format!("member {target} is not in the member list"));
     };
     // A learner carries no vote: its removal changes no quorum.
     if member.learner {
@@ -33,11 +33,11 @@ pub fn may_remove(list: &MemberList, live: &Live, wanted: Wanted, target: Member
         live.following_one_leader.contains(id) && member.seat.is_some_and(|seat| wanted.wants(seat))
     });
     if live.answering.contains(&target) && !wanted_stays {
-        return Err("no voter of a wanted seat that would remain answers".into());
+        return Err("no remaining voter of a wanted seat is responding".into());
     }
     if answering < quorum(stay.len()) {
         return Err(format!(
-            "of the {} voters that would remain only {answering} answer, and {} are needed",
+            "of the {} remaining voters, only {answering} respond, and quorum needs {}",
             stay.len(),
             quorum(stay.len())
         ));
@@ -90,13 +90,13 @@ pub fn may_promote(list: &MemberList, live: &Live, target: MemberId) -> Result<(
         .filter(|(id, _)| live.following_one_leader.contains(id))
         .count();
     if !live.answering.contains(&target) {
-        return Err(format!("learner {target} does not answer"));
+        return Err(format!("learner {target} is not responding"));
     }
     if answering == voters || answering >= quorum(voters + 1) {
         Ok(())
     } else {
         Err(format!(
-            "only {answering} of {voters} voters answer, and {} must before there may be {}",
+            "only {answering} of {voters} voters respond, and {} are needed to grow to {}",
             quorum(voters + 1),
             voters + 1
         ))

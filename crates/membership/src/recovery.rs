@@ -65,7 +65,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
     let has_leader = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     if let Some(successor) = serving_successor(observed, own, now) {
         let why =
-            format!("the cluster goes on as {successor} from another seat's data, as a person ordered: this etcd ends");
+            format!("the cluster was recovered on request from another seat's data, as {successor}: stopping etcd");
         return Some(Draft::act(Phase::Joining, Reason::Superseded, why, [Action::EndForSuccessor]).reading(NEEDS));
     }
     if has_leader {
@@ -73,7 +73,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
         let after = birth.predecessors.last() == Some(&own) && (open || birth.is_given_up());
         return (has_claimed(observed) || after).then(|| {
             recovering(
-                "the cluster has its quorum: it goes on as it was, and no other one takes its place",
+                "the cluster has quorum: canceling the recovery and keeping the existing cluster",
                 Action::WithdrawRecovery,
             )
         });
@@ -83,7 +83,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
     }
     if successor(birth, own).is_some() && claims(observed, birth) {
         return Some(recovering(
-            "another cluster is to go on from this seat's data, as a person ordered: etcd ends first",
+            "recovery from this seat's data was requested: stopping etcd first",
             Action::EndForSuccessor,
         ));
     }
@@ -91,7 +91,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
         let token = observed.token.clone();
         let cluster = founding_cluster_id(&observed.me.peer_url, &token);
         recovering(
-            "a person has ordered to go on from this seat's data: it claims the founding of another cluster",
+            "recovery from this seat's data was requested: claiming the birth record for a new cluster",
             Action::ClaimRecovery { token, cluster },
         )
     })
@@ -106,7 +106,7 @@ pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Opt
         Freshness::Stale => Some(Draft::look([Need::Birth, Need::List(Some(wal.cluster))])),
         Freshness::Fresh(Some(birth)) if successor(birth, wal.cluster).is_some() && claims(observed, birth) => {
             Some(recovering(
-                "this seat's data is set aside, and the next cluster begins with its database",
+                "archiving this seat's data and keeping its database for the new cluster",
                 Action::KeepDatabase,
             ))
         }
@@ -124,11 +124,11 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
     match observed.list.check(now) {
         Freshness::Stale => Err(Draft::look([Need::Birth, Need::List(Some(*before))])),
         Freshness::Fresh(list) if list.cluster == *before => Err(recovering(
-            "the cluster before has its quorum again: no other one takes its place, and this seat joins it",
+            "the previous cluster regained quorum: canceling the recovery and rejoining it",
             Action::WithdrawRecovery,
         )),
         _ if !birth.begun && observed.disk.snapshot.is_some() => Err(recovering(
-            "the next cluster begins: from now on the one before it does not come back",
+            "starting the new cluster: the previous cluster can no longer be resumed",
             Action::BeginRecovery,
         )),
         _ => Ok(()),

@@ -40,7 +40,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         Freshness::Stale => Draft::look([Need::List(Some(wal.cluster))]),
         Freshness::Failed(_) => start(
             Reason::Resuming,
-            "no member of this cluster answers a linearizable read: etcd starts from its data",
+            "no member of this cluster responds to a linearizable read: starting etcd from its data",
         ),
         Freshness::Fresh(list) if list.cluster == wal.cluster => {
             if !list.members.contains_key(&wal.member) {
@@ -50,7 +50,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
             } else {
                 start(
                     Reason::Resuming,
-                    "the cluster still lists this member: etcd starts from its data",
+                    "the cluster still lists this member: starting etcd from its data",
                 )
             }
         }
@@ -69,7 +69,7 @@ fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft
         Phase::Joining,
         Reason::MemberRemoved,
         format!(
-            "member {} was removed: its data is set aside, and the seat joins anew",
+            "member {} was removed: archiving its data to rejoin as a new member",
             wal.member
         ),
         [Action::Archive(ArchiveReason::Removed)],
@@ -81,14 +81,14 @@ fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft
 /// The cluster on this volume goes on as another one, by the order of a person: this seat joins that.
 fn superseded(observed: &Observed, wal: Identity, successor: ClusterId, now: Time) -> Result<Draft, Draft> {
     let gone = format!(
-        "cluster {} goes on as {successor} from another seat's data, as a person ordered",
+        "cluster {} was recovered on request from another seat's data, as {successor}",
         wal.cluster
     );
     wanted_again(observed, wal, &gone, now)?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::Superseded,
-        format!("{gone}: this seat's data is set aside, and it joins anew"),
+        format!("{gone}: archiving this seat's data to rejoin"),
         [Action::Archive(ArchiveReason::Superseded)],
     ))
 }
@@ -100,7 +100,7 @@ fn wanted_again(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Re
         &[Need::Workload, Need::List(Some(wal.cluster))],
         |cause| {
             let (reason, clause) = cause.of_api_server();
-            let why = format!("{gone}; whether the seat is wanted again is not known, because {clause}");
+            let why = format!("{gone}; cannot check whether the seat is wanted again: {clause}");
             Draft::wait(Phase::Left, reason, why, RETRY_INTERVAL).reading([Need::Workload])
         },
         || {
@@ -126,13 +126,14 @@ fn set_corrupt_data_aside(observed: &Observed, wal: Identity, list: &MemberList,
         Draft::act(
             Phase::Joining,
             Reason::CorruptData,
-            "etcd cannot open the data on this volume, and the other members are a quorum: the data is set aside, and the seat joins anew",
+            "etcd cannot open the data on this volume, and the other members have quorum: archiving the data to \
+             rejoin as a new member",
             [Action::Archive(ArchiveReason::Corrupt)],
         )
     } else {
         start(
             Reason::CorruptData,
-            "etcd cannot open the data on this volume, but the other members are no quorum without it: it is tried again",
+            "etcd cannot open the data on this volume, but the other members have no quorum without it: retrying",
         )
     }
 }
@@ -142,16 +143,15 @@ fn set_corrupt_data_aside(observed: &Observed, wal: Identity, list: &MemberList,
 fn another_cluster_answers(observed: &Observed, wal: Identity, list: &MemberList, now: Time) -> Draft {
     match observed.birth.check(now) {
         Freshness::Stale => Draft::look([Need::Birth, Need::List(Some(wal.cluster))]),
-        Freshness::Fresh(Some(birth))
-            if recovery::successor(birth, wal.cluster) == Some(list.cluster) =>
-        {
+        Freshness::Fresh(Some(birth)) if recovery::successor(birth, wal.cluster) == Some(list.cluster) => {
             either(superseded(observed, wal, list.cluster, now))
         }
         Freshness::Fresh(Some(birth)) if birth.cluster == Some(list.cluster) => Draft::wait(
             Phase::Refused,
             Reason::WrongCluster,
             format!(
-                "the volume holds data of cluster {}, but this cluster is {} by its birth record and its members: give the seat the right volume, or an empty one",
+                "the volume holds data of cluster {}, but the birth record and the members name cluster {}: give \
+                 the seat the correct volume or an empty one",
                 wal.cluster, list.cluster
             ),
             REST_INTERVAL,
@@ -159,7 +159,7 @@ fn another_cluster_answers(observed: &Observed, wal: Identity, list: &MemberList
         .reading([Need::Birth, Need::List(Some(wal.cluster))]),
         _ => start(
             Reason::Resuming,
-            "nobody of this cluster answers: etcd starts from its data",
+            "no member of this cluster responds: starting etcd from its data",
         ),
     }
 }

@@ -44,7 +44,7 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
         return Draft::act(
             Phase::Waiting,
             Reason::PodEnding,
-            "the pod is ending and its seat stays a member",
+            "the pod is terminating; its seat remains a member",
             [Action::ReleaseHook { left: false }],
         );
     }
@@ -55,13 +55,13 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
             None if observed.disk.snapshot.is_some() && observed.disk.wal.is_none() => Draft::wait(
                 Phase::Founding,
                 Reason::Restoring,
-                "etcd's data is being made from the snapshot",
+                "restoring etcd's data from the snapshot",
                 BUSY_INTERVAL,
             ),
             None => Draft::wait(
                 Phase::Joining,
                 Reason::EtcdStarting,
-                "etcd is starting and does not answer yet",
+                "etcd is starting and not responding yet",
                 TURN_INTERVAL,
             ),
             Some((at, last)) => fallen_silent(observed, last, now.since(*at), memory),
@@ -79,17 +79,17 @@ fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memo
     let (reason, why) = if observed.disk.tombstone == Some(last.identity) {
         (
             Reason::Leaving,
-            "this seat's member is removed; waiting for its etcd to end",
+            "this seat's member was removed; waiting for etcd to exit",
         )
     } else if observed.container_ends && !observed.hook_waits && silence < TIME_TO_END {
         (
             Reason::PodEnding,
-            "waiting for etcd to end, which gives clients that watch about seven seconds to go",
+            "waiting for etcd to exit, which gives watch clients about 7 s to disconnect",
         )
     } else {
         (
             Reason::EtcdNotAnswering,
-            "etcd runs and does not answer at the moment: it is stuck or slow",
+            "etcd is running but not responding: it is stuck or slow",
         )
     };
     Draft::wait(last_phase(observed, last, memory), reason, why, RETRY_INTERVAL)
@@ -171,9 +171,9 @@ fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Tim
     }
     let members = observed.local_list.iter().flat_map(|list| list.members.values());
     let why = match (members.filter(|member| member.seat.is_none()).count(), leads) {
-        (0, true) => "serves as the leader".into(),
-        (0, false) => "serves as a follower".into(),
-        (strangers, _) => format!("serves; {strangers} members belong to no seat of this cluster and are left alone"),
+        (0, true) => "serving as the leader".into(),
+        (0, false) => "serving as a follower".into(),
+        (strangers, _) => format!("serving; ignoring {strangers} members that belong to no seat of this cluster"),
     };
     Draft::wait(Phase::Voter, Reason::Serving, why, REST_INTERVAL)
 }

@@ -29,11 +29,14 @@ impl Unread {
     /// The reason and the clause that say it of the API server.
     pub(crate) fn of_api_server(&self) -> (Reason, String) {
         match self {
-            Self::Silent => (Reason::ApiServerSilent, "the API server does not answer".into()),
-            Self::Refused(words) => (Reason::ApiServerRefused, format!("the API server refuses: {words}")),
+            Self::Silent => (Reason::ApiServerSilent, "the API server is not responding".into()),
+            Self::Refused(words) => (
+                Reason::ApiServerRefused,
+                format!("the API server rejected the request: {words}"),
+            ),
             Self::Unreadable(words) => (
                 Reason::ApiServerUnreadable,
-                format!("the API server's answer cannot be read: {words}"),
+                format!("cannot parse the API server's response: {words}"),
             ),
         }
     }
@@ -50,8 +53,8 @@ impl Unread {
     pub(crate) fn of_etcd(&self, sentence: &str) -> String {
         match self {
             Self::Silent => sentence.to_owned(),
-            Self::Refused(words) => format!("{sentence}; etcd refuses: {words}"),
-            Self::Unreadable(words) => format!("{sentence}; an answer cannot be read: {words}"),
+            Self::Refused(words) => format!("{sentence}; etcd rejected the request: {words}"),
+            Self::Unreadable(words) => format!("{sentence}; cannot parse a response: {words}"),
         }
     }
 }
