@@ -20,19 +20,19 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use x509_cert::der::Decode as _;
 
-/// The place of the certificates; the pod template gives it as environment variables.
+/// TLS settings, which the pod template passes as environment variables.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Certificates {
-    /// The name that the certificate of every server of the cluster has. Without it there is no TLS.
+    /// Server name that every server certificate of the cluster contains. TLS is disabled if unset.
     #[arg(long = "tls-name", env = "MUSTER_TLS_NAME")]
     name: Option<String>,
-    /// Folder of the certificates.
+    /// Directory that contains the certificates.
     #[arg(long = "tls-dir", env = "MUSTER_TLS_DIR", default_value = TLS_DIR)]
     dir: PathBuf,
-    /// Plain text is understood, too: the cluster is being switched.
+    /// Also accept plaintext connections, while TLS is being enabled or disabled.
     #[arg(long = "tls-optional", env = "MUSTER_TLS_OPTIONAL")]
     optional: bool,
-    /// Digest of the authorities that etcd is to trust.
+    /// Digest of the CA certificates that etcd must trust.
     #[arg(long = "tls-trust", env = "MUSTER_TLS_TRUST")]
     trust: Option<String>,
 }

@@ -6,17 +6,17 @@ use crate::config::Config;
 use crate::logs::LogFormat;
 use crate::sidecar::install;
 
-/// The agent in every etcd pod of a Muster cluster.
+/// The sidecar that runs in every etcd pod of a Muster cluster.
 #[derive(Debug, Parser)]
 #[command(version)]
 pub struct Options {
     /// Log filter, as tracing directives.
     #[arg(long, env = "MUSTER_LOG", default_value = "info", global = true)]
     pub(crate) log: String,
-    /// Form of the log lines.
+    /// Log format.
     #[arg(long, env = "MUSTER_LOG_FORMAT", value_enum, default_value = "text", global = true)]
     pub(crate) log_format: LogFormat,
-    /// The role to play.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub(crate) command: Command,
 }
@@ -24,14 +24,14 @@ pub struct Options {
 /// The roles of the executable.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// The agent's container: keeps the agent running.
+    /// Run the agent, and restart it if it exits.
     Serve,
-    /// The agent itself, as the child of `serve`.
+    /// Run the agent as a child process of `serve`.
     #[command(hide = true)]
     ServeWorker(Box<Config>),
-    /// Puts the launcher, which is beside this executable, where the etcd container can run it.
+    /// Copy the launcher from this executable's directory to where the etcd container can run it.
     Install {
-        /// Path of the copy.
+        /// Destination path.
         #[arg(default_value = install::TARGET)]
         target: std::path::PathBuf,
     },

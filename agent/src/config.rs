@@ -8,10 +8,10 @@ use muster_api::names::{Names, search_domain};
 use crate::certificates::Certificates;
 use crate::volume::Home;
 
-/// The agent's settings; the pod template gives them as environment variables.
+/// The agent's settings, which the pod template passes as environment variables.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Config {
-    /// The cluster's name, which is also the StatefulSet's.
+    /// Name of the cluster and of its StatefulSet.
     #[arg(long, env = "MUSTER_CLUSTER")]
     pub(crate) cluster: String,
     /// Name of this pod.
@@ -23,28 +23,28 @@ pub(crate) struct Config {
     /// UID of this pod.
     #[arg(long, env = "POD_UID")]
     pub(crate) pod_uid: String,
-    /// First IP address of this pod.
+    /// Primary IP address of this pod.
     #[arg(long, env = "POD_IP")]
     pub(crate) pod_ip: IpAddr,
-    /// All IP addresses of this pod, separated by commas; a pod template of format version 1 does not give them.
+    /// All IP addresses of this pod, comma-separated. Not set by pod templates of format version 1.
     #[arg(long, env = "POD_IPS", default_value = "")]
     pub(crate) pod_ips: String,
     /// The etcd image of this pod.
     #[arg(long, env = "MUSTER_ETCD_IMAGE", default_value = "")]
     pub(crate) etcd_image: String,
-    /// Further etcd flags, as a JSON array of strings.
+    /// Additional etcd flags, as a JSON array of strings.
     #[arg(long, env = "MUSTER_ETCD_OPTIONS", default_value = "[]")]
     pub(crate) etcd_options: String,
     /// The cluster's DNS domain; read from the pod's resolver configuration if empty.
     #[arg(long, env = "MUSTER_DOMAIN", default_value = "")]
     pub(crate) domain: String,
-    /// The root of the volume.
+    /// Mount path of the data volume.
     #[arg(long, env = "MUSTER_VOLUME", default_value = crate::volume::DEFAULT_ROOT)]
     pub(crate) volume: std::path::PathBuf,
-    /// The socket for the launcher.
+    /// Path of the Unix socket that the launcher connects to.
     #[arg(long, env = "MUSTER_SOCKET", default_value = crate::socket::protocol::SOCKET)]
     pub(crate) socket: std::path::PathBuf,
-    /// URL of an API server that asks for no credentials, for tests. Without it, the pod's own.
+    /// URL of an API server that needs no credentials, for tests. Defaults to the in-cluster configuration.
     #[arg(long, env = "MUSTER_API_SERVER")]
     pub(crate) api_server: Option<hyper::Uri>,
     /// The cluster's certificates.

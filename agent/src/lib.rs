@@ -74,5 +74,5 @@ async fn play(command: Command) -> anyhow::Result<ExitCode> {
 /// Has every connection with TLS use the same cryptography.
 fn use_ring() -> anyhow::Result<()> {
     let installed = rustls::crypto::ring::default_provider().install_default();
-    installed.map_err(|_| anyhow::anyhow!("a TLS provider is installed already"))
+    installed.map_err(|_| anyhow::anyhow!("a TLS provider is already installed"))
 }

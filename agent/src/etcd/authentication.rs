@@ -146,7 +146,7 @@ async fn step<T>(url: &str, request: impl Future<Output = Result<T, Error>>) -> 
 }
 
 async fn within<T>(url: &str, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let silent = |_| Failure::Unknown(format!("no answer from {url} within {} s", TIMEOUT.as_secs()));
+    let silent = |_| Failure::Unknown(format!("no response from {url} within {} s", TIMEOUT.as_secs()));
     tokio::time::timeout(TIMEOUT, work).await.map_err(silent)?
 }
 

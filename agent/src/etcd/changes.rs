@@ -36,7 +36,7 @@ impl Etcd {
         cluster: ClusterId,
         peer_url: &str,
     ) -> Result<MemberId, Failure> {
-        let mut last = Err(Failure::Refused("nobody can be asked".into()));
+        let mut last = Err(Failure::Refused("no endpoint is available".into()));
         for url in urls {
             last = self.add_learner_at(url, cluster, peer_url).await;
             if !last.as_ref().is_err_and(Failure::is_of_connections) {
@@ -54,7 +54,7 @@ impl Etcd {
         reply
             .member()
             .map(|m| MemberId(m.id()))
-            .ok_or_else(|| Failure::Unknown("an answer without the member".into()))
+            .ok_or_else(|| Failure::Unknown("the response contains no member".into()))
     }
 
     /// Removes a member of `cluster`.
@@ -146,9 +146,9 @@ fn check(url: &str, meant: ClusterId, header: Option<&ResponseHeader>) -> Result
     match header.map(|header| ClusterId(header.cluster_id())) {
         Some(cluster) if cluster == meant => Ok(()),
         Some(cluster) => Err(Failure::Unknown(format!(
-            "{url} is of cluster {cluster} by now, and not of {meant}"
+            "{url} now belongs to cluster {cluster}, expected {meant}"
         ))),
-        None => Err(Failure::Unknown("an answer without a header".into())),
+        None => Err(Failure::Unknown("the response has no header".into())),
     }
 }
 

@@ -128,7 +128,8 @@ impl Etcd {
     /// Makes a connection of its own.
     async fn connect(&self, url: &str, options: ConnectOptions) -> Result<Client, Failure> {
         let mut options = options.with_connect_timeout(Duration::from_secs(1));
-        let unreadable = |error: std::io::Error| Failure::Unknown(format!("no certificate for etcd: {error}"));
+        let unreadable =
+            |error: std::io::Error| Failure::Unknown(format!("cannot load the certificate for etcd: {error}"));
         let host = url.split_once("://").map_or(url, |(_, host)| host);
         let is_elsewhere = self.elsewhere().iter().any(|known| known == url);
         let elsewhere = host.rsplit_once(':').map(|(host, _)| host).filter(|_| is_elsewhere);
@@ -185,7 +186,7 @@ impl Etcd {
         self.counts.count("result", kind);
         let result = answer.unwrap_or_else(|_| {
             Err(Failure::Unknown(format!(
-                "no answer from {url} within {} s",
+                "no response from {url} within {} s",
                 deadline.as_secs()
             )))
         });
@@ -213,7 +214,7 @@ impl Etcd {
             .await?;
         let header = answer
             .header()
-            .ok_or_else(|| Failure::Unknown("an answer without a header".into()))?;
+            .ok_or_else(|| Failure::Unknown("the response has no header".into()))?;
         let status = EtcdStatus {
             identity: Identity {
                 member: MemberId(header.member_id()),
@@ -301,7 +302,7 @@ impl Etcd {
         let list = self.list(url, names).await?;
         if list.cluster.0 != fenced {
             return Err(Failure::Unknown(format!(
-                "{url} changed its cluster while it was asked"
+                "the cluster ID of {url} changed during the request"
             )));
         }
         Ok(list)

@@ -82,7 +82,7 @@ impl<T: Send + 'static> Pending<T> {
         let mut queue = queue.lock().await;
         let this = now.into_std();
         queue.sent.spawn(async move {
-            let silent = || Failure::Unknown("no answer".into());
+            let silent = || Failure::Unknown("no response".into());
             let answer = timeout(OLDEST, request).await;
             (this, answer.unwrap_or_else(|_| Err(silent())))
         });
@@ -111,7 +111,7 @@ impl<T: Send + 'static> Pending<T> {
             }
         }
         best.filter(|(sent, _)| usable(*sent))
-            .ok_or_else(|| Failure::Unknown(format!("no answer from {url} within {} ms", within.as_millis())))
+            .ok_or_else(|| Failure::Unknown(format!("no response from {url} within {} ms", within.as_millis())))
     }
 
     fn queue(&self, url: &str) -> Arc<AsyncMutex<Queue<T>>> {

@@ -50,7 +50,7 @@ pub(crate) async fn stored_list(
         .headers()
         .get("x-etcd-cluster-id")
         .and_then(|id| u64::from_str_radix(id.to_str().ok()?, 16).ok())
-        .ok_or_else(|| anyhow::anyhow!("{host}: a list without a cluster ID"))?;
+        .ok_or_else(|| anyhow::anyhow!("{host}: the member list has no cluster ID"))?;
     Ok(MemberList {
         cluster: ClusterId(cluster),
         members: read(answer.body(), names)?,

@@ -105,7 +105,7 @@ impl Etcdctl {
             Ok(output) => Some((output.status.success(), output.stdout)),
             Err(error) => {
                 tracing::warn!(
-                    "leadership is not handed on before etcd ends: cannot run {}: {error}",
+                    "cannot transfer leadership before etcd stops: cannot run {}: {error}",
                     self.program.display()
                 );
                 None

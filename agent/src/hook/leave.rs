@@ -76,7 +76,7 @@ where
     let work = async {
         let mut answer = ask(&config, config.agent_wait, &mut say).await;
         if answer.is_none() {
-            say("the agent does not answer: leadership is handed on, and etcd serves on for a while");
+            say("the agent is not responding; transferring leadership and keeping etcd running briefly");
             answer = tokio::select! {
                 () = without_agent() => None,
                 answer = ask(&config, config.patience, &mut say) => answer,
@@ -171,7 +171,7 @@ mod tests {
                 why: "member 1 has left".to_owned()
             }
         );
-        assert_eq!(said.into_inner(), ["the agent has been asked", "one", "two"]);
+        assert_eq!(said.into_inner(), ["waiting for the agent's decision", "one", "two"]);
     }
 
     #[tokio::test]

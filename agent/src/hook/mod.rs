@@ -14,5 +14,5 @@ pub(crate) async fn play(etcd: PathBuf) {
     let say = |line: &str| eprintln!("{line}");
     let without_agent = || without_agent::serve_on(etcdctl::Etcdctl::beside(&etcd));
     let end = leave::leave(leave::LeaveConfig::default(), say, without_agent).await;
-    tracing::info!(?end, "the hook ends");
+    tracing::info!(?end, "preStop hook finished");
 }

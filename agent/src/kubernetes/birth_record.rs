@@ -31,7 +31,7 @@ pub(crate) enum BirthFailure {
     #[error(transparent)]
     Kube(#[from] kube::Error),
     /// The API server said nothing for too long; the write may have been carried out.
-    #[error("the API server did not answer in time")]
+    #[error("the API server did not respond in time")]
     Silent,
     /// The object is no birth record.
     #[error(transparent)]
@@ -91,13 +91,13 @@ impl BirthStore {
                 Founding::Formed(_) => true,
             };
             if taken {
-                return Err(BirthFailure::Changed("it is claimed"));
+                return Err(BirthFailure::Changed("it is already claimed"));
             }
             let transport = self.api.config.certificates.transport();
             // The URL of the first member stays in its data.
             if operated && record.transport != transport {
                 return Err(BirthFailure::Changed(
-                    "this pod is to be replaced, with TLS or without it",
+                    "the TLS mode differs, so this pod must be replaced",
                 ));
             }
             Ok(BirthRecord {
@@ -142,7 +142,7 @@ impl BirthStore {
                 }
                 (true, true) => [record.predecessors.clone(), vec![before]].concat(),
                 _ if adopts => vec![before],
-                _ => return Err(BirthFailure::Changed("the order is not there any more")),
+                _ => return Err(BirthFailure::Changed("the recovery request was withdrawn")),
             };
             Ok(BirthRecord {
                 phase: Founding::Claimed(claim),
@@ -166,7 +166,7 @@ impl BirthStore {
             Founding::Claimed(claim) if claim.volume.as_deref() == Some(volume) => {
                 Ok(BirthRecord { begun: true, ..record })
             }
-            _ => Err(BirthFailure::Changed("the claim was taken back")),
+            _ => Err(BirthFailure::Changed("the bootstrap claim was withdrawn")),
         })
         .await
     }
@@ -221,7 +221,7 @@ impl BirthStore {
                 phase: Founding::Claimed(Claim { volume: None, ..claim }),
                 ..record
             }),
-            _ => Err(BirthFailure::Changed("the claim is another volume's")),
+            _ => Err(BirthFailure::Changed("another volume holds the bootstrap claim")),
         })
         .await
     }
@@ -311,7 +311,7 @@ impl BirthStore {
                 transport,
                 ..record
             }),
-            _ => Err(BirthFailure::Changed("it names a cluster")),
+            _ => Err(BirthFailure::Changed("it already names a cluster")),
         })
         .await
     }

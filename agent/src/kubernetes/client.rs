@@ -46,7 +46,7 @@ const SILENCE: Duration = Duration::from_secs(90);
 pub(crate) fn connect(server: Option<&Uri>, clock: &ApiClock, counts: &RequestCounts) -> anyhow::Result<Client> {
     let config = match server {
         Some(url) => Config::new(url.clone()),
-        None => Config::incluster().context("this is no pod with a service account")?,
+        None => Config::incluster().context("not running in a pod with a service account")?,
     };
     Ok(client(config, SILENCE, clock.clone(), counts.clone()))
 }
@@ -85,13 +85,16 @@ fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCou
 /// Adds the token in `file`. Without one the API server refuses, and what it says becomes the seat's sentence.
 fn with_token(mut request: Request<Body>, file: Option<&Path>) -> Request<Body> {
     let Some(file) = file else { return request };
-    let token = std::fs::read_to_string(file).context("cannot read it");
+    let token = std::fs::read_to_string(file).context("cannot read the file");
     match token.and_then(|token| Ok(HeaderValue::try_from(format!("Bearer {}", token.trim_end()))?)) {
         Ok(mut value) => {
             value.set_sensitive(true);
             request.headers_mut().insert(AUTHORIZATION, value);
         }
-        Err(error) => tracing::warn!("no token for the API server in {}: {error:#}", file.display()),
+        Err(error) => tracing::warn!(
+            "cannot load the service account token from {}: {error:#}",
+            file.display()
+        ),
     }
     request
 }

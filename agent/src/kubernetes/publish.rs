@@ -106,9 +106,9 @@ impl Kubernetes {
                     Err(kube::Error::Api(status)) if status.is_conflict() => {}
                     written => return Ok(written.map(drop)?),
                 }
-                let now = again().await?.context("the EtcdCluster is gone")?;
+                let now = again().await?.context("the EtcdCluster no longer exists")?;
                 let same = (&now.leader, &now.list) == (&read.leader, &read.list);
-                ensure!(same, "somebody else has published the members meanwhile");
+                ensure!(same, "another agent published the member list first");
                 read = now;
             }
         };
@@ -236,11 +236,11 @@ async fn publish<T: Clone + PartialEq>(
                         backoff.reset();
                     }
                     Ok(Err(error)) => {
-                        tracing::debug!(%error, "the status could not be published; it is tried again");
+                        tracing::debug!(%error, "failed to publish the status; retrying");
                         retry = true;
                     }
                     Err(_) => {
-                        tracing::debug!("the API server did not answer; the status is published again");
+                        tracing::debug!("the API server did not respond; publishing the status again");
                         retry = true;
                     }
                 }

@@ -184,12 +184,12 @@ impl WorkloadReader {
                     tracing::trace!(
                         ?next,
                         version = set.and_then(|set| set.resource_version()),
-                        "the watch tells"
+                        "StatefulSet watch event"
                     );
                     hint.send_if_modified(|known| known.replace(next) != Some(next));
                 }
                 Err(error) => {
-                    tracing::debug!(%error, "the watch on the StatefulSet broke; it is begun again");
+                    tracing::debug!(%error, "the StatefulSet watch failed; restarting it");
                     tokio::time::sleep(backoff.pause()).await;
                 }
             }

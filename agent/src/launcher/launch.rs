@@ -204,11 +204,11 @@ impl Launch {
         self.end_without_log(now);
         if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.look(now))) {
             match (cause, self.ended_to_leave) {
-                (KillCause::Done, _) => tracing::info!("etcd has closed its data, and is ended"),
+                (KillCause::Done, _) => tracing::info!("etcd has closed its data files; killing it"),
                 (KillCause::Overdue, true) => {
-                    tracing::info!("etcd has left, and is killed: its watchers go on at another member")
+                    tracing::info!("etcd has left the cluster; killing it so that watchers reconnect to another member")
                 }
-                (KillCause::Overdue, false) => tracing::warn!("etcd did not end in {STOP_PATIENCE:?}; it is killed"),
+                (KillCause::Overdue, false) => tracing::warn!("etcd did not exit within {STOP_PATIENCE:?}; killing it"),
             }
             child::kill(etcd.pid, KILL);
             (self.stop, self.killed) = (None, Some(cause));
@@ -230,7 +230,7 @@ impl Launch {
     fn end_without_log(&mut self, now: Instant) {
         let Some(etcd) = &mut self.etcd else { return };
         if etcd.log_by.take_if(|at| *at <= now).is_some() && !wal::has_wal(&etcd.order.data_dir).unwrap_or(true) {
-            tracing::warn!("etcd waits for another member and has no log yet: it is started anew");
+            tracing::warn!("etcd is blocked on another member and has no WAL yet; restarting it");
             self.stop_etcd(SignalKind::terminate(), STOP_PATIENCE);
         }
     }
@@ -251,8 +251,8 @@ impl Launch {
         self.lock_state = state;
         match &self.lock_state {
             Lock::Held => {}
-            Lock::Taken => tracing::info!("waiting for another process to leave the volume"),
-            Lock::Failed { why } => tracing::warn!("waiting for the lock on the volume: {why}"),
+            Lock::Taken => tracing::info!("waiting for another process to release the volume lock"),
+            Lock::Failed { why } => tracing::warn!("waiting for the volume lock: {why}"),
         }
         if self.ask_at.is_none() {
             self.ask();
@@ -288,7 +288,7 @@ impl Launch {
             }
             LinkEvent::Message(FromAgent::Start(order)) => {
                 if self.etcd.is_some() || self.lock.is_none() || self.ending.is_some() {
-                    tracing::warn!(order.plan, "a plan came while none was asked for; it is ignored");
+                    tracing::warn!(order.plan, "ignoring an unrequested start plan");
                     return None;
                 }
                 self.ask_at = None;

@@ -90,10 +90,10 @@ impl SignsOfLife {
     pub(super) fn answer(&self, runs: bool, now: Instant) -> Answer {
         let why = match runs {
             // A joiner may wait for a sick cluster for days.
-            _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has yet to start\n"),
+            _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has not started yet\n"),
             true if self.last(now) => return Answer::text(StatusCode::OK, "ok\n"),
-            true => "etcd does not answer, and does not defragment its database either",
-            false => "etcd does not run",
+            true => "etcd is not responding and is not being defragmented",
+            false => "etcd is not running",
         };
         Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"))
     }

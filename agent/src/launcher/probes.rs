@@ -64,7 +64,7 @@ async fn listen(port: u16) -> TcpListener {
         for address in [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()] {
             match TcpListener::bind(SocketAddr::new(address, port)).await {
                 Ok(listener) => return listener,
-                Err(error) if !said => tracing::error!(%error, "port {port} cannot be listened on"),
+                Err(error) if !said => tracing::error!(%error, "cannot listen on port {port}"),
                 Err(_) => {}
             }
         }

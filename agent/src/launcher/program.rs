@@ -25,7 +25,7 @@ pub fn run_beside_etcd() -> anyhow::Result<ExitCode> {
         Some("leave") => runtime::run(hook::play(config.etcd))?,
         _ => {
             eprintln!(
-                "muster-launcher runs etcd in a pod, as `muster-launcher launch`; `muster-launcher leave` is the pod's preStop hook"
+                "usage: muster-launcher launch (runs etcd in the pod) | leave (the pod's preStop hook) | --version"
             );
             return Ok(USAGE.into());
         }

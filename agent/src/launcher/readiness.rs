@@ -67,10 +67,10 @@ impl Readiness {
 
     pub(super) fn answer(&self) -> Answer {
         let why = match self {
-            Self { runs: None, .. } => "etcd does not run",
-            Self { draining: true, .. } => "the pod is drained: its member leaves, or the pod ends",
-            Self { ends: true, .. } => "etcd was told to end",
-            Self { ready: false, .. } => "etcd does not say that it is ready",
+            Self { runs: None, .. } => "etcd is not running",
+            Self { draining: true, .. } => "draining: the member is leaving or the pod is terminating",
+            Self { ends: true, .. } => "etcd is shutting down",
+            Self { ready: false, .. } => "etcd does not report ready",
             _ => return Answer::text(StatusCode::OK, "ok\n"),
         };
         Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"))

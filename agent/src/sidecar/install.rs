@@ -18,7 +18,7 @@ pub(crate) fn install(target: &Path) -> anyhow::Result<()> {
     let source = std::env::current_exe()?.with_file_name(LAUNCHER);
     copy(&source, target).map_err(|error| {
         let (source, target) = (source.display(), target.display());
-        anyhow::anyhow!("cannot copy {source} to {target}, and etcd's container does not start without it: {error}")
+        anyhow::anyhow!("cannot copy {source} to {target}, which the etcd container needs to start: {error}")
     })
 }
 

@@ -49,12 +49,12 @@ pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
                     backoff.reset();
                 }
                 let pause = backoff.pause();
-                tracing::error!("the agent ended ({ended:?}); it is started again in {pause:?}");
+                tracing::error!("the agent exited ({ended:?}); restarting in {pause:?}");
                 pause
             }
             Err(error) => {
                 let pause = backoff.pause();
-                tracing::error!("cannot run the agent: {error}; again in {pause:?}");
+                tracing::error!("cannot run the agent: {error}; retrying in {pause:?}");
                 pause
             }
         };

@@ -317,7 +317,7 @@ async fn serve_leave(mut lines: Lines, mut to: OwnedWriteHalf, leave: &mpsc::Unb
         return;
     }
     let mut last = FromAgent::LeaveProgress {
-        why: "the agent has been asked".to_owned(),
+        why: "waiting for the agent's decision".to_owned(),
     };
     loop {
         if protocol::send(&mut to, &last).await.is_err() || matches!(last, FromAgent::LeaveDone { .. }) {

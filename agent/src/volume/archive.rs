@@ -91,7 +91,7 @@ pub(crate) fn begin(volume: &mut Volume, archiving: Archiving, founds: bool) -> 
 pub(super) fn of_another(volume: &str) -> PendingArchive {
     PendingArchive {
         directory: Some(format!("0-foreign-{}", &volume[..8])),
-        line: "data of another cluster's volume, which was no whole copy, was set aside".to_owned(),
+        line: "archived an incomplete copy of another cluster's data".to_owned(),
         volume: volume.to_owned(),
         discarded_corrupt: false,
         founds: false,
@@ -134,7 +134,7 @@ fn move_data(volume: &Volume, target: &Path, line: &str) -> Result<()> {
     fs::create_dir_all(target).map_err(VolumeError::io("create", target))?;
     write_atomically(target, &target.join("why.txt"), format!("{line}\n").as_bytes())?;
     sync_dir(&archives(&volume.root))?;
-    fs::rename(&from, &to).map_err(VolumeError::io("set aside", &from))?;
+    fs::rename(&from, &to).map_err(VolumeError::io("archive", &from))?;
     sync_dir(target)?;
     sync_dir(&volume.root)
 }
@@ -298,7 +298,7 @@ pub(super) fn archives(root: &Path) -> PathBuf {
 }
 
 fn exists(path: &Path) -> Result<bool> {
-    path.try_exists().map_err(VolumeError::io("look at", path))
+    path.try_exists().map_err(VolumeError::io("access", path))
 }
 
 /// Lower-case letters and digits with single dashes between: safe in any file name.
@@ -320,7 +320,7 @@ fn slug(reason: &str) -> String {
 fn line(archiving: &Archiving) -> String {
     let id = |id: Option<u64>| id.map_or_else(|| "unknown".to_owned(), hex::format);
     format!(
-        "{}: data of member {} of cluster {} was set aside: {}",
+        "{}: data of member {} of cluster {} was archived: {}",
         archiving.at,
         id(archiving.member_id),
         id(archiving.cluster_id),

@@ -31,7 +31,8 @@ const LONGEST: u64 = 64;
 /// A database of a later etcd than the one that is to read it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the data is of etcd {data}, and etcd {reader} cannot read it: create the cluster with a spec.version of {data} or later"
+    "the data is from etcd {data}, and etcd {reader} cannot read it: create the cluster with spec.version {data} or \
+     later"
 )]
 pub(crate) struct TooNew {
     data: MinorVersion,
@@ -52,7 +53,8 @@ pub(crate) fn check_version(file: &Path, image: &str) -> Result<(), TooNew> {
 /// A database with which etcd would refuse every write.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the database has {size} bytes, and etcd would refuse all writes with its quota of {quota}: set --quota-backend-bytes={} or more in spec.etcdOptions",
+    "the database has {size} bytes, so etcd would reject all writes with its quota of {quota}: set \
+     --quota-backend-bytes={} or more in spec.etcdOptions",
     size.saturating_mul(2)
 )]
 pub(crate) struct OverQuota {

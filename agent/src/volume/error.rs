@@ -18,9 +18,8 @@ pub enum VolumeError {
     },
     /// The identity file is there, and is no identity.
     #[error(
-        "{path} is not a readable identity: {why}. Nothing was changed. Restore this file; \
-         or, if this seat's data may go, delete the volume claim and the pod, and the seat \
-         joins again with an empty volume",
+        "{path} is not a valid identity file: {why}. Nothing was changed. Restore the file or, to discard this \
+         seat's data, delete the PVC and the pod; the seat then rejoins with an empty volume",
         path = path.display()
     )]
     Identity {
@@ -31,9 +30,9 @@ pub enum VolumeError {
     },
     /// The volume belongs to another seat: it was copied, restored or mounted in the wrong place.
     #[error(
-        "{path} says that this volume belongs to {found}, and this is {expected}. \
-         Two pods must never run the same member, so nothing was started. Mount an empty \
-         volume here, or the one that belongs here; or start a new cluster from this data with spec.bootstrap.volumes",
+        "{path} says that this volume belongs to {found}, but this is {expected}. etcd was not started, because two \
+         pods must never run the same member. Mount the correct volume or an empty one, or start a new cluster from \
+         this data with spec.bootstrap.volumes",
         path = path.display()
     )]
     OtherSeat {
@@ -46,8 +45,8 @@ pub enum VolumeError {
     },
     /// The volume has no identity and holds somebody else's files.
     #[error(
-        "{root} holds files that are not etcd's: {names}. Nothing was started or changed. \
-         Empty the volume, or delete the volume claim and the pod, and the seat gets a new one",
+        "{root} contains files that do not belong to etcd: {names}. Nothing was started or changed. Empty the \
+         volume, or delete the PVC and the pod to get a new one",
         root = root.display()
     )]
     Foreign {
@@ -58,7 +57,7 @@ pub enum VolumeError {
     },
     /// A volume that is to be adopted has the data of several members.
     #[error(
-        "both {first} and {second} hold etcd data. Nothing was changed: keep only one of them on the volume",
+        "both {first} and {second} contain etcd data. Nothing was changed: keep only one of them on the volume",
         first = first.display(),
         second = second.display()
     )]
@@ -70,7 +69,7 @@ pub enum VolumeError {
     },
 
     /// The write-ahead log does not say which member it belongs to.
-    #[error("{path} does not say which member it belongs to: {why}", path = path.display())]
+    #[error("cannot read the member ID from {path}: {why}", path = path.display())]
     Wal {
         /// The log segment, or the directory of segments.
         path: PathBuf,
@@ -86,16 +85,16 @@ pub type Result<T> = std::result::Result<T, VolumeError>;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
     /// The segment ends before its metadata record does.
-    #[error("it ends before its metadata record does")]
+    #[error("its metadata record is truncated")]
     Short,
     /// A frame or a record is not what etcd writes.
-    #[error("it does not begin with the records that etcd writes")]
+    #[error("it does not start with valid WAL records")]
     Garbled,
     /// The checksum of the metadata record is wrong.
-    #[error("the checksum of its metadata record is wrong")]
+    #[error("its metadata record has a wrong checksum")]
     Checksum,
     /// An ID is zero, which etcd never uses.
-    #[error("its metadata record names no member or no cluster")]
+    #[error("its metadata record lacks a member ID or cluster ID")]
     NoIdentity,
 }
 

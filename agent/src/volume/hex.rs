@@ -21,7 +21,7 @@ pub(crate) fn serialize<S: Serializer>(id: &u64, to: S) -> Result<S::Ok, S::Erro
 /// For `#[serde(with = "…")]`.
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     let text = String::deserialize(from)?;
-    parse(&text).ok_or_else(|| de::Error::custom(format!("{text:?} is not an ID in hexadecimal")))
+    parse(&text).ok_or_else(|| de::Error::custom(format!("{text:?} is not a hexadecimal ID")))
 }
 
 #[cfg(test)]

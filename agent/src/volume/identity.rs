@@ -222,14 +222,14 @@ fn parse(text: &[u8]) -> std::result::Result<VolumeIdentity, String> {
     let names_a_home = value.get("namespace").or(value.get("cluster")).is_some();
     let identity: VolumeIdentity = serde_json::from_value(value).map_err(|error| error.to_string())?;
     if names_a_home && identity.home.is_none() {
-        return Err("namespace and cluster do not both have a name".to_owned());
+        return Err("namespace and cluster must both be set".to_owned());
     }
     let directory = identity
         .archiving
         .as_ref()
         .and_then(|pending| pending.directory.as_ref());
     match directory.filter(|name| !is_plain_name(name)) {
-        Some(name) => Err(format!("archiving.directory {name:?} is not the name of a folder")),
+        Some(name) => Err(format!("archiving.directory {name:?} is not a valid directory name")),
         None => Ok(identity),
     }
 }

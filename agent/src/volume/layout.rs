@@ -87,7 +87,7 @@ mod tests {
     fn a_volume_with_several_members_or_only_other_files_is_not_adopted() {
         for (files, cause) in [
             (&["a/member/snap/db", "b/member/snap/db"][..], "keep only one"),
-            (&["pgdata/PG_VERSION"], "not etcd's"),
+            (&["pgdata/PG_VERSION"], "do not belong to etcd"),
         ] {
             let root = volume_with(files);
             let error = Volume::adopt(root.path(), "db-0", home(), [2; 16]).unwrap_err();

@@ -50,7 +50,7 @@ impl Volume {
         let free = archive::free(&self.root)?;
         anyhow::ensure!(
             free > needed,
-            "the volume has {} MB free, and the next cluster's database needs {} MB beside this one: make room first",
+            "the volume has {} MB free, but the recovered cluster's database needs another {} MB: free up space first",
             free >> 20,
             needed.div_ceil(1 << 20)
         );

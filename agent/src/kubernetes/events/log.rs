@@ -56,10 +56,10 @@ impl EventLog {
             // An agent that starts beside a seat that leaves already has no Event of it to publish.
             Phase::Leaving if entered && before.is_some() => publish(false, Reason::Leaving, why),
             Phase::Voter if before == Some(Phase::Learner) => {
-                publish(false, Reason::Promoted, "has caught up, and votes now")
+                publish(false, Reason::Promoted, "caught up and was promoted to voter")
             }
             Phase::Voter if self.resumes && quorum == Quorum::Ok => {
-                publish(false, Reason::Resumed, "serves again, from the data on its volume");
+                publish(false, Reason::Resumed, "resumed serving from the data on its volume");
             }
             _ => {}
         }
@@ -84,7 +84,7 @@ impl EventLog {
         }
         let (warning, reason, note) = match (std::mem::replace(&mut self.quorum, quorum), quorum) {
             (Quorum::Ok | Quorum::Unknown, Quorum::Lost) => (true, Reason::NoQuorum, why),
-            (Quorum::Lost, Quorum::Ok) => (false, Reason::QuorumBack, "sees a quorum again"),
+            (Quorum::Lost, Quorum::Ok) => (false, Reason::QuorumBack, "quorum is restored"),
             _ => return None,
         };
         Some(SeatEvent {
@@ -118,17 +118,17 @@ impl EventLog {
 /// The Event of a step, if it succeeds. `observed` is what the step was decided from.
 pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Option<SeatEvent> {
     let (warning, reason, note) = match step {
-        Action::ClaimBirth { cluster, .. } => (false, Reason::Founding, format!("founds the cluster, as {cluster}")),
+        Action::ClaimBirth { cluster, .. } => (false, Reason::Founding, format!("bootstrapping cluster {cluster}")),
         Action::ClaimRecovery { .. } => (true, Reason::Recovering, why.to_owned()),
-        Action::MarkFormed => (false, Reason::Formed, "serves: the cluster is formed".into()),
+        Action::MarkFormed => (false, Reason::Formed, "serving; the cluster is formed".into()),
         // Nothing was lost: the record is to name the cluster that the seats join.
         Action::RepublishBirth { .. } if joins_elsewhere(observed) => return None,
         Action::RepublishBirth { cluster } => (
             true,
             Reason::BirthRecordRestored,
-            format!("the birth record was missing, or did not say that cluster {cluster} is formed: it says so again"),
+            format!("restored the birth record, which was missing or did not mark cluster {cluster} as formed"),
         ),
-        Action::AddLearner => (false, Reason::Joining, "was added to the cluster, as a learner".into()),
+        Action::AddLearner => (false, Reason::Joining, "added to the cluster as a learner".into()),
         Action::Archive(ArchiveReason::Corrupt) => (true, Reason::CorruptDataSetAside, why.to_owned()),
         Action::Archive(ArchiveReason::LostWal) => (true, Reason::DataSetAside, why.to_owned()),
         Action::Archive(ArchiveReason::Removed | ArchiveReason::Superseded) => {
@@ -137,7 +137,7 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
         Action::Tombstone => (
             false,
             Reason::Left,
-            "has left the cluster: its seat is not wanted".into(),
+            "left the cluster because its seat is not wanted".into(),
         ),
         Action::Remove { member } => return event_of_removal(*member, observed),
         // A promotion is an Event of the seat that is promoted; the rest is routine.
@@ -169,13 +169,13 @@ fn event_of_removal(member: MemberId, observed: &Observed) -> Option<SeatEvent> 
     let (warning, reason, note) = if own == Some(member) {
         return None;
     } else if seat == observed.me.seat {
-        let note = format!("lost its volume: its old member {member} was removed, and it joins as a new one");
+        let note = format!("lost its volume; removed its old member {member} to rejoin as a new member");
         (true, Reason::MemberReplaced, note)
     } else if wanted && learner {
-        let note = format!("its learner {member} made no progress for long and was removed; it may join again");
+        let note = format!("learner {member} stalled and was removed; it can join again");
         (true, Reason::LearnerEvicted, note)
     } else {
-        let note = format!("is not wanted and has not left by itself: its member {member} was removed");
+        let note = format!("member {member} was removed because its seat is not wanted and it did not leave");
         (false, Reason::MemberRemoved, note)
     };
     Some(SeatEvent {

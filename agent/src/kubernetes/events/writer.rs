@@ -48,7 +48,7 @@ impl EventWriter {
     /// Queues an Event, or drops it if too many wait.
     pub(crate) fn send(&self, event: SeatEvent) {
         if let Err(error) = self.queue.try_send(event) {
-            tracing::debug!(%error, "an Event is dropped");
+            tracing::debug!(%error, "dropped an Event");
         }
     }
 }
@@ -77,7 +77,7 @@ async fn write(
             }
         };
         if let Err(error) = attempt.retry(pauses).await {
-            tracing::debug!(error, reason = seat_event.reason.name(), "an Event was not written");
+            tracing::debug!(error, reason = seat_event.reason.name(), "failed to write an Event");
         }
     }
 }

@@ -50,7 +50,7 @@ impl Executor {
                 member.update_volume(|id| (id.learner_places, id.log_without_3_5_from) = (Some(slots), log))
         {
             anyhow::ensure!(*plan == StartPlan::Resume, error);
-            tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
+            tracing::warn!(%error, "failed to record the number of learner slots on the volume; will retry");
         }
         Ok(started_with(slots))
     }
@@ -71,7 +71,7 @@ impl Executor {
             }
         };
         if let Err(error) = member.update_volume(note) {
-            tracing::warn!(%error, "the places for learners could not be noted on the volume, which is tried again");
+            tracing::warn!(%error, "failed to record the number of learner slots on the volume; will retry");
         }
     }
 

@@ -34,7 +34,7 @@ impl Executor {
         if let Err(error) = opened(&mut member.volume)?.rewrite() {
             return record_outcome(
                 member,
-                Err(Failure::Refused(format!("the volume cannot be written: {error}"))),
+                Err(Failure::Refused(format!("cannot write to the volume: {error}"))),
             );
         }
         let me = &member.observed.me;
@@ -59,7 +59,7 @@ impl Executor {
     pub(super) async fn change_peer_url(&self, member: &mut LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
-        let id = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not said which member it is"))?;
+        let id = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not reported its member ID"))?;
         if let Err(error) = self.others_listen_as(member, peer_url).await {
             return record_outcome(member, Err(Failure::Refused(format!("{error:#}"))));
         }
@@ -81,7 +81,7 @@ impl Executor {
             let host = format!("{}:{port}", address.host);
             let answer = secure_get(certificates, &host, "/members", TIME_TO_CONNECT).await;
             let answer =
-                answer.with_context(|| format!("{host} cannot be reached as members are to be from now on"))?;
+                answer.with_context(|| format!("cannot reach {host} with the new peer URL's scheme and port"))?;
             anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
             Ok(())
         });
@@ -122,7 +122,7 @@ impl Executor {
         let (_, url) = self.change_endpoint(member)?;
         anyhow::ensure!(
             url != self.ctx.local_url(),
-            "the local etcd leads, and its removal is asked of the leader"
+            "the local etcd is the leader, and must keep running to process its removal"
         );
         self.ctx.launcher.send_end()?;
         self.is_ending_etcd = true;
@@ -139,7 +139,7 @@ impl Executor {
 
     pub(super) async fn move_leader(&self, member: &mut LocalMember, to: MemberId) -> anyhow::Result<()> {
         let Some((_, own)) = &member.observed.local.seen else {
-            anyhow::bail!("the local etcd is not known any more");
+            anyhow::bail!("the local etcd's status is no longer known");
         };
         let cluster = own.identity.cluster;
         // Only the leader hands leadership on: one elsewhere is asked for it.
@@ -156,13 +156,13 @@ impl Executor {
     pub(super) fn change_endpoint(&self, member: &mut LocalMember) -> anyhow::Result<(ClusterId, String)> {
         let cluster = match &member.observed.list.seen {
             Some((_, list)) => list.cluster,
-            None => anyhow::bail!("the members are not known"),
+            None => anyhow::bail!("the member list is unknown"),
         };
         let leader = member.observed.leader_of(cluster, self.ctx.now());
         let Some(url) = leader.and_then(|id| member.url_of(Identity { member: id, cluster })) else {
             // The next look asks the peers for the leader; this step is not tried again before that.
             member.observed.peers = Reading::default();
-            return record_outcome(member, Err(Failure::Refused("the leader does not answer".into())));
+            return record_outcome(member, Err(Failure::Refused("the leader is not responding".into())));
         };
         Ok((cluster, url))
     }
@@ -180,7 +180,7 @@ fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> a
     // etcd's word for it alarms people, and is most often about a member that has just come.
     let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
         true => Failure::Refused(format!(
-            "{failure} (it wants its voters connected for five seconds first)"
+            "{failure} (etcd requires its voters to have been connected for 5 s)"
         )),
         false => failure,
     });

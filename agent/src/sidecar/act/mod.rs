@@ -183,7 +183,7 @@ impl Executor {
         let (Some((_, Some(published))), Some((_, list)), Some(cluster), Some(leader)) =
             (published, &member.observed.list.seen, cluster, leader)
         else {
-            anyhow::bail!("what is to be published is not known any more");
+            anyhow::bail!("the member list to publish is no longer known");
         };
         let leader = list.members.get(&leader).map(|leader| leader.name.clone());
         let view = LeaderView::new(list, leader.unwrap_or_default());
@@ -212,7 +212,7 @@ impl Executor {
     async fn claim_recovery(&self, member: &mut LocalMember, token: &str, cluster: ClusterId) -> anyhow::Result<()> {
         let me = member.observed.me.clone();
         let wal = member.observed.disk.wal;
-        let before = wal.ok_or_else(|| anyhow::anyhow!("there is no data any more"))?;
+        let before = wal.ok_or_else(|| anyhow::anyhow!("the volume no longer has etcd data"))?;
         // Without it, etcd would have ended for nothing.
         let volume = opened(&mut member.volume)?;
         volume.has_room_for_another()?;
@@ -269,9 +269,9 @@ fn note_setback(member: &mut LocalMember, action: &Action, error: String) {
         words == error && std::mem::discriminant(before) == std::mem::discriminant(action)
     });
     if known {
-        tracing::debug!(?action, %error, "not done again");
+        tracing::debug!(?action, %error, "action failed again");
     } else {
-        tracing::info!(?action, %error, "not done");
+        tracing::info!(?action, %error, "action failed");
         member.observed.setback = setback;
     }
 }

@@ -83,9 +83,9 @@ struct ExpectedSnapshot {
 /// Why an upload was rejected.
 #[derive(Debug, thiserror::Error)]
 enum UploadError {
-    #[error("another snapshot is being received")]
+    #[error("another snapshot upload is in progress")]
     Busy,
-    #[error("the sender has gone, or is too slow")]
+    #[error("the sender disconnected or is too slow")]
     Gone,
     #[error(transparent)]
     Damaged(#[from] SnapshotDamage),
@@ -93,7 +93,7 @@ enum UploadError {
     TooNew(#[from] TooNew),
     #[error(transparent)]
     OverQuota(#[from] OverQuota),
-    #[error("the snapshot cannot be written to the volume: {0}")]
+    #[error("cannot write the snapshot to the volume: {0}")]
     Disk(#[from] io::Error),
 }
 
@@ -133,7 +133,7 @@ async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "nobody can connect to hand in a snapshot");
+                tracing::warn!(%error, "cannot accept a connection for the snapshot upload");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -153,25 +153,28 @@ async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<Exp
         .header_read_timeout(BEGIN_TIMEOUT)
         .serve_connection(TokioIo::new(stream), service);
     if let Err(error) = served.await {
-        tracing::debug!(%error, "a connection for a snapshot ended early");
+        tracing::debug!(%error, "a snapshot upload connection closed early");
     }
 }
 
 async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Response<Full<Bytes>> {
     let (status, text) = match *request.method() {
-        Method::GET => (StatusCode::OK, "a snapshot is waited for".to_owned()),
+        Method::GET => (StatusCode::OK, "waiting for a snapshot".to_owned()),
         Method::PUT => match receive(request, expected).await {
             Ok(bytes) => {
-                tracing::info!(bytes, "a snapshot was handed in");
+                tracing::info!(bytes, "received a snapshot");
                 expected.come.notify_one();
-                (StatusCode::OK, format!("{bytes} bytes were taken"))
+                (StatusCode::OK, format!("received {bytes} bytes"))
             }
             Err(error) => {
-                tracing::warn!(%error, "a snapshot was not taken");
+                tracing::warn!(%error, "rejected a snapshot upload");
                 (code(&error), error.to_string())
             }
         },
-        _ => (StatusCode::METHOD_NOT_ALLOWED, "there are GET and PUT".to_owned()),
+        _ => (
+            StatusCode::METHOD_NOT_ALLOWED,
+            "only GET and PUT are allowed".to_owned(),
+        ),
     };
     let mut response = Response::new(Full::from(text + "\n"));
     *response.status_mut() = status;
@@ -260,7 +263,7 @@ impl Executor {
         };
         // Those of other foundings take the room for this one.
         if let Err(error) = volume.forget_snapshots() {
-            tracing::warn!(%error, "an older snapshot could not be deleted");
+            tracing::warn!(%error, "failed to delete an older snapshot");
         }
         let (address, come) = (
             self.ctx.config.listen_address(SNAPSHOT_PORT),
@@ -272,7 +275,7 @@ impl Executor {
         };
         match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
             Ok(upload) => self.upload = Some(upload),
-            Err(error) => tracing::warn!(%error, "nobody can hand in a snapshot yet"),
+            Err(error) => tracing::warn!(%error, "cannot listen for snapshot uploads yet"),
         }
     }
 }
@@ -348,7 +351,7 @@ mod tests {
         let answer = send(address, snapshot().len(), &snapshot()).await;
         assert!(answer.starts_with("HTTP/1.1 507"), "{answer}");
         assert!(
-            answer.contains("cannot be written to the volume: No space left"),
+            answer.contains("cannot write the snapshot to the volume: No space left"),
             "{answer}"
         );
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);

@@ -31,7 +31,7 @@ impl Executor {
         // Not for long: certificates that somebody has changed since are no reason to keep data from serving.
         anyhow::ensure!(
             self.ctx.age() > CERTIFICATES_PATIENCE || !self.ctx.config.certificates.are_outdated(),
-            "the kubelet has not brought the present certificate authorities yet"
+            "the kubelet has not mounted the current CA certificates yet"
         );
         if let StartPlan::New { token, from_snapshot } = plan {
             // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
@@ -46,13 +46,13 @@ impl Executor {
         }
         if let StartPlan::Existing { .. } = plan {
             for archive in opened(&mut member.volume)?.make_room(member.observed.database)? {
-                tracing::info!(%archive, "an older archive is deleted: the database to come has no room beside it");
+                tracing::info!(%archive, "deleted an older archive to free space for the new database");
             }
         }
         if *plan == StartPlan::Resume && self.ctx.exited_with_full_disk() && archives_are_in_the_way(member) {
             // An etcd that cannot write ends before it could be seen to vote. Its start waits for nothing.
             if let Err(error) = prune_archives(member) {
-                tracing::warn!(%error, "archives are in etcd's way, and could not be deleted");
+                tracing::warn!(%error, "failed to delete archives to free space for etcd");
             }
         }
         let beside_others = is_beside_others(member, plan)?;
@@ -95,7 +95,7 @@ impl Executor {
     /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
     fn restore_order(&self, member: &LocalMember, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
         let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited_snapshot()) else {
-            anyhow::bail!("the snapshot is not known any more");
+            anyhow::bail!("the snapshot is no longer available");
         };
         let made = volume.restored();
         // If the file is no database, `etcdutl` says so.
@@ -120,7 +120,7 @@ fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Resul
         && let Err(error) = member.update_volume(|id| id.beside_others = there)
     {
         anyhow::ensure!(*plan == StartPlan::Resume, error);
-        tracing::warn!(%error, "the volume does not note whether members elsewhere are there");
+        tracing::warn!(%error, "failed to record on the volume whether there are external members");
     }
     Ok(there)
 }
@@ -128,7 +128,7 @@ fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Resul
 /// Describes the snapshot that is here: by what its sender said, and by the database itself.
 fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
     let (Some(record), Some(file)) = (member.observed.known_record(), member.awaited_snapshot()) else {
-        anyhow::bail!("the snapshot is not known any more");
+        anyhow::bail!("the snapshot is no longer available");
     };
     let sent = crate::volume::source_of(&file);
     let revision = database::revisions(&file).and_then(|revisions| revisions.current.try_into().ok());
@@ -149,7 +149,7 @@ fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
     let found = volume.wal_metadata()?;
     let archiving = Archiving {
         reason: "unborn".into(),
-        why: "etcd was ended before it had written anything: the founding begins again".into(),
+        why: "etcd was stopped before it committed anything: restarting the bootstrap".into(),
         at: wall_clock(),
         member_id: found.map(|m| m.node_id),
         cluster_id: found.map(|m| m.cluster_id),
@@ -157,7 +157,7 @@ fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
         discarded_corrupt: member.observed.disk.corrupt_before,
     };
     match volume.archive_unborn(archiving) {
-        Ok(_) => tracing::info!("a log without a single commit is set aside"),
+        Ok(_) => tracing::info!("archived a WAL that has no commits"),
         Err(error) => {
             // Opening it again finishes what was begun.
             member.volume = None;
@@ -165,7 +165,7 @@ fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
         }
     }
     if let Err(error) = volume.prune_unborn() {
-        tracing::warn!(%error, "older logs without a commit could not be deleted");
+        tracing::warn!(%error, "failed to delete older WALs that have no commits");
     }
     Ok(())
 }

@@ -48,7 +48,7 @@ impl Executor {
         }
         let home = self.ctx.config.home();
         if let Err(error) = member.update_volume(|id| id.home = Some(home)) {
-            tracing::warn!(%error, "the cluster of this volume could not be noted on it");
+            tracing::warn!(%error, "failed to record the owning cluster on the volume");
         }
     }
 
@@ -61,7 +61,7 @@ impl Executor {
             && !known
             && let Err(error) = member.update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
         {
-            tracing::warn!(%error, "that the member votes could not be noted on the volume");
+            tracing::warn!(%error, "failed to record the promotion on the volume");
         }
         let serves = member
             .observed
@@ -77,7 +77,7 @@ impl Executor {
             && !known
             && let Err(error) = member.update_volume(|id| id.last_good = Some(settings))
         {
-            tracing::warn!(%error, "the settings that serve could not be noted on the volume");
+            tracing::warn!(%error, "failed to record the last working settings on the volume");
         }
     }
 }
@@ -121,7 +121,7 @@ pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str
 pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
     let file = member
         .awaited_snapshot()
-        .ok_or_else(|| anyhow::anyhow!("the claim is not known any more"))?;
+        .ok_or_else(|| anyhow::anyhow!("the bootstrap claim is no longer known"))?;
     set_aside(member, "recovered".to_owned(), why, false, |volume, archiving| {
         volume.keep_database(&file, archiving)
     })
@@ -184,13 +184,13 @@ fn note_storage_version(member: &mut LocalMember) {
     if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
         && let Err(error) = member.update_volume(|id| id.storage_version = Some(says))
     {
-        tracing::warn!(%error, "the version of the data could not be noted on the volume");
+        tracing::warn!(%error, "failed to record the storage version on the volume");
     }
 }
 
 /// Records the index from which the WAL is free of etcd 3.5 entries.
 fn note_wal_marker(member: &mut LocalMember, WalMarker(from): WalMarker) {
     if let Err(error) = member.update_volume(|id| id.log_without_3_5_from = from) {
-        tracing::warn!(%error, "the release that the log begins with could not be noted on the volume");
+        tracing::warn!(%error, "failed to record on the volume whether the WAL has etcd 3.5 entries");
     }
 }

@@ -15,9 +15,7 @@ impl Executor {
         if !member.observed.is_new_learner(self.ctx.now()) {
             return;
         }
-        tracing::info!(
-            "etcd has the leader's snapshot, and would wait seven seconds for its own name: it starts again"
-        );
+        tracing::info!("etcd received the leader's snapshot; restarting it to avoid a 7 s wait to publish its name");
         member.observed.first_start = None;
         // Without a launcher, etcd recovers by itself.
         if self.ctx.launcher.send_end().is_ok() {
@@ -34,7 +32,7 @@ impl Executor {
         member.observed.removal_refused_at = None;
         member.forget_list();
         let moved = self.ctx.etcd.move_leader(&leader, cluster, next).await;
-        tracing::info!(%next, ?moved, "the leader counts a member as not connected that follows it: another one is to lead");
+        tracing::info!(%next, ?moved, "the leader considers a follower disconnected; transferring leadership");
         // Responses that are still in flight name the previous leader.
         self.ctx.requests.forget_statuses();
     }

@@ -66,20 +66,24 @@ struct AuthState {
 #[derive(Debug, thiserror::Error)]
 enum AuthError {
     #[error(
-        "Root's password is not in the pod: the kubelet brings the key password of Secret {0} within two minutes, unless it is missing there."
+        "The root password is not mounted in the pod yet. The kubelet mounts it within 2 min if Secret {0} has the \
+         key password."
     )]
     NoSecret(String),
     #[error(
-        "etcd asks clients for their users and does not let the agents in, so that no member can join or leave: as root, use etcdctl user add {user} --no-password and etcdctl user grant-role {user} root; or write root's password into Secret {secret} and set spec.auth.enabled."
+        "No member can join or leave: etcd has authentication enabled and rejects the agents. As root, run etcdctl \
+         user add {user} --no-password and etcdctl user grant-role {user} root; or put the root password in Secret \
+         {secret} and set spec.auth.enabled."
     )]
     LockedOut { user: String, secret: String },
     #[error(
-        "etcd asks clients for their users, and agents have none without TLS, so that no member can join or leave: as root, use etcdctl auth disable."
+        "No member can join or leave: etcd has authentication enabled, and agents cannot authenticate without TLS. \
+         As root, run etcdctl auth disable."
     )]
     Nameless,
-    #[error("The API server does not confirm what the StatefulSet asks for, so that nothing is changed in etcd.")]
+    #[error("Authentication is unchanged: the API server has not confirmed the StatefulSet's requested state.")]
     Unconfirmed,
-    #[error("etcd says to the agents' user: {0}.")]
+    #[error("A request as the agents' etcd user failed: {0}.")]
     Etcd(#[from] Failure),
 }
 
@@ -150,7 +154,7 @@ impl AuthReconciler {
         let message = settled.as_ref().err().map(ToString::to_string).unwrap_or_default();
         self.known.failures = if message.is_empty() { 0 } else { self.known.failures + 1 };
         if message != self.known.said {
-            tracing::info!(enabled = self.known.enabled, "etcd's authentication: {message}");
+            tracing::info!(enabled = self.known.enabled, "etcd authentication: {message}");
             self.known.said.clone_from(&message);
         }
         let patience = match settled {

@@ -116,9 +116,9 @@ async fn ask(etcd: Etcd, workload: Arc<WorkloadReader>, url: String, mut wish: w
                 DowngradeStep::Cancel => None,
             };
             match etcd.downgrade(&url, to).await {
-                Ok(()) => tracing::info!(?step, "etcd's way back to an earlier version"),
+                Ok(()) => tracing::info!(?step, "changed etcd's downgrade state"),
                 Err(error) => {
-                    tracing::info!(?step, %error, "etcd refuses to change its way back to an earlier version")
+                    tracing::info!(?step, %error, "failed to change etcd's downgrade state")
                 }
             }
         }

@@ -98,7 +98,7 @@ impl HashCheckWorker {
         loop {
             sleep(PAUSE).await;
             if let Err(error) = self.look().await {
-                tracing::debug!("the members' data are not compared: {error:#}");
+                tracing::debug!("cannot compare the members' data: {error:#}");
             }
         }
     }
@@ -150,7 +150,7 @@ impl HashCheckWorker {
         self.judged = Some(verdict.revision);
         let differs_at = verdict.differs.then_some(verdict.revision);
         if let Some(revision) = differs_at.filter(|_| self.data.borrow().differs_at != differs_at) {
-            tracing::error!("the data of this member are not those of most members, up to revision {revision}");
+            tracing::error!("this member's data differs from the majority's at revision {revision}");
         }
         self.data.send_modify(|data| data.differs_at = differs_at);
         Ok(())

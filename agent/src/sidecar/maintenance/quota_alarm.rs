@@ -64,11 +64,11 @@ async fn disarm_nospace(etcd: Etcd, url: String, options: Vec<String>, mut full:
     while full.wait_for(|full| *full).await.is_ok() {
         match all_have_room(&etcd, &url, &options).await {
             Ok(true) => match etcd.disarm_nospace(&url).await {
-                Ok(()) => tracing::info!("every database has room again: the alarm NOSPACE is ended"),
-                Err(error) => tracing::info!(%error, "the alarm NOSPACE could not be ended"),
+                Ok(()) => tracing::info!("disarmed the NOSPACE alarm: every database has free space again"),
+                Err(error) => tracing::info!(%error, "failed to disarm the NOSPACE alarm"),
             },
             Ok(false) => {}
-            Err(error) => tracing::debug!(%error, "whether every database has room is not known"),
+            Err(error) => tracing::debug!(%error, "cannot check whether every database has free space"),
         }
         sleep(PAUSE).await;
     }

@@ -77,7 +77,7 @@ async fn add_entries(etcd: Etcd, url: String, mut wish: watch::Receiver<bool>) {
         match etcd.alarms(&url).await {
             Ok(()) => sleep(PAUSE).await,
             Err(error) => {
-                tracing::debug!(%error, "an entry could not be added to the log");
+                tracing::debug!(%error, "failed to append an entry to the WAL");
                 sleep(RETRY).await;
             }
         }

@@ -23,12 +23,13 @@ impl Collector for CertificateExpiry {
         let metrics: [(&str, &str, Edge); 2] = [
             (
                 "certificate_end_timestamp_seconds",
-                "End of each certificate in the pod, and of the last authority that it trusts, in seconds since 1970",
+                "Expiry of each certificate in the pod, and of the last trusted CA to expire, in seconds since the \
+                 Unix epoch",
                 |life| life.end,
             ),
             (
                 "certificate_begin_timestamp_seconds",
-                "Begin of the same certificates: alerts go by the part of their life that is left",
+                "Start of the validity period of each certificate, in seconds since the Unix epoch",
                 |life| life.begin,
             ),
         ];

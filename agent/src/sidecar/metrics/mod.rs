@@ -89,17 +89,17 @@ impl Default for AgentMetrics {
 pub(crate) fn count_requests(registry: &mut Registry, api: &RequestCounts, etcd: &Etcd) {
     registry.register(
         "api_requests",
-        "Requests to the API server by the HTTP status of the answer; none without an answer",
+        "Requests to the API server, by HTTP status code (none if there was no response)",
         api.family(),
     );
     registry.register(
         "etcd_requests",
-        "Requests to etcd, the own one and others, by result: ok, or the kind of the failure",
+        "Requests to local and remote etcd members, by result: ok, or the kind of failure",
         etcd.counts.family(),
     );
     registry.register(
         "etcd_late_answers",
-        "Answers of etcd that came after the look that had asked for them",
+        "Responses from etcd that arrived after the poll that requested them",
         etcd.late_answers.clone(),
     );
 }
@@ -110,36 +110,36 @@ impl AgentMetrics {
         let metrics = Self::default();
         let mut registry = Registry::with_prefix("muster_agent");
         registry.register("decisions", "Decisions made", metrics.decisions.clone());
-        registry.register("actions", "Steps taken or tried", metrics.actions.clone());
+        registry.register("actions", "Actions attempted", metrics.actions.clone());
         registry.register(
             "seat",
-            "The state of the seat and the reason of it, as in /status: 1 for the present pair, which is the only one",
+            "Current state and reason of the seat, as in /status; the only series has the value 1",
             metrics.seat.clone(),
         );
         registry.register(
             "seat_since_timestamp_seconds",
-            "Time since which the seat has had this phase and reason, in seconds since 1970",
+            "Time at which the seat entered its current phase and reason, in seconds since the Unix epoch",
             metrics.since.clone(),
         );
         registry.register_with_unit(
             "waiting",
-            "Time for which the seat has had no vote, by the reason for which it waited",
+            "Time that the seat has spent without a vote, by reason for waiting",
             Unit::Seconds,
             metrics.waited.clone(),
         );
         registry.register(
             "etcd_alarm",
-            "1 if a member has raised this alarm of etcd, which then refuses writes, else 0",
+            "1 if a member has raised this etcd alarm, which blocks writes, otherwise 0",
             metrics.alarms.clone(),
         );
         registry.register(
             "data_differs",
-            "1 if the data of the seat's member are not those of most members, as the last comparison has shown, else 0",
+            "1 if this member's data differed from the majority's in the last hash check, otherwise 0",
             metrics.differs.clone(),
         );
         registry.register(
             "build",
-            "The agent's release",
+            "Version of the agent",
             Info::new([("version", env!("CARGO_PKG_VERSION"))]),
         );
         metrics.register_membership(&mut registry);
@@ -151,29 +151,30 @@ impl AgentMetrics {
     fn register_membership(&self, registry: &mut Registry) {
         registry.register(
             "voters",
-            "Voters in the member list that the seat has read last; 0 while it has no member",
+            "Voters in the member list that the agent last read; 0 while the seat has no member",
             self.voters.clone(),
         );
         registry.register(
             "membership_changes",
-            "Changes of the membership that etcd was asked for, by kind and result: ok, refused, or unknown if the answer left it open",
+            "Membership changes requested from etcd, by kind and result: ok, refused, or unknown if the outcome is \
+             uncertain",
             self.changes.clone(),
         );
         registry.register_with_unit(
             "founding_duration",
-            "Time from the first look of the founder to its vote",
+            "Time from the founder's first poll until it is a voter",
             Unit::Seconds,
             self.founding.clone(),
         );
         registry.register_with_unit(
             "joining_duration",
-            "Time from the first look of a seat that joins to its vote",
+            "Time from a joining seat's first poll until it is a voter",
             Unit::Seconds,
             self.joining.clone(),
         );
         registry.register_with_unit(
             "leaving_duration",
-            "Time from the size without a seat to the end of its membership, as the agent beside the leader has seen it",
+            "Time from a scale-down until the member is removed, as seen by the leader's agent",
             Unit::Seconds,
             self.leaving.clone(),
         );

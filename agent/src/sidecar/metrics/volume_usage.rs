@@ -20,16 +20,16 @@ impl Collector for VolumeUsage {
         let Ok(found) = usage(&self.0) else { return Ok(()) };
         let archives = u64::try_from(found.archives).unwrap_or(u64::MAX);
         let metrics = [
-            ("volume_size_bytes", "Size of the volume's disk", found.size),
+            ("volume_size_bytes", "Size of the volume's file system", found.size),
             (
                 "volume_free_bytes",
-                "Bytes that are free on the volume's disk",
+                "Free bytes on the volume's file system",
                 found.free,
             ),
-            ("archives", "Archives on the volume: data that was set aside", archives),
+            ("archives", "Number of data archives on the volume", archives),
             (
                 "archives_size_bytes",
-                "Bytes of all archives on the volume",
+                "Total size of the archives on the volume",
                 found.archived,
             ),
         ];

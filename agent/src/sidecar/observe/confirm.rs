@@ -30,7 +30,7 @@ impl Observer {
                 member.observed.local_list = Some(list);
                 member.confirmed = Some(question);
             }
-            Err(error) => tracing::debug!(%error, "the members could not be confirmed; it is tried again"),
+            Err(error) => tracing::debug!(%error, "failed to confirm the member list; retrying"),
         }
     }
 }

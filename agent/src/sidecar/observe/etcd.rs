@@ -58,7 +58,7 @@ impl Observer {
         let (local, mut elsewhere, others, members) = tokio::join!(
             self.ask_local(member),
             timed(
-                "members elsewhere",
+                "external members",
                 self.ask_elsewhere(at, peers || member.has_old_members())
             ),
             timed("the other seats", self.ask_peers(at, &addresses, peers)),
@@ -136,13 +136,15 @@ impl Observer {
         let (metrics, peer) = (self.ctx.local_host(METRICS_PORT), self.ctx.local_host(PEER_PORT));
         let no_leader = has_no_leader(&metrics, STORED_TIMEOUT).await;
         let no_leader = no_leader
-            .inspect_err(|error| tracing::trace!(%error, "whether etcd knows a leader is not known"))
+            .inspect_err(|error| tracing::trace!(%error, "cannot check whether etcd has a leader"))
             .ok();
         if !no_leader.unwrap_or(member.observed.leaderless_since.is_some()) {
             return Stored { no_leader, list: None };
         }
         let list = stored_list(&self.ctx.config.certificates, &peer, &self.ctx.names, STORED_TIMEOUT).await;
-        let list = list.inspect_err(|error| tracing::trace!(%error, "no stored list")).ok();
+        let list = list
+            .inspect_err(|error| tracing::trace!(%error, "cannot read the stored member list"))
+            .ok();
         Stored { no_leader, list }
     }
 
@@ -234,7 +236,7 @@ where
             Ok(found) if expected.is_none_or(|cluster| found.1.cluster == cluster) => return Ok(found),
             Ok(found) => other = Some(found),
             Err(error) => {
-                tracing::trace!(%error, "no list");
+                tracing::trace!(%error, "cannot read the member list");
                 if let Unread::Refused(words) = error.unread() {
                     refusals.push(words);
                 }

@@ -53,10 +53,10 @@ fn words(exit: &Exit) -> Option<String> {
     const KILL: i32 = Signal::KILL.as_raw();
     let how = match (exit.code, exit.signal) {
         (Some(0), _) | (_, Some(TERM)) => return None,
-        (_, Some(KILL)) => "it was killed, as the kernel does when a container reaches its memory limit".to_owned(),
-        (_, Some(signal)) => format!("signal {signal} ended it"),
-        (Some(code), _) => format!("it ended with code {code}"),
-        (None, None) => "it cannot be run".to_owned(),
+        (_, Some(KILL)) => "it was killed, possibly because the container reached its memory limit".to_owned(),
+        (_, Some(signal)) => format!("it was terminated by signal {signal}"),
+        (Some(code), _) => format!("it exited with code {code}"),
+        (None, None) => "it cannot be executed".to_owned(),
     };
     // Whoever was killed did not know.
     let said = exit_reason(exit.first_line.as_deref(), &exit.stderr).filter(|_| exit.signal.is_none());

@@ -200,7 +200,7 @@ async fn fetch_report(
             pod,
             pod_uid,
             cluster,
-            "a report of another pod does not count"
+            "ignoring a report from an unexpected pod"
         );
         anyhow::bail!("{host} is the address of another pod");
     }

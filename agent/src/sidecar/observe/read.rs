@@ -22,7 +22,7 @@ pub(super) async fn read_if<T, E: Cause>(
     Some(match timed(what, tokio::time::timeout(within, read)).await {
         Ok(Ok(value)) => Ok(value),
         Ok(Err(error)) => {
-            tracing::debug!(what, %error, "a read failed");
+            tracing::debug!(what, %error, "read failed");
             Err(error.unread())
         }
         Err(_) => Err(Unread::Silent),
@@ -35,7 +35,7 @@ pub(super) async fn timed<T>(what: &'static str, read: impl Future<Output = T>) 
     let answer = read.await;
     let took = begun.elapsed();
     if took > SLOW {
-        tracing::debug!(what, ?took, "a slow read");
+        tracing::debug!(what, ?took, "slow read");
     }
     answer
 }

@@ -35,7 +35,7 @@ impl Observer {
             && let Some(volume) = &member.volume
             && let Err(error) = volume.forget_snapshots()
         {
-            tracing::warn!(%error, "a snapshot that cannot be used could not be deleted");
+            tracing::warn!(%error, "failed to delete an unusable snapshot");
         }
     }
 }

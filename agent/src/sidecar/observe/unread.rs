@@ -62,7 +62,7 @@ impl Cause for anyhow::Error {
 /// The error of a step in the words of who refused it, to fit one line of a sentence.
 pub(in crate::sidecar) fn refusal(error: &anyhow::Error) -> String {
     match error.downcast_ref::<BirthFailure>().map(Cause::unread) {
-        Some(Unread::Refused(words)) => format!("the API server refuses: {words}"),
+        Some(Unread::Refused(words)) => format!("the API server rejected the request: {words}"),
         _ => one_line(&error.to_string()),
     }
 }
@@ -153,7 +153,7 @@ mod tests {
         let error = anyhow::Error::from(store.read().await.unwrap_err());
         assert_eq!(
             refusal(&error),
-            "the API server refuses: configmaps \"c-birth\" is immutable: field is immutable when `immutable` is set"
+            "the API server rejected the request: configmaps \"c-birth\" is immutable: field is immutable when `immutable` is set"
         );
         let full = anyhow::anyhow!("cannot write /var/lib/etcd/identity.json:\nNo space left on device");
         assert_eq!(

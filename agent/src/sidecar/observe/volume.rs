@@ -113,7 +113,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
     };
     let archiving = volume
         .is_archiving()
-        .then(|| "data is being set aside, and that could not be finished".to_owned());
+        .then(|| "archiving of the data could not be completed".to_owned());
     Disk {
         wal,
         join,

@@ -45,7 +45,7 @@ pub(crate) async fn serve_report(
     };
     tokio::spawn(muster_http::serve_over(listener, secure, move |path| match path {
         "/status" => status(&report),
-        _ => Answer::text(StatusCode::NOT_FOUND, "there is /status"),
+        _ => Answer::text(StatusCode::NOT_FOUND, "not found; try /status"),
     }));
     Ok(())
 }
@@ -61,7 +61,7 @@ fn ok(content_type: &'static str, body: String) -> Answer {
 fn status(report: &watch::Receiver<Option<StatusReport>>) -> Answer {
     match &*report.borrow() {
         Some(report) => ok(JSON, serde_json::to_string(report).unwrap_or_default()),
-        None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "the agent has not looked yet"),
+        None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting"),
     }
 }
 
@@ -76,6 +76,9 @@ fn answer(path: &str, report: &watch::Receiver<Option<StatusReport>>, registry: 
                 Err(error) => Answer::text(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()),
             }
         }
-        _ => Answer::text(StatusCode::NOT_FOUND, "there is /status, /metrics, /livez and /readyz"),
+        _ => Answer::text(
+            StatusCode::NOT_FOUND,
+            "not found; try /status, /metrics, /livez or /readyz",
+        ),
     }
 }

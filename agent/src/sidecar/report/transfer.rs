@@ -47,7 +47,7 @@ impl DatabaseTransfer {
             } else {
                 String::new()
             };
-            self.clause = (has > 0).then(|| format!("it has received {has}{of} MB, now at {rate:.1} MB/s"));
+            self.clause = (has > 0).then(|| format!("received {has}{of} MB, currently at {rate:.1} MB/s"));
         }
         self.clause.as_deref()
     }
@@ -70,13 +70,13 @@ mod tests {
     #[test]
     fn the_sentence_has_bytes_and_rate_and_changes_every_five_seconds() {
         let mut transfer = DatabaseTransfer::default();
-        let flowing = Some("it has received 500 of about 8000 MB, now at 100.0 MB/s");
+        let flowing = Some("received 500 of about 8000 MB, currently at 100.0 MB/s");
         for (second, megabytes, clause) in [
             (0, 0, None),
             (4, 400, None),
             (5, 500, flowing),
             (9, 500, flowing),
-            (10, 500, Some("it has received 500 of about 8000 MB, now at 0.0 MB/s")),
+            (10, 500, Some("received 500 of about 8000 MB, currently at 0.0 MB/s")),
         ] {
             assert_eq!(
                 transfer.note(Time(second * 1_000), megabytes * MEGABYTE, 8_000 * MEGABYTE),

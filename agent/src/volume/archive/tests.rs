@@ -84,7 +84,7 @@ fn the_data_lies_beside_with_a_line_that_says_why_and_the_volume_is_new() {
     assert_archived(root.path(), &volume);
     assert_eq!(
         fs::read_to_string(place.join("why.txt")).unwrap(),
-        "2026-11-23T03:00:00Z: data of member 3d532b27e28ac091 of cluster unknown was set aside: \
+        "2026-11-23T03:00:00Z: data of member 3d532b27e28ac091 of cluster unknown was archived: \
          the cluster removed this member while its pod was away\n"
     );
 }

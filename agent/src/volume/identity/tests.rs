@@ -90,7 +90,7 @@ fn a_folder_named_data_is_etcds_only_with_etcds_data_in_it() {
     };
     let sentence = holds(&["data/PG_VERSION", "data/base/1"]).unwrap_err();
     assert!(
-        sentence.contains("files that are not etcd's: data/PG_VERSION, data/base."),
+        sentence.contains("files that do not belong to etcd: data/PG_VERSION, data/base."),
         "{sentence}"
     );
     // Not even beside the names that a volume of etcd has at its root.
@@ -199,7 +199,7 @@ fn an_unreadable_identity_is_an_error_with_a_way_out_and_stays_as_it_is() {
         assert!(matches!(error, VolumeError::Identity { .. }), "{error}");
         let sentence = error.to_string();
         assert!(sentence.contains("identity.json"), "{sentence}");
-        assert!(sentence.contains("delete the volume claim"), "{sentence}");
+        assert!(sentence.contains("delete the PVC"), "{sentence}");
         assert_eq!(fs::read_to_string(path(root.path())).unwrap(), text);
     }
 }
@@ -293,7 +293,7 @@ fn data_is_set_aside_nowhere_but_below_the_archive() {
         fs::write(path(root.path()), identity.to_string()).unwrap();
         let sentence = open(root.path()).unwrap_err().to_string();
         assert!(
-            sentence.contains("is not the name of a folder"),
+            sentence.contains("is not a valid directory name"),
             "{directory}: {sentence}"
         );
         assert!(root.path().join("data/member").exists(), "{directory}");

@@ -57,7 +57,7 @@ fn any_wal_file_is_a_log_even_an_empty_one() {
     assert!(has_wal(data.path()).unwrap());
     let error = read_metadata(data.path()).unwrap_err().to_string();
     assert!(error.contains("0000000000000000-0000000000000000.wal"), "{error}");
-    assert!(error.contains("ends before"), "{error}");
+    assert!(error.contains("is truncated"), "{error}");
 }
 
 #[test]

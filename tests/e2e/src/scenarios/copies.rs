@@ -90,7 +90,10 @@ async fn copied_volume(cx: &Ctx) -> Result<()> {
     forget_names(cx, &path).await?;
     let nameless = async || {
         let why = refused(&there).await?;
-        ensure!(why.contains("does not say whose, and may be a copy"), "it says: {why}");
+        ensure!(
+            why.contains("has no recorded owner, and may be a copy"),
+            "it says: {why}"
+        );
         Ok(why)
     };
     cx.note(until("the copy without names to be refused", secs(60), nameless).await?);

@@ -143,7 +143,7 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
             cx.namespace
         );
         let said = cx.kubectl.run_line(&line).await?;
-        ensure!(said.contains("waits for its window"), "{said}");
+        ensure!(said.contains("waiting for the maintenance window"), "{said}");
         Ok(())
     })
     .await?;

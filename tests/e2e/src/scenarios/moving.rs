@@ -217,7 +217,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
     etcdctl("user grant-role root root").await?;
     etcdctl("auth enable").await?;
     join(&new).await?;
-    told(&new, "does not answer").await?;
+    told(&new, "is not responding").await?;
     cx.kubectl
         .run_line(&format!("scale statefulset {OLD} --replicas=3"))
         .await?;

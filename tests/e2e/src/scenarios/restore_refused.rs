@@ -38,13 +38,13 @@ async fn refused(cx: &Ctx) -> Result<()> {
     not_taken(&plugin, &early, "cannot read it").await?;
 
     let cloned = begin(cx, "cloned", VERSION, &json!({ "volumes": {} })).await?;
-    waits(&cloned, "all are empty").await?;
+    waits(&cloned, "all volumes are empty").await?;
 
     let copy = begin(cx, "copy", VERSION, &from_file).await?;
     let whole = std::fs::read(plugin.folder.join("demo.db"))?;
     std::fs::write(plugin.folder.join("junk.db"), junk(&whole)?)?;
     plugin.tell("restore copy junk.db").await?;
-    waits(&copy, "could not be used").await?;
+    waits(&copy, "waiting for another snapshot").await?;
     plugin.tell("restore copy demo.db").await?;
     copy.converged(1, secs(120)).await?;
     copy.check_data("before").await?;
@@ -56,7 +56,7 @@ async fn refused(cx: &Ctx) -> Result<()> {
 /// A volume without room for the snapshot, then without room for the data beside it, and then with enough.
 async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<()> {
     let small = begin(cx, "small", VERSION, from_file).await?;
-    waits(&small, "handed in").await?;
+    waits(&small, "to be uploaded").await?;
     // The bed's volumes are folders of one disk. This one becomes a file system of its own, with what it has.
     let folder = folder_of(cx, "data-small-0").await?;
     let node = format!("--hostname-override={}", small.pod(0).await?.node.context("no node")?);
@@ -121,7 +121,7 @@ async fn not_taken(plugin: &Plugin<'_>, cluster: &Cluster<'_>, words: &str) -> R
     let said = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.code() == Some(1) && said.contains(words), "{said}");
     cluster.cx.note(said.lines().last().unwrap_or_default());
-    waits(cluster, "handed in").await
+    waits(cluster, "to be uploaded").await
 }
 
 /// Waits until the status has these words, and checks that nothing was formed.

@@ -37,7 +37,7 @@ pub(crate) const STEPS: &[Step] = &[
     step("found-form", Story::Found, Seam::Request("PUT configmaps formed", Asked), "\"formed\" is on its way to the birth record"),
     step("found-formed", Story::Found, Seam::Request("PUT configmaps formed", Done), "\"formed\" is written, the reply on its way"),
     step("restore-claimed", Story::Restore, Seam::Request("PUT configmaps claimed", Done), "the claim is written, the reply on its way; the snapshot has yet to come"),
-    step("restore-taken", Story::Restore, Seam::Line("a snapshot was handed in"), "the snapshot is on the volume, its sender may not know yet"),
+    step("restore-taken", Story::Restore, Seam::Line("received a snapshot"), "the snapshot is on the volume, its sender may not know yet"),
     step("restore-make", Story::Restore, Seam::Making, "`etcdutl` is about to make etcd's data from it"),
     step("restore-start", Story::Restore, Seam::Door, "the data is made, etcd is about to start with it"),
     step("restore-form", Story::Restore, Seam::Request("PUT configmaps formed", Asked), "\"formed\" is on its way to the birth record"),

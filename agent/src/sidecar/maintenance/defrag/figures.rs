@@ -23,7 +23,7 @@ pub(super) async fn figures(url: &str, within: Duration) -> Result<VolumeStats> 
         MetricsPage::read(url, AGENT_PORT, within),
         MetricsPage::read(url, METRICS_PORT, within)
     )?;
-    read(&agent, &etcd).context("the agent does not say how much room the volume has")
+    read(&agent, &etcd).context("the agent does not report the volume's free space")
 }
 
 fn read(agent: &MetricsPage, etcd: &MetricsPage) -> Option<VolumeStats> {

@@ -178,7 +178,7 @@ impl DefragWorker {
         let (me, mut members) = match self.look().await {
             Ok(found) => found,
             Err(error) => {
-                tracing::debug!(%error, "the members are not known, nor the room in their databases");
+                tracing::debug!(%error, "cannot read the members and their database sizes");
                 return PAUSE;
             }
         };
@@ -215,7 +215,7 @@ impl DefragWorker {
                 let hours = FAILURE_PAUSE.as_secs() / 3_600;
                 self.say(waits(
                     due,
-                    &format!("the attempt failed, and the next one is in {hours} h: {error}"),
+                    &format!("the last attempt failed, retrying in {hours} h: {error}"),
                 ));
                 FAILURE_PAUSE
             }
@@ -260,17 +260,17 @@ impl DefragWorker {
     async fn ensure_spared(&self, due: &Candidate, members: &[Candidate]) -> Result<(), String> {
         let usage = due.status.as_ref().map(|status| status.usage).unwrap_or_default();
         let volume = figures(&due.url, ANSWER_TIMEOUT).await;
-        let volume = volume.map_err(|error| format!("the room on its volume is not known ({error:#})"))?;
+        let volume = volume.map_err(|error| format!("the free space on its volume is unknown ({error:#})"))?;
         cramped(usage, volume).map_or(Ok(()), Err)?;
         let read = async |member: &Candidate| {
             let read = self.etcd.reads(&member.url, ANSWER_TIMEOUT).await;
-            read.map_err(|error| format!("{} does not read from its database ({error})", member.name))
+            read.map_err(|error| format!("{} cannot serve reads ({error})", member.name))
         };
         join_all(members.iter().map(read)).await.into_iter().collect()
     }
 
     async fn defragment(&mut self, member: &Candidate) -> Result<(), Failure> {
-        self.say(format!("the database of {} is being defragmented", member.name));
+        self.say(format!("defragmenting the database of {}", member.name));
         if let Some(compacted_at) = compaction_revision(&member.url).await {
             self.compacted_at.insert(member.id, compacted_at);
         }
@@ -280,7 +280,7 @@ impl DefragWorker {
         let after = self.etcd.status(&member.url, ANSWER_TIMEOUT).await.ok();
         let megabytes = |status: &StatusAnswer| status.usage.size >> 20;
         let (before, after) = (member.status.as_ref().map(megabytes), after.as_ref().map(megabytes));
-        tracing::info!(before, after, "{} is defragmented: MiB of its database", member.name);
+        tracing::info!(before, after, "defragmented {} (database sizes in MiB)", member.name);
         Ok(())
     }
 }

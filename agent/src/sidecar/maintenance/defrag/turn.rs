@@ -61,11 +61,11 @@ pub(super) struct Activity {
 impl Activity {
     fn why(self) -> Option<&'static str> {
         let reasons = [
-            (self.corrupt, "the data of a member may be corrupt (alarm CORRUPT)"),
-            (self.elsewhere, "members of the cluster run elsewhere"),
+            (self.corrupt, "a member's data may be corrupt (CORRUPT alarm)"),
+            (self.elsewhere, "the cluster has external members"),
             (self.resizes, "a member is joining or leaving"),
-            (self.rolls, "pods are being replaced"),
-            (self.downgrades, "the cluster goes back to an earlier version of etcd"),
+            (self.rolls, "a rolling update is in progress"),
+            (self.downgrades, "an etcd downgrade is in progress"),
         ];
         reasons.into_iter().find_map(|(holds, why)| holds.then_some(why))
     }
@@ -128,25 +128,25 @@ pub(super) fn next(me: MemberId, activity: Activity, members: &[Candidate], brie
 /// The message for a member that has to wait. It has no changing figures, because each new message is logged.
 pub(super) fn waits(member: &Candidate, why: &str) -> String {
     let name = &member.name;
-    format!("the database of {name} has much free space, and is not defragmented yet: {why}")
+    format!("the database of {name} is fragmented, but defragmentation is postponed: {why}")
 }
 
 /// The reason to wait for the maintenance window, if any. While etcd refuses writes, waiting gains nothing.
 pub(super) fn untimely(window: &MaintenanceWindow, member: &Candidate, now: Timestamp) -> Option<String> {
     let full = member.status.as_ref().is_some_and(|status| status.usage.full);
-    (!full && !window.is_open(now)).then(|| format!("it waits for its window ({window})"))
+    (!full && !window.is_open(now)).then(|| format!("waiting for the maintenance window ({window})"))
 }
 
 /// The reason why a member's volume cannot take the copy now, if any.
 pub(super) fn cramped(usage: DatabaseUsage, volume: VolumeStats) -> Option<String> {
     if volume.sends > 0 {
-        return Some("it is sending a snapshot, to a backup for instance".into());
+        return Some("it is sending a snapshot, for example for a backup".into());
     }
     // The pages of the copy are less full than those that were written one by one.
     let needed = usage.used + usage.used / 4 + MARGIN;
     (volume.free < needed).then(|| {
         let needed = needed as f64 / f64::from(1 << 30);
-        format!("its volume lacks room for the copy, which takes up to {needed:.1} GiB")
+        format!("its volume needs up to {needed:.1} GiB of free space for the copy")
     })
 }
 
@@ -166,10 +166,10 @@ fn unrest(me: MemberId, members: &[Candidate]) -> Option<String> {
     let newest = answers.map(|status| status.status.applied).max().unwrap_or(0);
     members.iter().find_map(
         |Candidate { name, status, .. }| match status.as_ref().map(|answer| &answer.status) {
-            None => Some(format!("{name} does not answer")),
-            Some(status) if status.learner => Some(format!("{name} has no vote yet")),
+            None => Some(format!("{name} is not responding")),
+            Some(status) if status.learner => Some(format!("{name} is still a learner")),
             Some(status) if status.leader != Some(me) => Some(format!("{name} does not follow the same leader")),
-            Some(status) if status.applied + MOST_LAG < newest => Some(format!("{name} is behind the others")),
+            Some(status) if status.applied + MOST_LAG < newest => Some(format!("{name} is lagging behind")),
             Some(_) => None,
         },
     )

@@ -137,12 +137,12 @@ fn why(change: impl FnOnce(&mut [Candidate; 3], &mut Activity)) -> String {
 fn members_that_are_not_whole_come_first() {
     type Change = fn(&mut StatusAnswer);
     let cases: [(Change, &str); 5] = [
-        (|it| it.status.learner = true, "db-3 has no vote"),
+        (|it| it.status.learner = true, "db-3 is still a learner"),
         (|it| it.status.leader = None, "db-3 does not follow"),
         (|it| it.status.leader = Some(MemberId(2)), "db-3 does not follow"),
-        (|it| it.status.applied -= 2_000, "db-3 is behind"),
+        (|it| it.status.applied -= 2_000, "db-3 is lagging"),
         // The others wait for it, too.
-        (|it| it.status.applied += 2_000, "db-1 is behind"),
+        (|it| it.status.applied += 2_000, "db-1 is lagging"),
     ];
     for (change, expected) in cases {
         let message = why(|members, _| change(members[2].status.as_mut().unwrap()));
@@ -150,7 +150,7 @@ fn members_that_are_not_whole_come_first() {
     }
     let message = why(|members, _| members[2].status = None);
     assert!(
-        message.contains("of db-2 has much") && message.contains("db-3 does not answer"),
+        message.contains("of db-2 is fragmented") && message.contains("db-3 is not responding"),
         "{message}"
     );
 }
@@ -160,10 +160,10 @@ fn a_cluster_that_is_changing_comes_first() {
     type Change = fn(&mut Activity);
     let cases: [(Change, &str); 5] = [
         (|it| it.corrupt = true, "CORRUPT"),
-        (|it| it.elsewhere = true, "elsewhere"),
+        (|it| it.elsewhere = true, "external members"),
         (|it| it.resizes = true, "joining or leaving"),
-        (|it| it.rolls = true, "replaced"),
-        (|it| it.downgrades = true, "earlier version"),
+        (|it| it.rolls = true, "rolling update"),
+        (|it| it.downgrades = true, "downgrade"),
     ];
     for (change, expected) in cases {
         let message = why(|_, activity| change(activity));
