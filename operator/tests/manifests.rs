@@ -59,7 +59,10 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
 fn gitattributes_marks_exactly_the_generated_files() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let tree = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("generated-{}", std::process::id()));
-    let inputs = ["deploy/monitoring/alerts.yaml", "docs/reference/conditions-and-reasons.md"];
+    let inputs = [
+        "deploy/monitoring/alerts.yaml",
+        "docs/reference/conditions-and-reasons.md",
+    ];
     for input in inputs {
         std::fs::create_dir_all(tree.join(input).parent().unwrap()).unwrap();
         std::fs::copy(root.join(input), tree.join(input)).unwrap();

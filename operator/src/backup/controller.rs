@@ -26,7 +26,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::feed::{BackupFeed, Generations, ObjectPlace, place};
-use super::{BackupKey, ScheduleKey, reconcile, revive, schedule, summary};
+use super::{BackupKey, ScheduleKey, reconcile, revive, schedule};
 use crate::k8s::error::{ReconcileError, named};
 use crate::runtime::context::Context;
 use crate::runtime::per_object::PerObject;
@@ -69,7 +69,6 @@ pub(crate) async fn run(
     let mut watches = JoinSet::new();
     queues.watch(&feed, &mut watches);
     watches.spawn(revive::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
-    watches.spawn(summary::backfill(feed.objects::<EtcdBackup>(), context.client.clone()));
     let state = Arc::new(ControllerState {
         context,
         failures: PerObject::default(),

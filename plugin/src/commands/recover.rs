@@ -248,8 +248,9 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
 async fn record(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<BirthRecord> {
     let name = look.names.birth_record();
     let found = ask("read the birth record", kubernetes.api::<ConfigMap>().get_opt(&name)).await?;
-    let found =
-        found.with_context(|| format!("the ConfigMap {name} is missing: docs/troubleshooting/failure-modes.md says what to do"))?;
+    let found = found.with_context(|| {
+        format!("the ConfigMap {name} is missing: docs/troubleshooting/failure-modes.md says what to do")
+    })?;
     BirthRecord::from_data(&found.data.unwrap_or_default()).with_context(|| format!("the ConfigMap {name}"))
 }
 

@@ -39,7 +39,9 @@ pub(crate) fn output_matches(expected: &str, found: &str) -> bool {
     fn words(text: &str) -> Vec<Vec<Option<&str>>> {
         let varies = |word: &str| word.contains(|letter: char| letter.is_ascii_digit()) && word.len() > 1;
         let lines = text.lines().map(str::split_whitespace);
-        lines.map(|line| line.map(|word| (!varies(word)).then_some(word)).collect()).collect()
+        lines
+            .map(|line| line.map(|word| (!varies(word)).then_some(word)).collect())
+            .collect()
     }
     words(expected) == words(found)
 }
@@ -62,7 +64,12 @@ mod tests {
     fn ages_and_the_leader_may_differ_but_counts_and_words_may_not() {
         let expected = "etcd   3   etcd-0   Ready   7s\n";
         assert!(output_matches(expected, "etcd 3 etcd-2 Ready 1m12s"));
-        for found in ["etcd 2 etcd-0 Ready 7s", "etcd 3 etcd-0 Joining 7s", "etcd 3 Ready 7s", ""] {
+        for found in [
+            "etcd 2 etcd-0 Ready 7s",
+            "etcd 3 etcd-0 Joining 7s",
+            "etcd 3 Ready 7s",
+            "",
+        ] {
             assert!(!output_matches(expected, found), "{found}");
         }
     }

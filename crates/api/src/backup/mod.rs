@@ -41,6 +41,7 @@ pub mod store;
     printcolumn(name = "Duration", type_ = "string", json_path = ".status.duration", description = "How long the backup took"),
     printcolumn(name = "Key", type_ = "string", json_path = ".status.snapshot.key", description = "Key of the snapshot in the store"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdBackup was created"),
+    printcolumn(name = "Bytes", type_ = "integer", json_path = ".status.snapshot.size", priority = 1, description = "Size of the uncompressed snapshot in bytes"),
     validation = rules::backup_name(),
     validation = rules::same_backup()
 )]

@@ -259,10 +259,7 @@ fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
         .filter(|end| *end <= examined.now);
     let ended = ended.map(|end| {
         let sentence = format!("A certificate ended on {}.", end.strftime("%Y-%m-%d"));
-        Diagnosis::problem(
-            sentence,
-            "See why the operator does not renew it: docs/guides/tls.md.",
-        )
+        Diagnosis::problem(sentence, "See why the operator does not renew it: docs/guides/tls.md.")
     });
     ended.into_iter().collect()
 }

@@ -16,7 +16,11 @@ use crate::wait::secs;
 
 /// The scenarios of this file.
 pub(super) const SCENARIOS: &[Scenario] = &[
-    scenario!("manual-tutorial", "the tutorial's commands give the output that it shows", tutorial),
+    scenario!(
+        "manual-tutorial",
+        "the tutorial's commands give the output that it shows",
+        tutorial
+    ),
     scenario!(
         "manual-backup",
         "the commands of the backup and restore guides, and the data in each cluster that they restore",
@@ -48,7 +52,10 @@ async fn backup_and_restore(cx: &Ctx) -> Result<()> {
         let restored = cx.cluster(name);
         restored.converged(size, secs(60)).await?;
         restored.check_data("before").await?;
-        ensure!(restored.check_data("after").await.is_err(), "{name} has data from after the backup");
+        ensure!(
+            restored.check_data("after").await.is_err(),
+            "{name} has data from after the backup"
+        );
     }
     Ok(())
 }
@@ -65,7 +72,10 @@ impl<'a> Shell<'a> {
         let root = cx.world.bed.root();
         let Plugin { folder, path, .. } = Plugin::new(cx)?;
         std::os::unix::fs::symlink(root.join("deploy"), folder.join("deploy"))?;
-        fs::copy(env::var_os("KUBECONFIG").context("no KUBECONFIG")?, folder.join("kubeconfig"))?;
+        fs::copy(
+            env::var_os("KUBECONFIG").context("no KUBECONFIG")?,
+            folder.join("kubeconfig"),
+        )?;
         // The images' build has put it into the cache.
         let age = Command::new(root.join("hack/age.sh")).output().await?;
         let age = PathBuf::from(String::from_utf8(age.stdout)?.trim());
@@ -84,7 +94,10 @@ impl<'a> Shell<'a> {
         for step in steps {
             let found = self.run(&step.script).await.with_context(|| name.to_owned())?;
             if let Some(expected) = step.output {
-                ensure!(page::output_matches(&expected, &found), "{name} shows\n{expected}but the output is\n{found}");
+                ensure!(
+                    page::output_matches(&expected, &found),
+                    "{name} shows\n{expected}but the output is\n{found}"
+                );
             }
             // The next cluster of this name is rightly another one.
             if step.script.starts_with("kubectl delete etcdcluster etcd\n") {
@@ -98,7 +111,8 @@ impl<'a> Shell<'a> {
         self.cx.step(script.lines().next().unwrap_or_default());
         let mut bash = Command::new("bash");
         bash.args(["-euo", "pipefail", "-c", script]).current_dir(&self.folder);
-        bash.env("PATH", &self.path).env("KUBECONFIG", self.folder.join("kubeconfig"));
+        bash.env("PATH", &self.path)
+            .env("KUBECONFIG", self.folder.join("kubeconfig"));
         let output = bash.kill_on_drop(true).output().await?;
         let (printed, errors) = (String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?);
         ensure!(output.status.success(), "{script}failed: {printed}{errors}");
