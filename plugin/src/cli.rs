@@ -1,6 +1,9 @@
 //! The command line. Flags that kubectl has are called as there.
 
+use std::ffi::OsString;
+
 use anyhow::Result;
+use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser, Subcommand};
 
 use crate::commands::{
@@ -15,17 +18,17 @@ const NAME: &str = "kubectl muster";
 
 const EXAMPLES: &str = "\
 Examples:
-  kubectl muster status -A               all clusters at a glance
-  kubectl muster status db               one cluster: members, database, conditions
-  kubectl muster why db                  what it waits for, and what would help
+  kubectl muster status -A               list all clusters
+  kubectl muster status db               show members, database and conditions
+  kubectl muster why db                  explain a problem and how to fix it
   kubectl muster etcdctl db -- get / --prefix --keys-only
   kubectl muster snapshot db db.snapshot
 
-Exit codes: 0 done, 1 failed, 2 wrong usage; `doctor` and `etcdctl` have their own.";
+Exit codes: 0 success, 1 failure, 2 usage error. `doctor` and `etcdctl` have their own.";
 
-/// See, ask and look after etcd clusters that Muster runs.
+/// Inspect and operate etcd clusters managed by Muster.
 ///
-/// Everything goes through the API server: no route to the pods is needed.
+/// The plugin needs access to the API server, but not to the pod network.
 #[derive(Debug, Parser)]
 #[command(name = NAME, bin_name = NAME, version, after_help = EXAMPLES)]
 struct CommandLine {
@@ -54,22 +57,22 @@ enum PluginCommand {
     Doctor(doctor::DoctorArguments),
     Report(report::ReportArguments),
     Defrag(defrag::DefragArguments),
-    /// Print a completion script for a shell
+    /// Print a shell completion script
     #[command(after_help = "\
 Examples:
   kubectl muster completion bash > ~/.local/share/bash-completion/completions/kubectl-muster
   kubectl muster completion zsh > ~/.zfunc/_kubectl-muster
 
-It completes `kubectl-muster`. For `kubectl muster`, also put a program called
-kubectl_complete-muster into the PATH: docs/reference/kubectl-plugin.md has its two lines.")]
+The script completes `kubectl-muster`. To complete `kubectl muster` as well, add
+kubectl_complete-muster to your PATH: see docs/reference/kubectl-plugin.md.")]
     Completion {
-        /// The shell
+        /// Shell to print the script for
         shell: clap_complete::Shell,
     },
-    /// Print what the last word of a line may be
+    /// Print the completions for the last word of a command line
     #[command(name = "__complete", hide = true, disable_help_flag = true)]
     Complete {
-        /// The words of the line
+        /// Words of the command line
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         words: Vec<String>,
     },
@@ -80,12 +83,29 @@ pub(crate) fn command() -> Command {
     CommandLine::command()
 }
 
+/// Parses the arguments. If those for etcdctl need a `--`, the error shows the corrected command.
+fn parse(arguments: Vec<OsString>) -> Result<CommandLine, clap::Error> {
+    let words: Vec<_> = arguments
+        .iter()
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
+    CommandLine::try_parse_from([NAME.into()].into_iter().chain(arguments)).map_err(|error| {
+        match (error.kind(), etcdctl::corrected(&words)) {
+            (kind @ (ErrorKind::UnknownArgument | ErrorKind::ArgumentConflict), Some(line)) => {
+                clap::Error::raw(kind, format!("put -- before the arguments for etcdctl:\n\n  {line}\n"))
+            }
+            _ => error,
+        }
+    })
+}
+
 /// Carries out the command line, and gives the exit code.
 ///
 /// # Errors
 /// The command could not do its work; the error is a sentence for people.
 pub(crate) async fn run() -> Result<i32> {
-    let CommandLine { place, command } = CommandLine::parse();
+    let CommandLine { place, command } =
+        parse(std::env::args_os().skip(1).collect()).unwrap_or_else(|error| error.exit());
     if let PluginCommand::Completion { shell } = command {
         let mut script = vec![];
         clap_complete::generate(shell, &mut self::command(), "kubectl-muster", &mut script);
@@ -132,6 +152,45 @@ mod tests {
             let help = task.render_long_help().to_string();
             assert!(help.contains("Example"), "{help}");
         }
+    }
+
+    /// The arguments for etcdctl, or the usage error.
+    fn etcdctl_line(line: &str) -> String {
+        match parse(line.split(' ').map(OsString::from).collect()) {
+            Ok(CommandLine {
+                place,
+                command: PluginCommand::Etcdctl(arguments),
+            }) => {
+                assert!(format!("{place:?}").contains("apps"), "{place:?}");
+                arguments.for_etcdctl().collect::<Vec<_>>().join(" ")
+            }
+            Ok(other) => panic!("{other:?}"),
+            Err(error) => format!("{} {error}", error.exit_code()),
+        }
+    }
+
+    #[test]
+    fn etcdctl_needs_no_separator_without_flags() {
+        assert_eq!(etcdctl_line("etcdctl db get k -n apps"), "get k");
+        assert_eq!(etcdctl_line("etcdctl db -n apps -- put k -- -n"), "put k -- -n");
+        assert!(etcdctl_line("etcdctl db").starts_with("2 "));
+    }
+
+    #[test]
+    fn an_ambiguous_etcdctl_command_is_corrected() {
+        for (line, corrected) in [
+            ("etcdctl db get k* --prefix -n apps", "db -n apps -- get 'k*' --prefix"),
+            (
+                "--context=a etcdctl db -w json get k",
+                "db --context=a -- -w json get k",
+            ),
+            ("etcdctl db put k -- -n", "db -- put k -- -n"),
+        ] {
+            let error = etcdctl_line(line);
+            let expected = format!("\n  kubectl muster etcdctl {corrected}\n");
+            assert!(error.starts_with("2 ") && error.ends_with(&expected), "{error}");
+        }
+        assert!(!etcdctl_line("etcdctl --wrong db -- get k").contains("put --"));
     }
 
     #[test]

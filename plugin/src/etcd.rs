@@ -77,8 +77,8 @@ struct AnswerHeader {
 }
 
 fn figures_of(answer: &[u8]) -> Result<Figures> {
-    let answers: Vec<EndpointAnswer> = serde_json::from_slice(answer).context("etcdctl's answer cannot be read")?;
-    let status = answers.into_iter().next().context("etcdctl has no answer")?.status;
+    let answers: Vec<EndpointAnswer> = serde_json::from_slice(answer).context("cannot parse the output of etcdctl")?;
+    let status = answers.into_iter().next().context("etcdctl returned no status")?.status;
     Ok(Figures {
         member_id: HexId(status.header.member_id),
         leader: HexId(status.leader),
@@ -147,7 +147,7 @@ struct MemberAnswer {
 }
 
 fn members_of(answer: &[u8]) -> Result<Vec<ListedMember>> {
-    let answer: MemberListAnswer = serde_json::from_slice(answer).context("etcdctl's answer cannot be read")?;
+    let answer: MemberListAnswer = serde_json::from_slice(answer).context("cannot parse the output of etcdctl")?;
     let listed = answer.members.into_iter().map(|member| ListedMember {
         id: HexId(member.id),
         name: member.name,

@@ -41,7 +41,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 async fn connect(kubernetes: &ApiAccess, pod: &str, port: u16) -> Result<DuplexStream> {
     let forwarder = kubernetes.api::<Pod>().portforward(pod, &[port]).await;
     let mut forwarder = forwarder.map_err(|error| anyhow!("cannot reach port {port} of {pod}: {}", said(&error)))?;
-    forwarder.take_stream(port).context("a connection without a stream")
+    forwarder.take_stream(port).context("the port-forward has no stream")
 }
 
 /// Asks the agent of a pod for its view of its own seat, which is newer than the EtcdCluster's status.
@@ -50,7 +50,7 @@ async fn connect(kubernetes: &ApiAccess, pod: &str, port: u16) -> Result<DuplexS
 /// No answer within `limit`, or one that cannot be read.
 pub(crate) async fn report(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<StatusReport> {
     let body = get(kubernetes, pod, AGENT_PORT, "/status", LONGEST, limit).await?;
-    serde_json::from_slice(&body).with_context(|| format!("the answer of {pod} cannot be read"))
+    serde_json::from_slice(&body).with_context(|| format!("cannot parse the response from {pod}"))
 }
 
 /// The part of the cluster's log that a member has.
@@ -68,7 +68,7 @@ pub(crate) struct LogProgress {
 /// No answer within `limit`, or one without these figures.
 pub(crate) async fn progress(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<LogProgress> {
     let body = get(kubernetes, pod, METRICS_PORT, "/metrics", LONGEST_METRICS, limit).await?;
-    figures(&String::from_utf8_lossy(&body)).with_context(|| format!("{pod} does not say how far it is"))
+    figures(&String::from_utf8_lossy(&body)).with_context(|| format!("{pod} does not report its Raft log position"))
 }
 
 fn figures(metrics: &str) -> Option<LogProgress> {
@@ -100,20 +100,20 @@ async fn get(
         tokio::spawn(connection);
         let request = Request::get(path).header("host", pod).body(Empty::<Bytes>::new())?;
         let answer = sender.send_request(request).await;
-        let answer = answer.with_context(|| format!("port {port} of {pod} does not answer"))?;
+        let answer = answer.with_context(|| format!("port {port} of {pod} is not responding"))?;
         ensure!(
             answer.status().is_success(),
-            "port {port} of {pod} answers {}",
+            "port {port} of {pod} returned {}",
             answer.status()
         );
         let body = Limited::new(answer.into_body(), longest).collect().await;
-        let body = body.map_err(|error| anyhow!("the answer of {pod} breaks off: {error}"))?;
+        let body = body.map_err(|error| anyhow!("cannot read the response from {pod}: {error}"))?;
         anyhow::Ok(body.to_bytes())
     };
     let answer = tokio::time::timeout(limit, work).await;
     answer.unwrap_or_else(|_| {
         Err(anyhow!(
-            "port {port} of {pod} has not answered in {} s",
+            "port {port} of {pod} did not respond within {} s",
             limit.as_secs()
         ))
     })
@@ -125,7 +125,7 @@ async fn get(
 /// # Errors
 /// The certificates cannot be read, or etcd cannot be reached.
 pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Result<Client> {
-    let name = pod.metadata.name.clone().context("a pod without a name")?;
+    let name = pod.metadata.name.clone().context("the pod has no name")?;
     let mut endpoint = Endpoint::from_static("http://localhost");
     if has_tls(pod) {
         let tls = certificates(kubernetes, names).await?;
@@ -140,7 +140,7 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
         .initial_stream_window_size(WINDOW)
         .initial_connection_window_size(WINDOW);
     let channel = tokio::time::timeout(CONNECT, channel.connect_with_connector(connector)).await;
-    let channel = channel.context("cannot reach etcd: no answer")?;
+    let channel = channel.context("cannot reach etcd: timed out")?;
     let channel = channel.map_err(|error| anyhow!("cannot reach etcd: {}", innermost(&error)))?;
     Ok(Client::from_channel(Channel::Tonic(channel), None).await?)
 }
@@ -150,18 +150,18 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
 /// # Errors
 /// The certificates cannot be read, or nobody listens there.
 pub(crate) async fn secured(kubernetes: &ApiAccess, names: &Names, pod: &Pod, port: u16) -> Result<Box<dyn Stream>> {
-    let name = pod.metadata.name.as_deref().context("a pod without a name")?;
+    let name = pod.metadata.name.as_deref().context("the pod has no name")?;
     let stream = connect(kubernetes, name, port).await?;
     if !has_tls(pod) {
         return Ok(Box::new(stream));
     }
     let [authority, certificate, key] = certificate_files(kubernetes, names).await?;
-    let config = client_config_of(&authority, &certificate, &key).context("the certificate for the cluster")?;
+    let config = client_config_of(&authority, &certificate, &key).context("cannot load the client certificate")?;
     let server = ServerName::try_from(names.server_name(&kubernetes.namespace))?;
     let connector = TlsConnector::from(Arc::new(config));
     let stream = connector.connect(server, stream).await;
     Ok(Box::new(
-        stream.with_context(|| format!("{name} does not answer on port {port}"))?,
+        stream.with_context(|| format!("{name} is not responding on port {port}"))?,
     ))
 }
 
@@ -176,14 +176,14 @@ async fn certificates(kubernetes: &ApiAccess, names: &Names) -> Result<TlsOption
 /// The authorities, the certificate and the key that agents have.
 async fn certificate_files(kubernetes: &ApiAccess, names: &Names) -> Result<[Vec<u8>; 3]> {
     let secret = names.certificate(Kind::Agent);
-    let what = format!("read the Secret {secret} with the certificate for etcd");
+    let what = format!("read the client certificate from Secret {secret}");
     let data = ask(&what, kubernetes.api::<Secret>().get(&secret))
         .await?
         .data
         .unwrap_or_default();
     let file = |key: &str| {
         let file = data.get(key).map(|bytes| bytes.0.clone());
-        file.with_context(|| format!("the Secret {secret} has no {key}"))
+        file.with_context(|| format!("Secret {secret} has no key {key}"))
     };
     Ok([file("ca.crt")?, file("tls.crt")?, file("tls.key")?])
 }

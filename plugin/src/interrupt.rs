@@ -13,7 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 /// # Errors
 /// Those of the work; or there is no way to wait for signals.
 pub(crate) async fn unless_interrupted(work: impl Future<Output = Result<i32>>) -> Result<i32> {
-    let listen = |kind| signal(kind).context("cannot wait for signals");
+    let listen = |kind| signal(kind).context("cannot install the signal handlers");
     let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
     let number = tokio::select! {
         done = work => return done,

@@ -12,6 +12,8 @@ use kube::client::UpgradeConnectionError;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Api, Client, Config, Resource};
 
+use crate::kubectl::Kubectl;
+
 /// Time in which the API server takes a connection.
 const CONNECT: Duration = Duration::from_secs(10);
 /// Time in which the API server answers a read or a write.
@@ -20,13 +22,13 @@ const ANSWER: Duration = Duration::from_secs(30);
 /// The place of a cluster, by the flags that kubectl has.
 #[derive(Debug, Default, Args)]
 pub(crate) struct ConnectFlags {
-    /// Namespace of the cluster. Default: the one of the context
+    /// Namespace of the cluster. Default: the namespace of the context
     #[arg(short, long, global = true)]
     namespace: Option<String>,
-    /// Context of the kubeconfig. Default: its current one
+    /// kubeconfig context to use. Default: the current context
     #[arg(long, global = true)]
     context: Option<String>,
-    /// Path of the kubeconfig. Default: $KUBECONFIG, or ~/.kube/config
+    /// Path to the kubeconfig file. Default: $KUBECONFIG, or ~/.kube/config
     #[arg(long, global = true, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
 }
@@ -36,6 +38,8 @@ pub(crate) struct ConnectFlags {
 pub(crate) struct ApiAccess {
     pub(crate) client: Client,
     pub(crate) namespace: String,
+    /// Builds the commands that messages suggest.
+    pub(crate) kubectl: Kubectl,
 }
 
 impl ConnectFlags {
@@ -76,7 +80,7 @@ impl ConnectFlags {
             Err(_) if !named && Config::incluster().is_ok() => Config::incluster()?,
             // The error has its causes in its own words.
             config => config.map_err(|error| {
-                anyhow!("no way to the API server: {error} (see --kubeconfig, --context and $KUBECONFIG)")
+                anyhow!("cannot load the kubeconfig: {error} (check --kubeconfig, --context and $KUBECONFIG)")
             })?,
         };
         config.connect_timeout = Some(CONNECT);
@@ -84,8 +88,15 @@ impl ConnectFlags {
             .namespace
             .clone()
             .unwrap_or_else(|| config.default_namespace.clone());
-        let client = Client::try_from(config).context("no way to the API server: the kubeconfig cannot be used")?;
-        Ok(ApiAccess { client, namespace })
+        let client = Client::try_from(config).context("cannot create a client from the kubeconfig")?;
+        let kubectl = Kubectl::new(&namespace)
+            .with("--context", self.context.as_deref())
+            .with("--kubeconfig", self.kubeconfig.as_ref().and_then(|path| path.to_str()));
+        Ok(ApiAccess {
+            client,
+            namespace,
+            kubectl,
+        })
     }
 }
 
@@ -115,7 +126,7 @@ pub(crate) async fn ask<T>(what: &str, request: impl Future<Output = kube::Resul
     match tokio::time::timeout(ANSWER, request).await {
         Ok(answer) => answer.map_err(|error| anyhow!("cannot {what}: {}", said(&error))),
         Err(_) => Err(anyhow!(
-            "cannot {what}: the API server has not answered in {} s",
+            "cannot {what}: the API server did not respond within {} s",
             ANSWER.as_secs()
         )),
     }
@@ -128,8 +139,8 @@ pub(crate) fn said(error: &kube::Error) -> String {
         // The API server's sentence is lost on the way to a stream.
         kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(code)) => {
             return match code.as_u16() {
-                403 => "it is forbidden: you need the verbs get and create for pods/exec and pods/portforward".into(),
-                _ => format!("the API server answers {code}"),
+                403 => "forbidden: you need the RBAC verbs get and create on pods/exec and pods/portforward".into(),
+                _ => format!("the API server returned {code}"),
             };
         }
         _ => {}
@@ -138,7 +149,7 @@ pub(crate) fn said(error: &kube::Error) -> String {
     while let Some(inner) = cause.source() {
         cause = inner;
     }
-    format!("the API server cannot be reached: {cause}")
+    format!("the API server is unreachable: {cause}")
 }
 
 /// True if the API server has no such object.
@@ -170,6 +181,6 @@ mod tests {
             )))
         };
         assert!(refused(StatusCode::FORBIDDEN).contains("pods/exec"));
-        assert_eq!(refused(StatusCode::NOT_FOUND), "the API server answers 404 Not Found");
+        assert_eq!(refused(StatusCode::NOT_FOUND), "the API server returned 404 Not Found");
     }
 }

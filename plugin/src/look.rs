@@ -9,6 +9,7 @@ use kube::{Api, ResourceExt as _};
 use muster_api::Names;
 
 use crate::etcd::all_figures;
+use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{ClusterObject, PodsBySeat, belongs, cluster, has_etcd, pods, stateful_set};
 use crate::view::cluster::ClusterLine;
@@ -24,6 +25,7 @@ pub(crate) struct ClusterLook {
     pub(crate) names: Names,
     pub(crate) pods: PodsBySeat,
     pub(crate) detail: ClusterDetail,
+    pub(crate) kubectl: Kubectl,
 }
 
 /// Looks at a cluster.
@@ -61,6 +63,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
         names,
         pods,
         detail,
+        kubectl: kubernetes.kubectl.clone(),
     })
 }
 

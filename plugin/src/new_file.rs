@@ -24,10 +24,10 @@ impl NewFile {
         let shown = path.display();
         let name = path
             .file_name()
-            .with_context(|| format!("{shown} is not the name of a file"))?;
+            .with_context(|| format!("{shown} is not a file name"))?;
         ensure!(
             !path.exists(),
-            "{shown} is there already: choose another name, or remove it"
+            "{shown} already exists. Remove it or choose another name"
         );
         let mut hidden = OsString::from(".");
         hidden.push(name);

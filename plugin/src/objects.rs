@@ -35,6 +35,22 @@ pub(crate) struct SpecPart {
     pub(crate) etcd_options: Vec<String>,
     #[serde(default)]
     pub(crate) storage: StoragePart,
+    pub(crate) bootstrap: Option<BootstrapPart>,
+}
+
+/// The part of `spec.bootstrap` that commands use.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct BootstrapPart {
+    pub(crate) restore: Option<RestorePart>,
+}
+
+/// The part of `spec.bootstrap.restore` that commands use.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct RestorePart {
+    pub(crate) backup_name: Option<String>,
+    #[serde(default)]
+    pub(crate) from_file: bool,
 }
 
 /// The storage of a spec, as far as commands go by it.
@@ -72,7 +88,7 @@ pub(crate) async fn clusters(kubernetes: &ApiAccess, everywhere: bool) -> Result
         }
     };
     let listed = ask("list the EtcdClusters", listed).await?;
-    let listed = listed.ok_or_else(|| anyhow!("this Kubernetes has no EtcdClusters: Muster is not installed"))?;
+    let listed = listed.ok_or_else(|| anyhow!("the EtcdCluster CRD was not found: Muster is not installed"))?;
     listed.items.into_iter().map(decoded).collect()
 }
 
@@ -89,7 +105,7 @@ fn decoded(object: DynamicObject) -> Result<ClusterObject> {
             return Ok(cluster);
         }
     }
-    Err(anyhow!("the API server sends an EtcdCluster that cannot be read"))
+    Err(anyhow!("cannot decode an EtcdCluster returned by the API server"))
 }
 
 /// Reads one EtcdCluster.
@@ -101,7 +117,7 @@ pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<Cluste
     let found = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await?;
     let found = found.ok_or_else(|| {
         anyhow!(
-            "there is no EtcdCluster {name} in the namespace {}: `kubectl muster status -A` lists all",
+            "EtcdCluster {name} was not found in namespace {}. List all clusters with `kubectl muster status -A`",
             kubernetes.namespace
         )
     });
@@ -167,17 +183,18 @@ pub(crate) async fn pods(kubernetes: &ApiAccess, names: &Names) -> Result<PodsBy
 /// There is none; the sentence says what there is instead.
 pub(crate) async fn running_pods(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Pod>> {
     let pods = pods(kubernetes, names).await?;
+    let why = kubernetes.kubectl.muster(&format!("why {names}"));
     if pods.is_empty() {
         bail!(
-            "there are no pods of an etcd cluster {names} in the namespace {} (label {CLUSTER_LABEL}): \
-             `kubectl muster status -A` lists the clusters, and `kubectl muster why {names}` tells why one has no pods",
+            "no pods of cluster {names} were found in namespace {} (label {CLUSTER_LABEL}). \
+             Check the name with `kubectl muster status -A`, or run {why}",
             kubernetes.namespace
         );
     }
     let all = pods.len();
     let mut running: Vec<_> = pods.into_values().filter(has_etcd).collect();
     if running.is_empty() {
-        bail!("etcd runs in none of the {all} pods of {names}: `kubectl muster why {names}` tells why");
+        bail!("etcd is not running in any of the {all} pods of {names}. Run {why} for the cause");
     }
     running.sort_by_key(|pod| !is_ready(pod));
     Ok(running)

@@ -18,7 +18,7 @@ const REDRAW: &str = "\x1b[H\x1b[J";
 /// Form in which a command prints what it has found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Form {
-    /// A table, with more columns where there is more to tell.
+    /// A table with additional columns, if there are any.
     Wide,
     /// JSON.
     Json,

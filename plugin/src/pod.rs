@@ -25,14 +25,14 @@ pub(crate) const BUFFER: usize = 64 * 1024;
 pub(crate) async fn etcdctl(kubernetes: &ApiAccess, pod: &str, arguments: &[&str], limit: Duration) -> Result<Vec<u8>> {
     let command: Vec<_> = [ETCDCTL].iter().chain(arguments).copied().collect();
     let answer = tokio::time::timeout(limit, run(&kubernetes.api(), pod, &command)).await;
-    answer.unwrap_or_else(|_| Err(anyhow!("{pod} has not answered in {} s", limit.as_secs())))
+    answer.unwrap_or_else(|_| Err(anyhow!("{pod} did not respond within {} s", limit.as_secs())))
 }
 
 async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<Vec<u8>> {
     let streams = AttachParams::default().container(ETCD).max_stdout_buf_size(BUFFER);
     let process = pods.exec(pod, command.iter().copied(), &streams).await;
     let mut process = process.map_err(|error| anyhow!("cannot run {ETCDCTL} in {pod}: {}", said(&error)))?;
-    let status = process.take_status().context("a process without a status")?;
+    let status = process.take_status().context("the exec stream has no status channel")?;
     let (output, complaints, status) = tokio::join!(read(process.stdout()), read(process.stderr()), status);
     let code = exit_code(status).with_context(|| format!("cannot run {ETCDCTL} in {pod}"))?;
     if code != 0 {
@@ -56,7 +56,7 @@ async fn read(stream: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
 /// # Errors
 /// The process was not run, or the connection broke before its end.
 pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
-    let status = status.context("the connection broke before the command's end")?;
+    let status = status.context("the connection was lost before the command finished")?;
     if status.status.as_deref() == Some("Success") {
         return Ok(0);
     }
@@ -67,13 +67,19 @@ pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
     let code = causes
         .filter(|cause| cause.reason.as_deref() == Some("ExitCode"))
         .find_map(|cause| cause.message.as_ref()?.parse().ok());
-    code.ok_or_else(|| anyhow!(status.message.unwrap_or_else(|| "it failed without a reason".into())))
+    code.ok_or_else(|| {
+        anyhow!(
+            status
+                .message
+                .unwrap_or_else(|| "the command failed without an error message".into())
+        )
+    })
 }
 
 /// The last line that says something: etcdctl writes its log before it.
 fn last_words(text: &str) -> &str {
     let line = text.lines().rev().find(|line| !line.trim().is_empty());
-    line.unwrap_or("it failed without a word").trim()
+    line.unwrap_or("failed without an error message").trim()
 }
 
 #[cfg(test)]

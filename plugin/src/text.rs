@@ -49,12 +49,13 @@ pub(crate) fn table(rows: &[Vec<String>]) -> String {
     text
 }
 
-/// Breaks a text into lines of 100 letters, the first behind `label` and all others below it.
+/// Breaks a text into lines of 100 letters, the first behind `label` and all others below it. A kubectl command
+/// is never broken, so that it can be pasted.
 pub(crate) fn paragraph(label: &str, text: &str) -> String {
     let indent = label.chars().count();
     let mut lines = label.to_owned();
     let mut column = indent;
-    for (at, word) in text.split_whitespace().enumerate() {
+    for (at, word) in unbreakable(text).iter().enumerate() {
         let length = word.chars().count() + 1;
         if at > 0 && column + length > 100 {
             let _ = write!(lines, "\n{}", " ".repeat(indent));
@@ -67,6 +68,21 @@ pub(crate) fn paragraph(label: &str, text: &str) -> String {
     }
     lines.push('\n');
     lines
+}
+
+/// Splits a text into words. A kubectl command counts as one word, up to its closing backtick or punctuation.
+fn unbreakable(text: &str) -> Vec<String> {
+    let mut pieces: Vec<String> = vec![];
+    let mut in_command = false;
+    for word in text.split_whitespace() {
+        match pieces.last_mut() {
+            Some(command) if in_command => *command = format!("{command} {word}"),
+            _ => pieces.push(word.to_owned()),
+        }
+        let ends = word.contains('`') || word.ends_with(['.', ',', ';', ')']);
+        in_command = word.trim_start_matches(['`', '(']) == "kubectl" || (in_command && !ends);
+    }
+    pieces
 }
 
 /// A row of a table.
@@ -91,7 +107,7 @@ pub(crate) fn bytes(number: u64) -> String {
 
 /// Writes a part of a whole in percent; 0 of nothing.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
-    format!("{} %", u128::from(part) * 100 / u128::from(whole.max(1)))
+    format!("{}%", u128::from(part) * 100 / u128::from(whole.max(1)))
 }
 
 /// Writes a number of seconds in one unit, as kubectl does.
@@ -125,13 +141,22 @@ mod tests {
     }
 
     #[test]
+    fn a_command_is_never_broken() {
+        let (filler, command) = ("x".repeat(80), "`kubectl delete pvc data-db-0 -n apps`");
+        assert_eq!(
+            paragraph("", &format!("{filler} {command} {filler}")),
+            format!("{filler}\n{command}\n{filler}\n")
+        );
+    }
+
+    #[test]
     fn sizes_have_three_digits_at_the_most() {
         let shown = [0, 1023, 1024, 20_480, 1_048_575, 5 << 29, 3 << 40].map(bytes);
         assert_eq!(
             shown,
             ["0 B", "1023 B", "1.0 KiB", "20 KiB", "1.0 MiB", "2.5 GiB", "3.0 TiB"]
         );
-        assert_eq!((percent(1, 3), percent(1, 0)), ("33 %".into(), "100 %".into()));
+        assert_eq!((percent(1, 3), percent(1, 0)), ("33%".into(), "100%".into()));
     }
 
     #[test]

@@ -26,19 +26,19 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Entries by which a member may be behind and still count as one that has caught up.
 const MOST_LAG: u64 = 1_000;
 
-/// Defragment the databases of all members, one at a time, the leader's last
+/// Defragment all members, one at a time, the leader last
 ///
-/// A member does not serve while it is defragmented, and the others do. It refuses while a member is down, joins or is
-/// behind. With one member only, the cluster does not serve for that time.
+/// A member serves no requests during its defragmentation, so a single-member cluster is unavailable for that time. The
+/// command refuses to run while a member is down, joining or lagging.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kubectl muster status db         IN USE shows what a defragmentation would leave
+  kubectl muster status db         IN USE is the share that remains afterwards
   kubectl muster defrag db")]
 pub(crate) struct DefragArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Do it although this version of etcd may damage its data
+    /// Defragment even if this etcd version has a bug that can corrupt data
     #[arg(long)]
     force: bool,
 }
@@ -47,24 +47,26 @@ pub(crate) struct DefragArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> Result<()> {
     let name = &arguments.name;
     let mut look = look(kubernetes, name).await?;
-    ensure_whole(&look.detail, None).with_context(|| format!("{name} is not defragmented"))?;
+    ensure_whole(&look.detail, None).with_context(|| format!("cannot defragment {name}"))?;
     let versions = look.detail.seats.iter().filter_map(|seat| seat.version.as_deref());
     if let Some(defect) = versions.filter_map(defragmentation_defect).next() {
         ensure!(
             arguments.force,
-            "{name} is not defragmented: {defect}. Upgrade etcd first, or say --force if it cannot wait"
+            "cannot defragment {name}: {defect}. Upgrade etcd first, or pass --force to accept the risk"
         );
     }
     let mut left: Vec<String> = look.detail.seats.iter().map(|seat| seat.name.clone()).collect();
     while !left.is_empty() {
-        let stopped = |left: &[String]| format!("stopped; these are not defragmented: {}", left.join(", "));
+        let stopped = |left: &[String]| format!("stopped before defragmenting {}", left.join(", "));
         let seat = next(kubernetes, &look, &left).await.with_context(|| stopped(&left))?;
         defragment(kubernetes, &seat).await.with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
         look = whole_again(kubernetes, name)
             .await
             .with_context(|| match left.is_empty() {
-                true => format!("all members of {name} are defragmented, and then it was not whole again"),
+                true => {
+                    format!("all members of {name} were defragmented, but the cluster did not become healthy again")
+                }
                 false => stopped(&left),
             })?;
     }
@@ -78,7 +80,7 @@ async fn next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String]) -> Re
         return Ok(follower.clone());
     }
     if let Some(successor) = successor(look, leads) {
-        tell(&format!("{leads} hands leadership to {successor}"));
+        tell(&format!("Transferring leadership from {leads} to {successor}"));
         hand_on(kubernetes, look, &successor).await?;
     }
     Ok(leads.clone())
@@ -90,7 +92,7 @@ async fn defragment(kubernetes: &ApiAccess, seat: &str) -> Result<()> {
     // It is done, also if the member does not say how much it has now.
     let after = crate::etcd::figures(kubernetes, seat).await;
     let after = after.map_or_else(|_| UNKNOWN.to_owned(), |figures| bytes(figures.database_bytes));
-    tell(&format!("{seat}: {} before, {after} now", bytes(before)));
+    tell(&format!("{seat}: defragmented from {} to {after}", bytes(before)));
     Ok(())
 }
 
@@ -121,15 +123,18 @@ async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> 
 /// The sentence names the seats that are missing, and why.
 pub(crate) fn ensure_whole(shown: &ClusterDetail, spared: Option<&str>) -> Result<()> {
     let size = usize::try_from(shown.cluster.size).unwrap_or_default();
-    ensure!(size > 0, "it hibernates, so no member runs");
+    ensure!(size > 0, "the cluster is hibernated");
     let missing = shown.seats.iter().enumerate().filter_map(|(number, seat)| {
         let why = match &seat.etcd {
             _ if spared == Some(seat.name.as_str()) => return None,
-            _ if number >= size => "is being scaled away".into(),
+            _ if number >= size => "is being removed by a scale-down".into(),
             _ if seat.pod != "Ready" => format!("is not ready (its pod is {})", seat.pod),
-            None => seat.unanswered.clone().unwrap_or_else(|| "does not answer".into()),
-            Some(figures) if figures.learner => "has a learner that has not caught up yet".into(),
-            Some(_) if seat.lag > Some(MOST_LAG) => "is behind the others".into(),
+            None => match &seat.unanswered {
+                Some(error) => format!("is not responding ({error})"),
+                None => "is not responding".into(),
+            },
+            Some(figures) if figures.learner => "is still a learner".into(),
+            Some(_) if seat.lag > Some(MOST_LAG) => "is lagging".into(),
             Some(_) => return None,
         };
         Some(format!("{} {why}", seat.name))
@@ -137,7 +142,7 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail, spared: Option<&str>) -> Resul
     let missing: Vec<_> = missing.collect();
     ensure!(
         missing.is_empty(),
-        "one more member without service is one too many while {}",
+        "it is unsafe to take a member out of service while {}",
         missing.join(", and ")
     );
     Ok(())
@@ -157,12 +162,12 @@ mod tests {
             change(&mut shown);
             ensure_whole(&shown, None).unwrap_err().to_string()
         };
-        assert!(refusal(|shown| shown.cluster.size = 0).contains("hibernates"));
-        assert!(refusal(|shown| shown.cluster.size = 2).contains("db-2 is being scaled away"));
-        assert!(refusal(|shown| shown.seats[1].lag = Some(1_001)).contains("db-1 is behind"));
+        assert!(refusal(|shown| shown.cluster.size = 0).contains("hibernated"));
+        assert!(refusal(|shown| shown.cluster.size = 2).contains("db-2 is being removed by a scale-down"));
+        assert!(refusal(|shown| shown.seats[1].lag = Some(1_001)).contains("db-1 is lagging"));
         assert!(refusal(|shown| shown.seats[1].etcd.as_mut().unwrap().learner = true).contains("learner"));
         assert!(refusal(|shown| shown.seats[1].pod = "Terminating".into()).contains("db-1 is not ready"));
-        assert!(refusal(|shown| shown.seats[1].etcd = None).contains("db-1 does not answer"));
+        assert!(refusal(|shown| shown.seats[1].etcd = None).contains("db-1 is not responding"));
         let troubled = ensure_whole(&detail_of(&troubled()), None).unwrap_err().to_string();
         assert!(
             troubled.contains("db-0 is not ready (its pod is Running), and db-2"),

@@ -2,6 +2,8 @@
 
 mod checks;
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 use clap::Args;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
@@ -15,27 +17,29 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::output::{Form, for_programs, print};
 use crate::text::{BAD, GOOD, WARN, paint, paragraph};
+use crate::view::detail::ClusterDetail;
+use crate::view::messages::{Printed, SEE_ABOVE, grouped, split};
 
 /// Exit code if there are warnings and nothing worse.
 const WARNINGS: i32 = 3;
 /// Exit code if something is out of order.
 const PROBLEMS: i32 = 4;
 
-/// Check a cluster for the known bad states
+/// Check a cluster for known problems
 ///
-/// It changes nothing.
+/// The command is read-only.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kubectl muster doctor db
   kubectl muster doctor db --output json > findings.json || echo \"exit code $?\"
 
-Exit codes: 0 nothing found, 1 it could not look, 3 warnings, 4 something is out of order.")]
+Exit codes: 0 no findings, 1 the checks could not run, 3 warnings only, 4 problems.")]
 pub(crate) struct DoctorArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Form of the output: a table, JSON or YAML
-    #[arg(short, long, value_name = "FORM")]
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
 }
 
@@ -46,9 +50,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         detail: &look.detail,
         cluster: &look.cluster,
         budgets: budgets(kubernetes, &look).await?,
+        kubectl: &look.kubectl,
         now: Timestamp::now(),
     });
-    print(&for_programs(arguments.output, &found)?.unwrap_or_else(|| text(&arguments.name, &found)))?;
+    print(&for_programs(arguments.output, &found)?.unwrap_or_else(|| text(&look.detail, &found)))?;
     Ok(exit_code(&found))
 }
 
@@ -73,19 +78,30 @@ async fn budgets(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<Vec<Strin
     Ok(selecting.map(ResourceExt::name_any).collect())
 }
 
-fn text(name: &str, found: &[Diagnosis]) -> String {
+/// The findings as text. Each message and each piece of advice is printed once.
+fn text(shown: &ClusterDetail, found: &[Diagnosis]) -> String {
     if found.is_empty() {
-        return format!("{name}: {}\n", paint(GOOD, "nothing is out of order."));
+        return format!("{}: {}\n", shown.cluster.name, paint(GOOD, "no problems found."));
     }
-    let mut text = String::new();
+    let (mut text, mut printed, mut advised) = (String::new(), Printed::default(), BTreeSet::new());
     for diagnosis in found {
+        let lines = grouped(&printed.add(split(diagnosis.message(), &shown.seats)));
+        if lines.is_empty() && !diagnosis.message().is_empty() {
+            continue;
+        }
         text.push_str(&match diagnosis.severity {
             Severity::Problem => paint(BAD, "Problem"),
             Severity::Warning => paint(WARN, "Warning"),
         });
+        text.extend(diagnosis.condition.iter().map(|condition| format!(": {condition}")));
         text.push('\n');
-        text.push_str(&paragraph("  ", &diagnosis.sentence));
+        text.extend(lines.iter().map(|line| paragraph("  ", line)));
         if let Some(advice) = &diagnosis.advice {
+            let advice = if advised.insert(advice) {
+                advice.as_str()
+            } else {
+                SEE_ABOVE
+            };
             text.push_str(&paragraph("  What to do: ", advice));
         }
     }
@@ -97,17 +113,34 @@ mod tests {
     use super::checks::tests::examined;
     use super::*;
     use crate::view::golden::golden;
-    use crate::view::tests::{healthy, troubled};
+    use crate::view::tests::{detail_of, healthy, troubled};
+
+    #[test]
+    fn each_message_and_each_piece_of_advice_is_printed_once() {
+        let found = examined(&troubled(), |detail| {
+            let mut stalled = detail.conditions[1].clone();
+            (stalled.type_, stalled.reason) = ("Stalled".into(), "RolloutHeld".into());
+            detail.conditions.push(stalled);
+            detail
+                .seats
+                .iter_mut()
+                .for_each(|seat| (seat.etcd, seat.unanswered) = (None, None));
+        });
+        let shown = text(&detail_of(&troubled()), &found);
+        for once in ["Insufficient memory", "kubectl muster why db -n apps"] {
+            assert_eq!(shown.matches(once).count(), 1, "{once}: {shown}");
+        }
+    }
 
     #[test]
     fn findings_are_read_with_the_worst_first_and_decide_the_exit_code() {
         let found = examined(&troubled(), |_| ());
-        golden("doctor", &text("db", &found));
+        golden("doctor", &text(&detail_of(&healthy()), &found));
         assert_eq!(exit_code(&found), PROBLEMS);
         let found = examined(&healthy(), |_| ());
         assert_eq!(
             (
-                text("db", &found).contains("nothing is out of order"),
+                text(&detail_of(&healthy()), &found).contains("no problems found"),
                 exit_code(&found)
             ),
             (true, 0)

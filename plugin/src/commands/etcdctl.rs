@@ -1,5 +1,7 @@
 //! `etcdctl`: any command of etcdctl, in a pod that serves. Input, output and exit code are those of etcdctl.
 
+mod separator;
+
 use std::io::{ErrorKind, IsTerminal as _, stderr, stdin, stdout};
 use std::os::fd::AsFd;
 
@@ -15,6 +17,7 @@ use tokio::fs::File;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::signal::unix::{SignalKind, signal};
 
+pub(crate) use self::separator::corrected;
 use crate::kubernetes::{ApiAccess, ask, said};
 use crate::objects::running_pods;
 use crate::pod::{BUFFER, ETCD, ETCDCTL, exit_code};
@@ -22,13 +25,14 @@ use crate::pod::{BUFFER, ETCD, ETCDCTL, exit_code};
 /// The first minor version of Kubernetes 1 that tells a process of the end of its input.
 const TELLS_END: u32 = 30;
 
-/// Run etcdctl in a pod that serves, with the cluster's certificates
+/// Run etcdctl in a ready pod, with the cluster's certificates
 ///
-/// Input, output and the exit code are those of etcdctl. Like ssh it reads its input in any case: in a loop that reads lines,
-/// give it </dev/null, or it takes the lines that are left.
+/// Standard input, output and the exit code are passed through. Like ssh, the command always reads standard input: in a
+/// `while read` loop, redirect it from /dev/null. You can omit `--` if you pass no flags to etcdctl.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  kubectl muster etcdctl db get config
   kubectl muster etcdctl db -- endpoint health --cluster
   kubectl muster etcdctl db -- get /registry --prefix --keys-only
   kubectl muster etcdctl db -- put config < config.json
@@ -36,15 +40,24 @@ Examples:
 pub(crate) struct EtcdctlArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// EtcdctlArguments of etcdctl, behind --
-    #[arg(last = true, required = true, value_name = "ARGUMENTS")]
+    /// Arguments for etcdctl without `--`, which cannot include flags
+    #[arg(hide = true, conflicts_with = "arguments")]
+    words: Vec<String>,
+    /// Arguments for etcdctl
+    #[arg(last = true, required_unless_present = "words", value_name = "ARGUMENTS")]
     arguments: Vec<String>,
+}
+
+impl EtcdctlArguments {
+    pub(crate) fn for_etcdctl(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().chain(&self.arguments).map(String::as_str)
+    }
 }
 
 /// Carries the command out, and gives the exit code of etcdctl.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) -> Result<i32> {
     let pods = running_pods(kubernetes, &Names::new(&arguments.name)).await?;
-    let pod = pods.first().context("no pod")?.name_any();
+    let pod = pods.first().context("no pod is running")?.name_any();
     let terminal = stdin().is_terminal() && stdout().is_terminal();
     let input = stdin().is_terminal() || tells_end_of_input(kubernetes).await?;
     let streams = AttachParams {
@@ -58,9 +71,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) ->
         max_stdout_buf_size: Some(BUFFER),
         max_stderr_buf_size: Some(BUFFER),
     };
-    let command = [ETCDCTL]
-        .into_iter()
-        .chain(arguments.arguments.iter().map(String::as_str));
+    let command: Vec<_> = [ETCDCTL].into_iter().chain(arguments.for_etcdctl()).collect();
     let process = kubernetes.api::<Pod>().exec(&pod, command, &streams).await;
     let process = process.map_err(|error| anyhow!("cannot run {ETCDCTL} in {pod}: {}", said(&error)))?;
     let raw = terminal.then(RawTerminal::enter).transpose()?;
@@ -71,18 +82,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) ->
 
 /// An older API server ends the whole command with its input, so it gets none.
 async fn tells_end_of_input(kubernetes: &ApiAccess) -> Result<bool> {
-    let version = ask(
-        "ask for the version of Kubernetes",
-        kubernetes.client.apiserver_version(),
-    )
-    .await?;
+    let version = ask("read the Kubernetes version", kubernetes.client.apiserver_version()).await?;
     let minor = version.minor.trim_end_matches(|letter: char| !letter.is_ascii_digit());
     Ok(version.major != "1" || minor.parse::<u32>().is_ok_and(|minor| minor >= TELLS_END))
 }
 
 /// Connects this program's input and output to the process, until the process has ended.
 async fn connect(mut process: AttachedProcess) -> Result<i32> {
-    let status = process.take_status().context("a process without a status")?;
+    let status = process.take_status().context("the exec stream has no status channel")?;
     let input = process.stdin();
     let input = input.map(|writer| tokio::spawn(async { copy(own(stdin())?, writer).await }));
     let size = process.terminal_size().map(|sender| tokio::spawn(follow_size(sender)));

@@ -24,9 +24,9 @@ const KINDS: [&str; 5] = [
     "PodDisruptionBudget",
 ];
 
-/// Show the Events of a cluster, its pods and its volume claims, the newest last
+/// Show the Events of a cluster, its pods and its PVCs, oldest first
 ///
-/// Kubernetes keeps Events for an hour, as a rule.
+/// By default, Kubernetes keeps Events for 1 hour.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -35,11 +35,11 @@ Examples:
 pub(crate) struct EventsArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Only warnings
+    /// Show only warnings
     #[arg(long)]
     warnings: bool,
-    /// Form of the output: a table, JSON or YAML
-    #[arg(short, long, value_name = "FORM")]
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EventsArguments) -> 
         return print(&text);
     }
     if events.is_empty() {
-        return print(&format!("There are no such Events of {}.\n", arguments.name));
+        return print(&format!("No matching Events found for {}.\n", arguments.name));
     }
     print(&text(&events, Timestamp::now()))
 }

@@ -11,10 +11,10 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{ClusterObject, cluster, resource};
 use crate::output::print;
 
-/// End all pods of a cluster, and keep its data
+/// Stop all pods of a cluster and keep its data
 ///
-/// It is the same as `kubectl scale etcdcluster NAME --replicas=0`, and notes the size for `kubectl muster wake`. With ephemeral
-/// storage the data would be lost, and the command refuses.
+/// Equivalent to `kubectl scale etcdcluster NAME --replicas=0`, but also records the size for `kubectl muster wake`. A
+/// cluster with ephemeral storage is refused, because it would lose its data.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -25,7 +25,7 @@ pub(crate) struct HibernateArguments {
     name: String,
 }
 
-/// Bring a hibernating cluster back, with its data
+/// Start a hibernated cluster from its data
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -34,7 +34,7 @@ Examples:
 pub(crate) struct WakeArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Number of members. Default: as many as it had before `kubectl muster hibernate`
+    /// Number of members. Default: the size before `kubectl muster hibernate`
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=9))]
     size: Option<i32>,
 }
@@ -44,17 +44,16 @@ pub(crate) async fn hibernate(kubernetes: &ApiAccess, arguments: &HibernateArgum
     let name = &arguments.name;
     let before = cluster(kubernetes, name).await?;
     let size = before.spec.size;
-    ensure!(
-        size > 0,
-        "{name} hibernates already: `kubectl muster wake {name}` brings it back"
-    );
+    let wake = kubernetes.kubectl.muster(&format!("wake {name}"));
+    ensure!(size > 0, "{name} is already hibernated. Start it with {wake}");
     ensure!(
         before.spec.storage.ephemeral.is_none(),
-        "{name} has ephemeral storage: its data would go with its pods. Save it first: `kubectl muster snapshot {name} FILE`"
+        "{name} cannot hibernate: its storage is ephemeral, so the data would be lost. Save it with {}",
+        kubernetes.kubectl.muster(&format!("snapshot {name} FILE"))
     );
     resize(kubernetes, &before, 0, json!(size.to_string())).await?;
     print(&format!(
-        "All pods of {name} end, and its data stays. `kubectl muster wake {name}` brings its {size} members back.\n"
+        "Stopping all pods of {name}; its data is kept. Start it again at size {size} with {wake}.\n"
     ))
 }
 
@@ -64,7 +63,7 @@ pub(crate) async fn wake(kubernetes: &ApiAccess, arguments: &WakeArguments) -> R
     let before = cluster(kubernetes, name).await?;
     ensure!(
         before.spec.size == 0,
-        "{name} does not hibernate: its size is {}",
+        "{name} is not hibernated: its size is {}",
         before.spec.size
     );
     let noted = before.metadata.annotations.iter().flatten();
@@ -72,10 +71,11 @@ pub(crate) async fn wake(kubernetes: &ApiAccess, arguments: &WakeArguments) -> R
         .filter(|(key, _)| *key == SIZE_BEFORE)
         .find_map(|(_, size)| size.parse().ok().filter(|size| (1..=9).contains(size)));
     let size = arguments.size.or(noted);
-    let size = size.with_context(|| format!("nobody has noted how many members {name} had: say it with --size"))?;
+    let size = size.with_context(|| format!("the previous size of {name} was not recorded. Pass --size"))?;
     resize(kubernetes, &before, size, Value::Null).await?;
     print(&format!(
-        "{name} wakes with {size} members. `kubectl muster status {name} --watch` shows it.\n"
+        "Starting {name} at size {size}. Follow the progress with {}.\n",
+        kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
 }
 

@@ -12,7 +12,7 @@ use crate::objects::running_pods;
 use crate::output::{Form, for_programs, print};
 use crate::text::{row, table};
 
-/// Show etcd's member list, as etcd itself tells it
+/// Show etcd's member list
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -21,8 +21,8 @@ Examples:
 pub(crate) struct MembersArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Form of the output: a table, JSON or YAML
-    #[arg(short, long, value_name = "FORM")]
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
 }
 
@@ -54,9 +54,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &MembersArguments) ->
         }
     }
     bail!(
-        "no member of {} tells the member list: {}. `kubectl muster why {0}` tells more",
+        "no member of {} returned the member list: {}. Run {} for the cause",
         arguments.name,
-        refusals.join("; ")
+        refusals.join("; "),
+        kubernetes.kubectl.muster(&format!("why {}", arguments.name))
     )
 }
 

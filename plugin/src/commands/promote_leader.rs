@@ -14,9 +14,9 @@ use crate::view::seat::SeatLine;
 /// The timeout of a leadership transfer.
 const MOVE: Duration = Duration::from_secs(15);
 
-/// Have the member of a seat lead the cluster
+/// Transfer leadership to another member
 ///
-/// etcd hands leadership on without an election: clients notice next to nothing.
+/// etcd transfers leadership without waiting for an election timeout, so clients are barely affected.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -25,7 +25,7 @@ Examples:
 pub(crate) struct PromoteLeaderArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The seat, by its number or its pod's name
+    /// Pod ordinal or name
     seat: String,
 }
 
@@ -35,10 +35,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &PromoteLeaderArgumen
     let seat = seat_name(&look, &arguments.seat)?;
     let from = leader(&look)?.name.clone();
     if from == seat {
-        return print(&format!("{seat} leads already.\n"));
+        return print(&format!("{seat} is already the leader.\n"));
     }
     hand_on(kubernetes, &look, &seat).await?;
-    print(&format!("{seat} leads now; before it was {from}.\n"))
+    print(&format!("Leadership was transferred from {from} to {seat}.\n"))
 }
 
 /// The seat whose member leads, by etcd's own word.
@@ -50,7 +50,8 @@ pub(crate) fn leader(look: &ClusterLook) -> Result<&SeatLine> {
     let leader = seats.find(|seat| seat.etcd.as_ref().is_some_and(|figures| figures.leads()));
     leader.with_context(|| {
         let name = &look.names;
-        format!("no member of {name} that answers leads: `kubectl muster status {name}` shows who answers")
+        let status = look.kubectl.muster(&format!("status {name}"));
+        format!("none of the responding members of {name} is the leader. Check the members with {status}")
     })
 }
 
@@ -66,12 +67,13 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
         .iter()
         .find(|seat| seat.name == to)
         .context("no such seat")?;
-    let unanswered = target.unanswered.as_deref().unwrap_or("its etcd does not run");
+    let unanswered = target.unanswered.as_deref().unwrap_or("etcd is not running");
     let figures = target.etcd.as_ref();
-    let figures = figures.with_context(|| format!("{to} cannot lead, as it does not answer: {unanswered}"))?;
+    let figures =
+        figures.with_context(|| format!("{to} cannot become the leader because it is not responding: {unanswered}"))?;
     ensure!(
         !figures.learner,
-        "{to} cannot lead: its member is a learner and has no vote yet"
+        "{to} cannot become the leader because it is still a learner"
     );
     let id = figures.member_id.to_string();
     // It returns when the other one leads.
@@ -79,7 +81,7 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
     let now = crate::etcd::figures(kubernetes, to).await?;
     ensure!(
         now.leads(),
-        "etcd has taken the request, and {} leads now: try again",
+        "etcd accepted the transfer, but member {} is now the leader. Try again",
         now.leader
     );
     Ok(())

@@ -13,12 +13,14 @@ use serde_json::json;
 
 use super::replace::delete;
 use super::why::{ANSWER, seat_name};
+use crate::confirm::confirm;
 use crate::forward::{LogProgress, progress};
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::objects::cluster;
 use crate::output::{print, tell};
 use crate::text::{row, table};
+use crate::view::detail::ClusterDetail;
 
 mod backups;
 
@@ -27,96 +29,116 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Number of looks within which a seat follows an order, if it can: its agent reads the record every few seconds.
 const LOOKS: usize = 60;
 
-/// Have a cluster go on from one seat's data when its quorum is lost for good
+/// Recover from a permanent loss of quorum, using one seat's data
 ///
-/// Try to bring a missing volume or node back first: one more member may be enough, and then nothing is lost. This command has
-/// the cluster go on from the data of one seat. Writes that were acknowledged in the last moment may be
-/// lost. The other seats join anew. Old data stays on each volume, in `archive/`. docs/troubleshooting/disaster-recovery.md has more.
+/// First try to bring back a missing volume or node: one more member may restore the quorum without data loss. This command
+/// bootstraps a new cluster from one seat's data, so the most recent acknowledged writes may be lost. The other seats rejoin
+/// as new members, and their old data is kept in `archive/`. See docs/troubleshooting/disaster-recovery.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kubectl muster recover db              who is left, and who has most
-  kubectl muster recover db --yes        go on from the seat that has most
+  kubectl muster recover db              compare the surviving seats, then ask
+  kubectl muster recover db --yes        recover from the most up-to-date seat
   kubectl muster recover db --from 2 --yes")]
 pub(crate) struct RecoverArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The seat to go on from, by its number or its pod's name. Default: the one that has most
+    /// Pod ordinal or name to recover from. Default: the seat with the longest Raft log
     #[arg(long, value_name = "SEAT")]
     from: Option<String>,
-    /// Do it; without it, the command says what it would do
+    /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
-    /// Do it although others still serve, another seat has begun to go on, or a backup is newer: their later writes are lost
+    /// Recover even if other members have a quorum, another recovery has started, or a backup is newer. Their later writes
+    /// are lost
     #[arg(long, requires = "yes")]
     force: bool,
 }
 
 /// A seat that can go on.
+#[derive(Clone)]
 struct Survivor {
     seat: String,
     outage: String,
     progress: Option<LogProgress>,
 }
 
+/// A recovery that has passed the safety checks.
+struct Plan {
+    look: ClusterLook,
+    chosen: Survivor,
+    /// The seats that still have a leader, which `--force` abandons.
+    serving: Vec<String>,
+}
+
 /// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) -> Result<()> {
+    let name = &arguments.name;
+    let mut planned = plan(kubernetes, arguments, print).await?;
+    let seat = planned.chosen.seat.clone();
+    if !arguments.yes {
+        print(&format!(
+            "\nThis recovers {name} in namespace {} from the data of {seat}. Writes that only other members have are lost.\n\
+             If you can bring one of those members back, do that instead.\n",
+            kubernetes.namespace
+        ))?;
+        confirm().await?;
+        // The quorum or a better seat may have returned while the prompt was open.
+        planned = plan(kubernetes, arguments, |_| Ok(())).await?;
+        ensure!(
+            planned.chosen.seat == seat,
+            "nothing was changed: {} is now the most up-to-date seat. Run the command again",
+            planned.chosen.seat
+        );
+    }
+    let Plan { look, chosen, serving } = planned;
+    let before = order(kubernetes, &look, &chosen, arguments.force).await?;
+    tell(&format!("Requested recovery from {seat}; this takes about 15 seconds"));
+    let successor = wait(kubernetes, &look, &chosen, before).await?;
+    for left in serving.iter().filter(|left| **left != seat) {
+        delete::<Pod>(&kubernetes.api(), left, DeleteParams::default()).await?;
+    }
+    print(&format!(
+        "Recovered {name} from the data of {seat}, with cluster ID {successor}. The other seats will rejoin.\n\
+         Follow the progress with {}.\n",
+        kubernetes.kubectl.muster(&format!("status {name} --watch"))
+    ))
+}
+
+/// Chooses the seat and checks that recovering from it is safe. `show` receives the comparison of the seats.
+async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&str) -> Result<()>) -> Result<Plan> {
     let (name, look) = (&arguments.name, look(kubernetes, &arguments.name).await?);
-    let serving = serving(&look);
-    ensure!(
-        serving.is_empty() || arguments.force,
-        "{name} is not recovered: {} has a leader, so there is a quorum. If this is an old majority that you want to give up, \
-         with all that it has written since, say --force",
-        serving.join(", ")
-    );
+    let serving = serving(&look.detail, arguments.force)?;
     let survivors = survivors(kubernetes, &look).await;
     let chosen = match &arguments.from {
         Some(seat) => {
             let seat = seat_name(&look, seat)?;
             let found = survivors.iter().find(|survivor| survivor.seat == seat);
             found.with_context(|| {
-                format!("{seat} cannot go on: it has no data, or has not been without a leader for long")
+                format!("cannot recover from {seat}: it has no data, or has not reported a lost quorum yet")
             })?
         }
         None => most_complete(&survivors).with_context(|| {
-            format!(
-                "{name} is not recovered: no seat that is left says that it has lost the quorum. \
-                 `kubectl muster why {name}` tells what each of them does"
-            )
+            let why = look.kubectl.muster(&format!("why {name}"));
+            format!("cannot recover {name}: no remaining seat reports a lost quorum. Run {why} for their state")
         })?,
     };
     let mut silent = silent(&look, &survivors);
     silent.retain(|seat| !serving.contains(seat));
-    print(&shown(&survivors, &silent))?;
-    let seat = &chosen.seat;
+    show(&shown(&survivors, &silent))?;
     ensure!(
-        silent.is_empty() || arguments.from.is_some() || !arguments.yes,
-        "{name} is not recovered: {} has data, too, and does not say how much. It may be more: wait until it answers, or name the seat \
-         to go on from with --from",
+        silent.is_empty() || arguments.from.is_some(),
+        "cannot recover {name}: the Raft log position of {} is unknown and may be more recent. Wait for a response, or \
+         choose a seat with --from",
         silent.join(", ")
     );
     let revision = chosen.progress.map(|progress| progress.revision);
-    if let Some(warning) = backups::newer_than(kubernetes, &look, seat, revision).await? {
-        ensure!(arguments.force || !arguments.yes, "{name} is not recovered: {warning}");
-        print(&format!("\nWarning: {warning}\n"))?;
+    if let Some(warning) = backups::newer_than(kubernetes, &look, &chosen.seat, revision).await? {
+        ensure!(arguments.force, "cannot recover {name}: {warning}");
+        show(&format!("\nWarning: {warning}\n"))?;
     }
-    if !arguments.yes {
-        return print(&format!(
-            "\n{name} can go on from the data of {seat}. What only others have is lost. If one of them can be brought back instead, do \
-             that. Go on with --yes.\n"
-        ));
-    }
-    let before = order(kubernetes, &look, chosen, arguments.force).await?;
-    tell(&format!(
-        "{seat} is told to go on; it takes about a quarter of a minute"
-    ));
-    let successor = wait(kubernetes, &look, chosen, before).await?;
-    for left in serving.iter().filter(|left| *left != seat) {
-        delete::<Pod>(&kubernetes.api(), left, DeleteParams::default()).await?;
-    }
-    print(&format!(
-        "{name} goes on from the data of {seat}, as cluster {successor}. The other seats join it: `kubectl muster status {name} --watch`\n"
-    ))
+    let chosen = chosen.clone();
+    Ok(Plan { look, chosen, serving })
 }
 
 /// The survivor with the longest log.
@@ -125,13 +147,23 @@ fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
 }
 
 /// The seats whose members know a leader.
-fn serving(look: &ClusterLook) -> Vec<String> {
+///
+/// # Errors
+/// There are some, so the cluster has a quorum, and `force` is not set.
+fn serving(shown: &ClusterDetail, force: bool) -> Result<Vec<String>> {
     let follows = |figures: &crate::etcd::Figures| figures.leader != HexId(0);
-    let seats = look.detail.seats.iter();
-    seats
-        .filter(|seat| seat.etcd.as_ref().is_some_and(follows))
-        .map(|seat| seat.name.clone())
-        .collect()
+    let seats = shown
+        .seats
+        .iter()
+        .filter(|seat| seat.etcd.as_ref().is_some_and(follows));
+    let serving: Vec<_> = seats.map(|seat| seat.name.clone()).collect();
+    ensure!(
+        serving.is_empty() || force,
+        "{} has a quorum, so nothing needs recovering (members with a leader: {})",
+        shown.cluster.name,
+        serving.join(", ")
+    );
+    Ok(serving)
 }
 
 /// The seats that say that they have lost the quorum, with what they have.
@@ -204,13 +236,13 @@ async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, fo
         }
         ensure!(
             force,
-            "{founder} has begun to go on from its data. If it cannot go on, because its volume is gone too, say --force"
+            "a recovery from {founder} is already in progress. If its volume is lost too, pass --yes --force"
         );
         data[key::ABANDONED] = json!(claim.cluster_id.to_string());
     }
     let patch = Patch::Merge(json!({ "data": data }));
     let (api, name) = (kubernetes.api::<ConfigMap>(), look.names.birth_record());
-    let (manner, patched) = (PatchParams::default(), "write the order into the birth record");
+    let (manner, patched) = (PatchParams::default(), "write the recovery request to the birth record");
     ask(patched, api.patch(&name, &manner, &patch)).await.map(|_| before)
 }
 
@@ -223,7 +255,7 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
         match &record.phase {
             Founding::Formed(formed) if Some(formed.cluster_id) != before => return Ok(formed.cluster_id),
             Founding::Formed(_) if record.recover.as_ref() != Some(&chosen.outage) => {
-                bail!("{name} has its quorum back, and goes on as it was")
+                bail!("{name} regained its quorum, so the recovery was cancelled")
             }
             _ => {}
         }
@@ -233,12 +265,12 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
         // Somebody has to decide about another outage: the quorum may have been back in between.
         ensure!(
             record.recover.is_none() || outage.as_ref() == Some(&chosen.outage),
-            "{seat} has not followed: its agent was restarted, or the quorum was back for a moment. Look again with \
-             `kubectl muster recover {name}`"
+            "{seat} did not start the recovery: its agent restarted, or the quorum returned briefly. Run {} again",
+            look.kubectl.muster(&format!("recover {name}"))
         );
         ensure!(
             record.recover.is_none() || ignored < LOOKS,
-            "{seat} does not follow. It says: {why}. docs/troubleshooting/disaster-recovery.md has more"
+            "{seat} has not started the recovery: {why}. See docs/troubleshooting/disaster-recovery.md"
         );
         ignored += 1;
         tokio::time::sleep(PAUSE).await;
@@ -248,15 +280,30 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
 async fn record(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<BirthRecord> {
     let name = look.names.birth_record();
     let found = ask("read the birth record", kubernetes.api::<ConfigMap>().get_opt(&name)).await?;
-    let found = found.with_context(|| {
-        format!("the ConfigMap {name} is missing: docs/troubleshooting/failure-modes.md says what to do")
-    })?;
-    BirthRecord::from_data(&found.data.unwrap_or_default()).with_context(|| format!("the ConfigMap {name}"))
+    let found =
+        found.with_context(|| format!("ConfigMap {name} is missing. See docs/troubleshooting/failure-modes.md"))?;
+    BirthRecord::from_data(&found.data.unwrap_or_default()).with_context(|| format!("cannot parse ConfigMap {name}"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::view::tests::{detail_of, healthy};
+
+    #[test]
+    fn a_cluster_with_a_quorum_needs_no_recovery_unless_forced() {
+        let mut shown = detail_of(&healthy());
+        let error = serving(&shown, false).unwrap_err().to_string();
+        assert!(
+            error.contains("nothing needs recovering") && !error.contains("force"),
+            "{error}"
+        );
+        assert_eq!(serving(&shown, true).unwrap().len(), 3);
+        for seat in &mut shown.seats {
+            seat.etcd.as_mut().unwrap().leader = HexId(0);
+        }
+        assert!(serving(&shown, false).unwrap().is_empty());
+    }
 
     #[test]
     fn the_seat_with_the_most_entries_is_chosen_and_one_that_says_nothing_comes_last() {

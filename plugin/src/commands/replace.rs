@@ -4,6 +4,7 @@ mod claim_template;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::{DeleteParams, Preconditions};
 use kube::{Api, ResourceExt};
@@ -11,48 +12,80 @@ use kube::{Api, ResourceExt};
 use super::defrag::{ensure_whole, successor};
 use super::promote_leader::hand_on;
 use super::why::seat_name;
+use crate::confirm::confirm;
 use crate::kubernetes::{ApiAccess, ask, is_missing};
-use crate::look::look;
+use crate::look::{ClusterLook, look};
 use crate::output::{print, tell};
 
-/// Give a seat an empty volume and a new member
+/// Replace a seat's volume and member
 ///
-/// For a disk that fails, a node that is gone, or another size or class in spec.storage. The seat's data is deleted, and it gets
-/// the data from the others. All others have to be whole meanwhile: with three members, none of the two that are left may fail.
+/// Use this for a failing disk or a lost node, or to apply another size or class in spec.storage. The seat's data is deleted,
+/// and a new member replicates it from the others. All other members must be healthy: in a cluster of 3, another failure
+/// during the replacement loses the quorum.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  kubectl muster replace db 2
   kubectl muster replace db 2 --yes && kubectl muster status db --watch")]
 pub(crate) struct ReplaceArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The seat, by its number or its pod's name
+    /// Pod ordinal or name
     seat: String,
-    /// Delete the data of this seat; without it, the command says what it would do
+    /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
+}
+
+/// A replacement that has passed the safety checks.
+struct Plan {
+    look: ClusterLook,
+    seat: String,
+    claim: String,
+    /// The StatefulSet, if it must be recreated first.
+    outdated: Option<StatefulSet>,
+}
+
+async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Plan> {
+    let name = &arguments.name;
+    let look = look(kubernetes, name).await?;
+    let seat = seat_name(&look, &arguments.seat)?;
+    ensure!(
+        look.cluster.spec.size > 2,
+        "cannot replace {seat}: {name} has size {} and would lose its quorum. Scale it to 3 first",
+        look.cluster.spec.size
+    );
+    ensure_whole(&look.detail, Some(&seat)).with_context(|| format!("cannot replace {seat}"))?;
+    let claim = look.names.claim(look.names.seat_of_pod(&seat).context("no such seat")?);
+    let outdated = claim_template::outdated(kubernetes, &look, &claim).await;
+    let outdated = outdated.with_context(|| format!("cannot replace {seat}"))?;
+    Ok(Plan {
+        look,
+        seat,
+        claim,
+        outdated,
+    })
 }
 
 /// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
     let name = &arguments.name;
-    let mut look = look(kubernetes, name).await?;
-    let seat = seat_name(&look, &arguments.seat)?;
-    ensure!(
-        look.cluster.spec.size > 2,
-        "{seat} is not replaced: {name} has {} members, and without one of them there is no quorum",
-        look.cluster.spec.size
-    );
-    ensure_whole(&look.detail, Some(&seat)).with_context(|| format!("{seat} is not replaced"))?;
-    let claim = look.names.claim(look.names.seat_of_pod(&seat).context("no such seat")?);
-    let outdated = claim_template::outdated(kubernetes, &look, &claim).await;
-    let outdated = outdated.with_context(|| format!("{seat} is not replaced"))?;
     if !arguments.yes {
-        return print(&format!(
-            "This deletes the volume claim {claim} with its data, and the pod {seat}. The seat comes back with a new member, which \
-             gets the data from the others. Do it with --yes.\n"
-        ));
+        let Plan { seat, claim, .. } = plan(kubernetes, arguments).await?;
+        print(&format!(
+            "This deletes pod {seat} and PVC {claim}, with its data, in namespace {}.\n\
+             {seat} then rejoins as a new member and replicates the data from the others.\n",
+            kubernetes.namespace
+        ))?;
+        confirm().await?;
     }
+    // After the confirmation: another member may have failed while the prompt was open.
+    let Plan {
+        mut look,
+        seat,
+        claim,
+        outdated,
+    } = plan(kubernetes, arguments).await?;
     if let Some(set) = &outdated {
         let renewed = async {
             claim_template::renew(kubernetes, &look, set).await?;
@@ -60,14 +93,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
             let now = crate::look::look(kubernetes, name).await?;
             ensure_whole(&now.detail, Some(&seat)).map(|()| now)
         };
-        look = renewed.await.with_context(|| format!("{seat} is not replaced"))?;
+        look = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
     }
     let leads =
         |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
     if look.detail.seats.iter().any(|line| leads(&line))
         && let Some(next) = successor(&look, &seat)
     {
-        tell(&format!("{seat} hands leadership to {next}"));
+        tell(&format!("Transferring leadership from {seat} to {next}"));
         hand_on(kubernetes, &look, &next).await?;
     }
     // A claim that is in use stays until its pod has ended.
@@ -80,14 +113,16 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         .find(|line| line.name == seat && line.etcd.is_none());
     if let Some(node) = silent.and_then(|line| line.node.as_ref()) {
         tell(&format!(
-            "if the node {node} is gone for good, the pod ends only with `kubectl delete node {node}`"
+            "If node {node} is permanently lost, the pod stays Terminating until you run `{}`",
+            kubernetes.kubectl.command(&format!("delete node {node}"))
         ));
     }
     if outdated.is_some() {
-        tell("the other seats keep their volumes until you replace them, too, one after the other");
+        tell("The other seats keep their old volumes until you replace them, one at a time");
     }
     print(&format!(
-        "{seat} comes back with an empty volume and joins anew.\n`kubectl muster status {name} --watch` shows it.\n"
+        "{seat} will rejoin as a new member with an empty volume.\nFollow the progress with {}.\n",
+        kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
 }
 

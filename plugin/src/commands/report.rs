@@ -16,22 +16,22 @@ use crate::kubernetes::ApiAccess;
 use crate::output::print;
 use crate::text::bytes;
 
-/// Collect what somebody needs who is to help, without secrets
+/// Collect a support archive, with secrets redacted
 ///
-/// The archive has the objects of the cluster, its Events, the logs of etcd and of the agents, and what each member says. Of
-/// the texts in a spec, only names, placement, sizes and images stay: no variables, arguments, annotations or data of Secrets.
-/// It changes nothing in the cluster.
+/// The archive contains the cluster's objects and Events, the etcd and agent logs, and each member's status. Names,
+/// placement, sizes and images are kept; environment variables, arguments, annotations and Secret data are removed. The
+/// command changes nothing in the cluster.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kubectl muster report db
   kubectl muster report db --file /tmp/db.tar.gz
 
-Look through it before you give it away: keys of etcd may be in its log, where a request was slow.")]
+Review the archive before you share it: etcd logs the keys of slow requests.")]
 pub(crate) struct ReportArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The archive to write. Default: NAME-report-TIME.tar.gz
+    /// Path of the archive. Default: NAME-report-TIME.tar.gz
     #[arg(long)]
     file: Option<PathBuf>,
 }
@@ -51,7 +51,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReportArguments) -> 
     let size = bytes(archive.keep()?);
     let missing = match missing {
         0 => String::new(),
-        _ => format!(" {missing} parts are missing: missing.txt in it tells why."),
+        _ => format!(" Items that could not be collected: {missing} (see missing.txt in the archive)."),
     };
     print(&format!("{}: {size}.{missing}\n", path.display()))
 }

@@ -13,9 +13,10 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{belongs, cluster, stateful_set};
 use crate::output::print;
 
-/// Replace all pods of a cluster, one at a time, the leader's last
+/// Restart all pods of a cluster, one at a time, the leader last
 ///
-/// The operator does it, and only while the cluster is whole. It is the same as `kubectl rollout restart statefulset NAME`.
+/// The operator replaces a pod only while the cluster is healthy. Equivalent to
+/// `kubectl rollout restart statefulset NAME`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -31,18 +32,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestartArguments) ->
     let cluster = cluster(kubernetes, name).await?;
     ensure!(
         !cluster.spec.paused,
-        "the operator is paused for {name}, so nobody would replace the pods: set spec.paused to false first"
+        "{name} is paused, so the operator would not restart its pods. Set spec.paused to false first"
     );
     let set = stateful_set(kubernetes, &Names::new(name)).await?;
-    let set = set.with_context(|| {
-        format!(
-            "{name} has no StatefulSet yet, so there are no pods to replace: `kubectl muster why {name}` tells more"
-        )
-    })?;
+    let why = kubernetes.kubectl.muster(&format!("why {name}"));
+    let set = set.with_context(|| format!("{name} has no StatefulSet yet. Run {why} for the cause"))?;
     ensure!(
         belongs(&set.metadata, &cluster),
-        "the StatefulSet {name} does not belong to this EtcdCluster, so its pods are left alone: \
-         `kubectl muster why {name}` tells more"
+        "StatefulSet {name} does not belong to this EtcdCluster, so its pods were not restarted. Run {why} for details"
     );
     let restarted = json!({ RESTARTED_AT: Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string() });
     // With its ID the API server changes no other that has taken the name meanwhile.
@@ -53,9 +50,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestartArguments) ->
     let sets = kubernetes.api::<StatefulSet>();
     let (manner, patch) = (PatchParams::default(), Patch::Merge(&patch));
     let patched = sets.patch(name, &manner, &patch);
-    ask(&format!("change the StatefulSet {name}"), patched).await?;
+    ask(&format!("patch StatefulSet {name}"), patched).await?;
     print(&format!(
-        "The operator replaces the pods of {name} one at a time, the leader's last.\n\
-         `kubectl muster status {name} --watch` shows it.\n"
+        "The operator will restart the pods of {name} one at a time, the leader last.\nFollow the progress with {}.\n",
+        kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
 }

@@ -36,23 +36,24 @@ const LONGEST: usize = 4096;
 
 type SeatRequestBody = BoxBody<Bytes, anyhow::Error>;
 
-/// Bring a snapshot to a new cluster that is to begin with it
+/// Upload a snapshot file to bootstrap a new cluster
 ///
-/// The EtcdCluster has `spec.bootstrap.restore.fromFile: true`: its first member waits for the file, and the others join it. A
-/// snapshot is never restored over data.
+/// The EtcdCluster must set `spec.bootstrap.restore.fromFile: true`. Its first member waits for the file, and the others
+/// then join it. A snapshot is never restored over existing data.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kubectl muster snapshot db db.snapshot
-  kubectl apply -f copy.yaml                   an EtcdCluster `copy` with spec.bootstrap.restore.fromFile: true
+  kubectl apply -f copy.yaml                   creates `copy` with spec.bootstrap.restore.fromFile: true
   kubectl muster restore copy db.snapshot
 
-The file may come from `etcdctl snapshot save` or another tool: plain, or packed with gzip, zlib, zstd, xz, bzip2, lz4, zip or tar, up to
-128 GiB unpacked. It reads the Secret NAME-agent-tls for the certificate.")]
+The file can come from `etcdctl snapshot save` or another tool. It can be uncompressed, or packed with gzip, zlib, zstd,
+xz, bzip2, lz4, zip or tar, up to 128 GiB unpacked. The command reads its client certificate from the Secret
+NAME-agent-tls.")]
 pub(crate) struct HandInArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The file with the snapshot
+    /// Snapshot file
     file: PathBuf,
     /// Accept a database whose hash is missing or wrong, such as a copy of member/snap/db
     #[arg(long)]
@@ -63,7 +64,7 @@ pub(crate) struct HandInArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> Result<()> {
     let (name, file) = (&arguments.name, &arguments.file);
     let options = UnpackOptions::new(arguments.skip_hash_check);
-    let (size, source) = check(file, options).with_context(|| format!("{} was not sent", file.display()))?;
+    let (size, source) = check(file, options).with_context(|| format!("{} was not uploaded", file.display()))?;
     wait_for_seat(kubernetes, name).await?;
     let (parts, body) = Channel::<Bytes, anyhow::Error>::new(1);
     // The body ends with it.
@@ -85,10 +86,11 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> 
     }
     match answer? {
         (StatusCode::OK, _) => print(&format!(
-            "{name}-0 has the snapshot ({}), and {name} begins with it.\n`kubectl muster status {name} --watch` shows it.\n",
-            bytes(size)
+            "Uploaded the snapshot ({}) to {name}-0, which will bootstrap {name} from it.\nFollow the progress with {}.\n",
+            bytes(size),
+            kubernetes.kubectl.muster(&format!("status {name} --watch"))
         )),
-        (status, words) => bail!("{name}-0 has not taken the snapshot ({status}): {words}"),
+        (status, words) => bail!("{name}-0 rejected the snapshot ({status}): {words}"),
     }
 }
 
@@ -140,7 +142,7 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
             .and_then(|status| status.cluster_id);
         ensure!(
             formed.is_none(),
-            "{name} is formed already, and a snapshot is never restored over data: create another EtcdCluster"
+            "{name} is already bootstrapped, and a snapshot is never restored over existing data. Create a new EtcdCluster"
         );
         let nothing = Empty::new().map_err(|never| match never {}).boxed();
         let asked = tokio::time::timeout(ANSWER, ask_seat(kubernetes, name, Method::GET, None, nothing)).await;
@@ -149,7 +151,8 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
         }
         if !std::mem::replace(&mut told, true) {
             tell(&format!(
-                "waiting until {name}-0 wants a snapshot: `kubectl muster why {name} 0` tells what it does"
+                "Waiting until {name}-0 is ready for the snapshot. If this takes long, run {}",
+                kubernetes.kubectl.muster(&format!("why {name}"))
             ));
         }
         tokio::time::sleep(PAUSE).await;
@@ -166,7 +169,7 @@ async fn ask_seat(
 ) -> Result<(StatusCode, String)> {
     let names = Names::new(name);
     let pod = pods(kubernetes, &names).await?.remove(&0);
-    let pod = pod.with_context(|| format!("{name}-0 has no pod"))?;
+    let pod = pod.with_context(|| format!("pod {name}-0 does not exist"))?;
     let stream = TokioIo::new(secured(kubernetes, &names, &pod, SNAPSHOT_PORT).await?);
     let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
     // It ends with the answer.
@@ -178,10 +181,10 @@ async fn ask_seat(
             .header(SOURCE_HEADER, source.to_header());
     }
     let answer = sender.send_request(request.body(body)?).await;
-    let answer = answer.with_context(|| format!("{name}-0 does not answer"))?;
+    let answer = answer.with_context(|| format!("{name}-0 is not responding"))?;
     let status = answer.status();
     let words = Limited::new(answer.into_body(), LONGEST).collect().await;
-    let words = words.map_err(|error| anyhow!("the answer of {name}-0 breaks off: {error}"))?;
+    let words = words.map_err(|error| anyhow!("cannot read the response from {name}-0: {error}"))?;
     Ok((status, String::from_utf8_lossy(&words.to_bytes()).trim().to_owned()))
 }
 

@@ -18,6 +18,7 @@ use self::progress::TransferProgress;
 use crate::alarm::corrupt;
 use crate::etcd::{Figures, all_figures};
 use crate::forward;
+use crate::kubectl::Kubectl;
 use crate::kubernetes::ApiAccess;
 use crate::objects::running_pods;
 use crate::output::print;
@@ -28,19 +29,19 @@ const SILENCE: Duration = Duration::from_secs(60);
 
 /// Save a snapshot of the database to a file
 ///
-/// It has every write that was acknowledged before the command began. The file appears only when it is whole and its hash is
-/// right. It holds all keys and values: keep it as you keep them.
+/// The snapshot includes every write acknowledged before the command started. The file appears only once it is complete
+/// and its hash is verified. It contains all keys and values, so protect it accordingly.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kubectl muster snapshot db db.snapshot
   etcdutl snapshot status db.snapshot -w table
 
-It reads the Secret NAME-agent-tls for the certificate.")]
+The command reads its client certificate from the Secret NAME-agent-tls.")]
 pub(crate) struct SnapshotArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// The file to write; there must be none of this name
+    /// File to write; it must not exist
     file: PathBuf,
 }
 
@@ -52,9 +53,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &SnapshotArguments) -
     let mut client = forward::etcd(kubernetes, &names, &pod).await?;
     let size = receive(&mut client, &mut file).await.and_then(|()| file.keep());
     let path = arguments.file.display();
-    let size = size.with_context(|| format!("there is no snapshot, and {path} was not written"))?;
+    let size = size.with_context(|| format!("the snapshot failed, so {path} was not written"))?;
     let (size, pod) = (bytes(size), pod.name_any());
-    print(&format!("{path}: {size} from {pod}, and the hash is right.\n"))
+    print(&format!("{path}: {size} from {pod}, hash verified.\n"))
 }
 
 /// The pod to take the snapshot from.
@@ -62,19 +63,21 @@ async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod> {
     let pods = running_pods(kubernetes, names).await?;
     let named: Vec<_> = pods.iter().map(ResourceExt::name_any).collect();
     let answers = all_figures(kubernetes, named.iter().map(String::as_str)).await;
-    let chosen = choose(names, answers)?;
+    let chosen = choose(names, answers, &kubernetes.kubectl)?;
     let mut pods = pods.into_iter();
-    pods.find(|pod| pod.name_any() == chosen).context("the pod is gone")
+    pods.find(|pod| pod.name_any() == chosen)
+        .context("the pod no longer exists")
 }
 
 /// The member whose data is right: a follower if there is one, as the leader has enough to do.
-fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>) -> Result<String> {
+fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kubectl) -> Result<String> {
     let members: Vec<_> = answers.iter().flat_map(|(_, answer)| answer).collect();
     let corrupt = corrupt(&members).with_context(|| {
         format!(
-            "the data of the members differ (etcd's alarm CORRUPT), and it is not clear whose is right. Compare them: `kubectl \
-             muster etcdctl {names} -- endpoint hashkv --cluster`. Then save the data of one that agrees with most others, \
-             by way of `kubectl port-forward POD 2379` and your own etcdctl"
+            "etcd has raised the CORRUPT alarm, and it is unclear which members have correct data. Compare them with {}. \
+             Then take a snapshot from a member of the majority, with `{}` and a local etcdctl",
+            kubectl.muster(&format!("etcdctl {names} -- endpoint hashkv --cluster")),
+            kubectl.command("port-forward <pod> 2379")
         )
     })?;
     let mut voters = vec![];
@@ -82,16 +85,14 @@ fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>) -> Result<Stri
     for (name, answer) in answers {
         match answer {
             Ok(figures) if figures.learner => refusals.push(format!("{name} is a learner")),
-            Ok(figures) if corrupt.contains(&figures.member_id) => {
-                refusals.push(format!("the data of {name} is corrupt"))
-            }
+            Ok(figures) if corrupt.contains(&figures.member_id) => refusals.push(format!("{name} has corrupt data")),
             Ok(figures) => voters.push((figures.leads(), name)),
             Err(error) => refusals.push(format!("{error:#}")),
         }
     }
     match voters.into_iter().min() {
         Some((_, chosen)) => Ok(chosen),
-        None => bail!("no member of {names} can give a snapshot: {}", refusals.join("; ")),
+        None => bail!("no member of {names} can provide a snapshot: {}", refusals.join("; ")),
     }
 }
 
@@ -100,14 +101,14 @@ async fn receive(client: &mut Client, file: &mut SnapshotFile) -> Result<()> {
     let fence = client.get("\0", Some(GetOptions::new().with_keys_only()));
     let fence = tokio::time::timeout(SILENCE, fence).await;
     fence
-        .context("no answer")?
-        .context("etcd answers no linearizable read")?;
+        .context("etcd did not respond")?
+        .context("a linearizable read failed")?;
     let mut stream = client.snapshot().await?;
     let mut progress = TransferProgress::start();
     loop {
         let part = tokio::time::timeout(SILENCE, stream.message()).await;
-        let part = part.map_err(|_| anyhow!("etcd has sent nothing for {} s", SILENCE.as_secs()))?;
-        let Some(part) = part.context("the connection broke")? else {
+        let part = part.map_err(|_| anyhow!("etcd sent no data for {} s", SILENCE.as_secs()))?;
+        let Some(part) = part.context("the connection was lost")? else {
             break;
         };
         file.push(part.blob())?;
@@ -135,11 +136,11 @@ mod tests {
                     }),
                 )
             });
-            choose(&Names::new("db"), answers.into())
+            choose(&Names::new("db"), answers.into(), &Kubectl::new("apps"))
         };
         assert_eq!(chosen(&[]).unwrap(), "db-0");
         assert_eq!(chosen(&["memberID:160 alarm:CORRUPT "]).unwrap(), "db-2");
         let unclear = chosen(&["alarm:CORRUPT "]).unwrap_err().to_string();
-        assert!(unclear.contains("not clear whose is right"), "{unclear}");
+        assert!(unclear.contains("unclear which members have correct data"), "{unclear}");
     }
 }

@@ -16,10 +16,10 @@ use crate::view::detail::detail;
 /// Time between two looks.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// Show all clusters at a glance, or one in full
+/// List clusters, or show one in detail
 ///
-/// Of one cluster it shows each seat (pod ordinal) with its pod, node, zone and member, the database, and the entries of the
-/// log by which the member is behind. Each member is asked; one that does not answer is marked, with the reason.
+/// For one cluster, it shows each seat (pod ordinal) with its pod, node, zone, member, database size and Raft lag. Every
+/// member is queried directly; one that does not respond is marked with the error.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -27,16 +27,16 @@ Examples:
   kubectl muster status db -n apps --watch
   kubectl muster status db -o json | jq '.seats[].etcd.databaseBytes'")]
 pub(crate) struct StatusArguments {
-    /// Name of the EtcdCluster. Default: all of the namespace
+    /// Name of the EtcdCluster. Default: list the clusters in the namespace
     name: Option<String>,
-    /// All namespaces
+    /// List the clusters in all namespaces
     #[arg(short = 'A', long, conflicts_with = "name")]
     all_namespaces: bool,
-    /// Look again every two seconds, until interrupted
+    /// Refresh every 2 seconds until interrupted
     #[arg(short, long)]
     watch: bool,
-    /// Form of the output: a wider table, JSON or YAML
-    #[arg(short, long, value_name = "FORM")]
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
 }
 
@@ -46,7 +46,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &StatusArguments) -> 
         return print(&show(kubernetes, arguments).await?);
     }
     if matches!(arguments.output, Some(Form::Json | Form::Yaml)) {
-        bail!("--watch shows tables: leave it out, or --output");
+        bail!("--watch cannot be combined with JSON or YAML output");
     }
     let mut last = String::new();
     loop {
@@ -87,7 +87,7 @@ async fn show(kubernetes: &ApiAccess, arguments: &StatusArguments) -> Result<Str
     }
     Ok(match (lines.is_empty(), everywhere) {
         (false, _) => overview(&lines, everywhere, wide, now),
-        (true, true) => "There are no EtcdClusters.\n".into(),
-        (true, false) => format!("There are no EtcdClusters in the namespace {}.\n", kubernetes.namespace),
+        (true, true) => "No EtcdClusters found.\n".into(),
+        (true, false) => format!("No EtcdClusters found in namespace {}.\n", kubernetes.namespace),
     })
 }

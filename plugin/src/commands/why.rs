@@ -1,5 +1,7 @@
 //! `why`: what a cluster or a seat waits for, and what would help. Agents are asked, as their answers are the newest.
 
+mod restore;
+
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -11,27 +13,28 @@ use crate::forward;
 use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
 use crate::output::{Form, for_programs, print};
+use crate::view::explain::explain;
 use crate::view::seat::SeatLine;
-use crate::view::wait::{Waiting, is_settled, of_cluster, waits};
+use crate::view::wait::{Waiting, is_settled, of_cluster};
 
 /// Time in which an agent answers; the EtcdCluster's status has its last word otherwise.
 pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
-/// Tell what a cluster or a seat waits for, since when, and what would help
+/// Explain what a cluster or a seat is waiting for, and what to do
 ///
-/// The advice is that of docs/troubleshooting/failure-modes.md.
+/// The most likely root cause comes first. The advice comes from docs/troubleshooting/failure-modes.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kubectl muster why db
-  kubectl muster why db 2          the seat db-2")]
+  kubectl muster why db 2          only the pod db-2")]
 pub(crate) struct WhyArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// A seat, by its number or its pod's name. Default: the cluster, and all seats that wait
+    /// Pod ordinal or name. Default: the cluster and every seat that is waiting
     seat: Option<String>,
-    /// Form of the output: a table, JSON or YAML
-    #[arg(short, long, value_name = "FORM")]
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
     output: Option<Form>,
 }
 
@@ -57,14 +60,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Res
     if let Some(text) = for_programs(arguments.output, &told)? {
         return print(&text);
     }
-    let mut text = String::new();
-    let cluster = &look.detail.cluster;
-    if wanted.is_none() && told.iter().all(|wait| wait.only_warns(&cluster.name)) {
-        let phase = cluster.coloured_phase();
-        text = format!("{} is {phase}: it waits for nothing.\n\n", cluster.name);
+    if let Some(missing) = restore::missing(kubernetes, &look).await {
+        missing.report(&mut told, &look.detail.cluster, &look.kubectl);
     }
-    text.push_str(&waits(&told, Timestamp::now()));
-    print(&text)
+    print(&explain(&look.detail, &told, &look.kubectl, Timestamp::now()))
 }
 
 /// The name of the seat that somebody means.
@@ -78,7 +77,7 @@ pub(crate) fn seat_name(look: &ClusterLook, text: &str) -> Result<String> {
     };
     let seats: Vec<_> = look.detail.seats.iter().map(|seat| seat.name.as_str()).collect();
     if !seats.contains(&name.as_str()) {
-        bail!("{} has no seat {text}; it has {}", look.names, seats.join(", "));
+        bail!("{} has no seat {text}. Its seats are {}", look.names, seats.join(", "));
     }
     Ok(name)
 }
@@ -86,7 +85,7 @@ pub(crate) fn seat_name(look: &ClusterLook, text: &str) -> Result<String> {
 /// A seat in the words of its agent, or in its last words where it does not answer.
 async fn state(kubernetes: &ApiAccess, seat: &SeatLine) -> Waiting {
     if seat.pod == "Missing" {
-        return published(seat, "the seat has no pod, so nobody speaks for it".into());
+        return published(seat, "the pod does not exist".into());
     }
     match forward::report(kubernetes, &seat.name, ANSWER).await {
         Ok(report) => Waiting {
@@ -95,9 +94,13 @@ async fn state(kubernetes: &ApiAccess, seat: &SeatLine) -> Waiting {
             reason: report.reason,
             since: report.since.parse().ok(),
             sentence: report.why,
+            remedy: None,
         },
-        Err(error) if seat.why.is_empty() => published(seat, format!("nobody speaks for the seat: {error:#}")),
-        Err(error) => published(seat, format!("{error:#}; published last: {}", seat.why)),
+        Err(error) if seat.why.is_empty() => published(seat, format!("the agent is unreachable: {error:#}")),
+        Err(error) => published(
+            seat,
+            format!("last report: {}. The agent is unreachable: {error:#}", seat.why),
+        ),
     }
 }
 
@@ -110,6 +113,7 @@ fn published(seat: &SeatLine, sentence: String) -> Waiting {
         reason: reason.to_owned(),
         since: None,
         sentence,
+        remedy: None,
     }
 }
 

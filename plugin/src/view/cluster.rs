@@ -69,7 +69,7 @@ impl ClusterLine {
     fn certificates(&self, now: Timestamp) -> String {
         match self.certificates_end.map(|end| end.as_second() - now.as_second()) {
             None => "-".into(),
-            Some(..=0) => paint(BAD, "ended"),
+            Some(..=0) => paint(BAD, "expired"),
             Some(left) => duration(left),
         }
     }

@@ -14,9 +14,11 @@ const BACKED_UP: &str = "BackedUp";
 /// The condition that is neither good nor bad news.
 pub(crate) const RECONCILING: &str = "Reconciling";
 /// Its deprecated alias.
-const PROGRESSING: &str = "Progressing";
+pub(crate) const PROGRESSING: &str = "Progressing";
+/// The condition that nothing changes until the user acts.
+pub(crate) const STALLED: &str = "Stalled";
 /// Conditions that tell of something out of order when they are true, the worst first. All others are news or warnings.
-pub(crate) const TROUBLES: [&str; 3] = ["Stalled", "QuorumLost", "Degraded"];
+pub(crate) const TROUBLES: [&str; 3] = [STALLED, "QuorumLost", "Degraded"];
 
 /// True if the condition's status is True.
 pub(crate) fn holds(condition: &Condition) -> bool {

@@ -9,7 +9,8 @@ use muster_api::status::LastBackup;
 use serde::Serialize;
 
 use super::cluster::ClusterLine;
-use super::conditions::{READY, holds, is_complaint, style};
+use super::conditions::{PROGRESSING, READY, holds, is_complaint, style};
+use super::messages::{Line, Printed, SEE_ABOVE, grouped, split};
 use super::seat::SeatLine;
 use crate::text::{BAD, GOOD, HEAD, UNKNOWN, WARN, age, bytes, duration, paint, percent, row, table};
 
@@ -28,14 +29,18 @@ pub(crate) fn detail(shown: &ClusterDetail, wide: bool, now: Timestamp) -> Strin
     let mut text = head(&shown.cluster, now);
     text.push('\n');
     text.push_str(&seat_table(&shown.seats, wide));
-    text.push_str(&sentences(&shown.seats, wide, now));
-    let conditions = shown.conditions.iter();
+    let mut printed = Printed::default();
+    text.push_str(&sentences(&shown.seats, wide, &mut printed, now));
+    let conditions = shown
+        .conditions
+        .iter()
+        .filter(|condition| wide || condition.type_ != PROGRESSING);
     let conditions: Vec<_> = conditions
         .filter(|condition| wide || holds(condition) || is_complaint(condition) || condition.type_ == READY)
         .collect();
     if !conditions.is_empty() {
         text.push('\n');
-        text.push_str(&condition_table(&conditions, now));
+        text.push_str(&condition_table(&conditions, &shown.seats, &mut printed, now));
     }
     text
 }
@@ -50,27 +55,29 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
     } = cluster;
     let title = paint(HEAD, &format!("{namespace}/{name}"));
     let mut text = format!("{title}: {}, {ready} of {size} ready", cluster.coloured_phase());
-    if let Some(reason) = &cluster.reason {
+    if let Some(reason) = &cluster.reason
+        && cluster.reason != cluster.phase
+    {
         let _ = write!(text, ", {}", paint(BAD, reason));
     }
     if let Some(version) = &cluster.version {
         let _ = write!(text, ", etcd {version}");
     }
     if let Some(target) = &cluster.target_version {
-        let _ = write!(text, " on its way to {target}");
+        let _ = write!(text, " (changing to {target})");
     }
     text.push('\n');
     if let Some(end) = cluster.certificates_end {
         let left = end.as_second() - now.as_second();
         let date = end.strftime("%Y-%m-%d");
         let _ = match left {
-            ..=0 => writeln!(text, "{} on {date}", paint(BAD, "The first certificate ended")),
-            _ => writeln!(text, "The first certificate ends on {date}, in {}", duration(left)),
+            ..=0 => writeln!(text, "{} on {date}", paint(BAD, "A certificate expired")),
+            _ => writeln!(text, "Next certificate expiry: {date}, in {}", duration(left)),
         };
     }
     if let Some(LastBackup { name, taken_at, .. }) = &cluster.last_backup {
         let ago = age(taken_at.parse().ok(), now);
-        let _ = writeln!(text, "The last good backup is {name}, taken {ago} ago");
+        let _ = writeln!(text, "Last successful backup: {name}, taken {ago} ago");
     }
     if let Some(source) = &cluster.restored_from {
         let _ = writeln!(text, "Restored from {}", source.describe());
@@ -126,34 +133,45 @@ fn seat_table(seats: &[SeatLine], wide: bool) -> String {
 }
 
 /// The sentences of the seats' agents, and the reasons for which members have not answered.
-fn sentences(seats: &[SeatLine], wide: bool, now: Timestamp) -> String {
-    let mut text = String::new();
+fn sentences(seats: &[SeatLine], wide: bool, printed: &mut Printed, now: Timestamp) -> String {
+    let mut lines = vec![];
     for seat in seats {
         if !seat.why.is_empty() && (wide || seat.told_at.is_some() || seat.reason != Reason::Serving.name()) {
-            let old = seat
-                .told_at
-                .map(|at| format!(" (told {} ago)", age(Some(at), now)))
-                .unwrap_or_default();
-            let _ = writeln!(text, "{}: {}{old}", seat.name, seat.why);
+            let old = seat.told_at.map(|at| format!(" (reported {} ago)", age(Some(at), now)));
+            printed.add(vec![Line::about(&seat.name, &seat.why)]);
+            lines.push(Line::about(
+                &seat.name,
+                &format!("{}{}", seat.why, old.unwrap_or_default()),
+            ));
         }
         if let Some(unanswered) = &seat.unanswered {
-            let _ = writeln!(text, "{}: etcd's figures are not known: {unanswered}", seat.name);
+            lines.push(Line::about(
+                &seat.name,
+                &format!("etcd status is unavailable: {unanswered}"),
+            ));
         }
     }
-    if text.is_empty() { text } else { format!("\n{text}") }
+    match lines.is_empty() {
+        true => String::new(),
+        false => format!("\n{}\n", grouped(&lines).join("\n")),
+    }
 }
 
-fn condition_table(conditions: &[&Condition], now: Timestamp) -> String {
+/// The conditions, each with the part of its message that has not been printed yet.
+fn condition_table(conditions: &[&Condition], seats: &[SeatLine], printed: &mut Printed, now: Timestamp) -> String {
     let mut rows = vec![row(["CONDITION", "STATUS", "SINCE", "REASON", "MESSAGE"])];
-    rows.extend(conditions.iter().map(|condition| {
-        vec![
+    for condition in conditions {
+        let mut lines = grouped(&printed.add(split(&condition.message, seats))).into_iter();
+        let repeated = if condition.message.is_empty() { "" } else { SEE_ABOVE };
+        rows.push(vec![
             condition.type_.clone(),
             paint(style(condition), &condition.status),
             age(Some(condition.last_transition_time.0), now),
             condition.reason.clone(),
-            condition.message.clone(),
-        ]
-    }));
+            lines.next().unwrap_or_else(|| repeated.to_owned()),
+        ]);
+        rows.extend(lines.map(|line| row(["", "", "", "", &line])));
+    }
     table(&rows)
 }
 
@@ -161,13 +179,28 @@ fn condition_table(conditions: &[&Condition], now: Timestamp) -> String {
 mod tests {
     use super::*;
     use crate::view::golden::golden;
-    use crate::view::tests::{NOW, detail_of, healthy, troubled};
+    use crate::view::tests::{NOW, detail_of, healthy, restoring, troubled};
 
     #[test]
     fn a_cluster_at_rest() {
         let shown = detail_of(&healthy());
         golden("status", &detail(&shown, false, NOW));
         golden("status-wide", &detail(&shown, true, NOW));
+    }
+
+    #[test]
+    fn each_message_is_printed_once() {
+        golden(
+            "status-missing-backup",
+            &detail(&detail_of(&restoring(false)), false, NOW),
+        );
+    }
+
+    #[test]
+    fn the_heading_does_not_repeat_the_phase() {
+        let mut cluster = detail_of(&troubled()).cluster;
+        (cluster.phase, cluster.reason) = (Some("QuorumLost".into()), Some("QuorumLost".into()));
+        assert_eq!(head(&cluster, NOW).matches("QuorumLost").count(), 1);
     }
 
     #[test]

@@ -13,6 +13,6 @@ pub(crate) fn golden(name: &str, text: &str) {
     let written = fs::read_to_string(&path).unwrap_or_default();
     assert!(
         written == text,
-        "{name} is another text now (UPDATE_GOLDEN=1 writes it):\n{text}"
+        "{name} has changed (UPDATE_GOLDEN=1 updates it):\n{text}"
     );
 }

@@ -3,8 +3,11 @@
 pub(crate) mod cluster;
 pub(crate) mod conditions;
 pub(crate) mod detail;
+pub(crate) mod explain;
 #[cfg(test)]
 pub(crate) mod golden;
+pub(crate) mod messages;
+pub(crate) mod rank;
 pub(crate) mod seat;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::cluster::ClusterLine;
 use super::detail::ClusterDetail;
 use super::seat::{Asked, seats};
+use super::wait::Waiting;
 use crate::etcd::Figures;
 use crate::objects::{ClusterObject, PodsBySeat};
 
@@ -66,7 +67,7 @@ pub(crate) fn cluster() -> ClusterObject {
             condition("Available", true, "QuorumPresent", "A quorum of the members serves."),
             condition("BackedUp", true, "BackedUp", "The last good backup is nightly-1, of 2026-01-01T03:00:00Z."),
             condition("Ready", true, "MembersReady", "All 3 members vote and are ready."),
-            condition("Degraded", false, "AsExpected", "Nothing is out of order."),
+            condition("Degraded", false, "AsExpected", "No problems were found."),
         ],
     }))
 }
@@ -134,7 +135,7 @@ pub(crate) fn healthy() -> Example {
 
 /// One member behind, one that does not answer, and a seat without a pod.
 pub(crate) fn troubled() -> Example {
-    let silent = Err("db-0 has not answered in 6 s".to_owned());
+    let silent = Err("db-0 did not respond within 6 s".to_owned());
     Example {
         cluster: degraded(),
         pods: [pod(0, false), pod(1, true)].into(),
@@ -142,6 +143,61 @@ pub(crate) fn troubled() -> Example {
             zones: BTreeMap::new(),
             figures: [("db-0".to_owned(), silent), ("db-1".to_owned(), Ok(figures(1, 1_100)))].into(),
         },
+    }
+}
+
+/// A new cluster whose `spec.bootstrap.restore` names an EtcdBackup that does not exist. While a pod is `pending`, the
+/// operator reports that instead of `RestoreHeldUp`.
+pub(crate) fn restoring(pending: bool) -> Example {
+    let snapshot = "waiting for the snapshot of EtcdBackup nightly-1";
+    let founder = "waiting for seat 0 to bootstrap the cluster";
+    let states = [
+        ("WaitingForSnapshot", snapshot),
+        ("WaitingForFounder", founder),
+        ("WaitingForFounder", founder),
+    ];
+    let (mut seats, mut summary) = (vec![], vec![]);
+    for (seat, (reason, why)) in states.iter().enumerate().take(if pending { 2 } else { 3 }) {
+        seats.push(json!({ "name": format!("db-{seat}"), "phase": "Waiting", "reason": reason, "why": why }));
+        summary.push(format!("db-{seat} (Waiting, {reason}): {why}"));
+    }
+    let (reason, message) = match pending {
+        true => (
+            "Unschedulable",
+            "db-2: pod has unbound immediate PersistentVolumeClaims.",
+        ),
+        false => (
+            "RestoreHeldUp",
+            "The cluster is waiting for its snapshot: there is no EtcdBackup nightly-1.",
+        ),
+    };
+    summary.extend(pending.then(|| message.to_owned()));
+    let summary = summary.join(" ");
+    let cluster = object(json!({
+        "phase": "Creating", "reason": reason, "readyReplicas": 0, "seats": seats,
+        "conditions": [
+            condition("Degraded", true, reason, message),
+            condition("Progressing", true, "Creating", &summary),
+            condition("Ready", false, reason, message),
+            condition("Reconciling", true, "Creating", &summary),
+        ],
+    }));
+    Example {
+        cluster,
+        pods: PodsBySeat::new(),
+        asked: Asked::default(),
+    }
+}
+
+/// A condition or a seat's state that has lasted for a minute.
+pub(crate) fn wait(subject: &str, state: &str, reason: &str, sentence: &str) -> Waiting {
+    Waiting {
+        subject: subject.into(),
+        state: state.into(),
+        reason: reason.into(),
+        since: Some("2026-01-01T23:59:00Z".parse().unwrap()),
+        sentence: sentence.into(),
+        remedy: None,
     }
 }
 

@@ -27,15 +27,15 @@ pub(crate) fn corrupt(world: &World) -> Result<()> {
     let found = doctor()?;
     let advice = format!("data-db-{seat}");
     ensure!(
-        found.contains(&format!("CORRUPT for db-{seat}")) && found.contains(&advice),
+        found.contains(&format!("CORRUPT alarm for db-{seat}")) && found.contains(&advice),
         "{found}"
     );
     raise(world, 0)?;
     let refusal = world.refusal(&["snapshot", "db", "unclear.snapshot"])?;
-    ensure!(refusal.contains("not clear whose is right"), "{refusal}");
+    ensure!(refusal.contains("unclear which members have correct data"), "{refusal}");
     let found = doctor()?;
     ensure!(
-        found.contains("replace no volume yet") && !found.contains(&advice),
+        found.contains("replace any volume") && !found.contains(&advice),
         "{found}"
     );
     world.tell(&["etcdctl", "db", "--", "alarm", "disarm"])?;

@@ -29,6 +29,7 @@ const STEPS: &[(&str, Step)] = &[
     ("a snapshot is whole, and nothing else is left behind", snapshot),
     ("corrupt data is not saved", corrupt::corrupt),
     ("a restart is asked of the operator", restart),
+    ("nothing is discarded without confirmation or need", guards),
     ("a report has no secret", report),
     ("the databases shrink, and the leader comes last", defrag),
     ("a member that hangs is marked in bounded time", hang),
@@ -78,12 +79,12 @@ fn status(world: &World) -> Result<()> {
     }
     let text = world.tell(&["status", "db", "-o", "wide"])?;
     ensure!(
-        text.contains("ends on 2099-03-01") && text.matches("Voter").count() >= 2,
+        text.contains("expiry: 2099-03-01") && text.matches("Voter").count() >= 2,
         "{text}"
     );
     let missing = world.refusal(&["status", "nobody"])?;
     ensure!(
-        missing.contains("there is no EtcdCluster nobody in the namespace apps"),
+        missing.contains("EtcdCluster nobody was not found in namespace apps"),
         "{missing}"
     );
     Ok(())
@@ -129,6 +130,14 @@ fn etcdctl(world: &World) -> Result<()> {
         "{} bytes came back",
         read.len()
     );
+    let bare = world.tell(&["etcdctl", "db", "get", "large"])?;
+    ensure!(bare.starts_with("large\n"), "a command without -- was not run");
+    let flagged = world.run(&["etcdctl", "db", "get", "large", "--keys-only"])?;
+    let said = String::from_utf8_lossy(&flagged.stderr);
+    ensure!(
+        flagged.status.code() == Some(2) && said.contains("etcdctl db --namespace=apps -- get large --keys-only"),
+        "{said}"
+    );
     let wrong = world.run(&["etcdctl", "db", "--", "get"])?;
     let said = String::from_utf8_lossy(&wrong.stderr);
     // etcdctl's code for wrong arguments.
@@ -145,12 +154,14 @@ fn promote_leader(world: &World) -> Result<()> {
     world.tell(&["promote-leader", "db", next])?;
     ensure!(leader(world)? == format!("db-{next}"), "{} leads", leader(world)?);
     ensure!(
-        world.tell(&["promote-leader", "db", next])?.contains("leads already"),
+        world
+            .tell(&["promote-leader", "db", next])?
+            .contains("already the leader"),
         "it moved"
     );
     let refusal = world.refusal(&["promote-leader", "db", "7"])?;
     ensure!(
-        refusal.contains("db has no seat 7; it has db-0, db-1, db-2"),
+        refusal.contains("db has no seat 7. Its seats are db-0, db-1, db-2"),
         "{refusal}"
     );
     Ok(())
@@ -165,12 +176,12 @@ fn snapshot(world: &World) -> Result<()> {
         ensure!(put.wait()?.success(), "put failed");
     }
     let said = world.tell(&["snapshot", "db", "db.snapshot"])?;
-    ensure!(said.contains("the hash is right"), "{said}");
+    ensure!(said.contains("hash verified"), "{said}");
     let status = world.etcdutl(&["snapshot", "status", "db.snapshot", "-w", "json"])?;
     // An empty database has the revision 1; then came `large` and the filler.
     ensure!(status["revision"] == 18, "{status}");
     let again = world.refusal(&["snapshot", "db", "db.snapshot"])?;
-    ensure!(again.contains("db.snapshot is there already"), "{again}");
+    ensure!(again.contains("db.snapshot already exists"), "{again}");
     // The restore checks the hash in the file.
     let restore = ["snapshot", "restore", "db.snapshot", "--data-dir=restored"];
     world
@@ -206,6 +217,18 @@ fn restart(world: &World) -> Result<()> {
     label("db")?;
     world.tell(&["restart", "db"])?;
     ensure!(restarted()?, "nobody is asked to replace the pods");
+    Ok(())
+}
+
+fn guards(world: &World) -> Result<()> {
+    let refusal = world.refusal(&["replace", "db", "2"])?;
+    ensure!(refusal.contains("Pass --yes"), "{refusal}");
+    ensure!(detail(world)?["seats"][2]["pod"] == "Ready", "the pod was deleted");
+    let refusal = world.refusal(&["recover", "db"])?;
+    ensure!(
+        refusal.contains("nothing needs recovering") && !refusal.contains("--force"),
+        "{refusal}"
+    );
     Ok(())
 }
 
@@ -272,7 +295,7 @@ fn defrag(world: &World) -> Result<()> {
     std::fs::set_permissions(programs.join("etcdctl"), Permissions::from_mode(0o755))?;
     let refusal = world.refusal(&["defrag", "db", "--force"])?;
     std::fs::remove_dir_all(&programs)?;
-    let left = format!("these are not defragmented: {before}:");
+    let left = format!("stopped before defragmenting {before}:");
     ensure!(refusal.contains(&left), "{refusal}");
     let output = world.run(&["defrag", "db", "--force"])?;
     let said = String::from_utf8_lossy(&output.stderr);
@@ -314,18 +337,18 @@ fn hang(world: &World) -> Result<()> {
         );
         let refusal = world.refusal(&["defrag", "db"])?;
         ensure!(
-            refusal.contains("db is not defragmented") && refusal.contains("db-1"),
+            refusal.contains("cannot defragment db") && refusal.contains("db-1"),
             "{refusal}"
         );
         let refusal = world.refusal(&["replace", "db", "2", "--yes"])?;
         ensure!(
-            refusal.contains("db-2 is not replaced") && refusal.contains("db-1"),
+            refusal.contains("cannot replace db-2") && refusal.contains("db-1"),
             "{refusal}"
         );
         let output = world.run(&["doctor", "db"])?;
         let text = String::from_utf8_lossy(&output.stdout);
         ensure!(
-            output.status.code() == Some(4) && text.contains("The member of db-1 does not answer"),
+            output.status.code() == Some(4) && text.contains("etcd in db-1 is not responding"),
             "{text}"
         );
         Ok(())
@@ -341,7 +364,7 @@ fn trouble(world: &World) -> Result<()> {
     );
     // Here no pod has an agent, so nobody can say that all is well.
     let why = world.tell(&["why", "db"])?;
-    ensure!(why.matches("published last:").count() == world::SIZE, "{why}");
+    ensure!(why.matches("last report:").count() == world::SIZE, "{why}");
     let mut status = objects::cluster_status();
     status["phase"] = "Degraded".into();
     status["conditions"] = json!([{
@@ -356,7 +379,7 @@ fn trouble(world: &World) -> Result<()> {
     );
     let seat = world.tell(&["why", "db", "1"])?;
     ensure!(
-        seat.contains("db-1: Voter\n") && seat.contains("the member serves"),
+        seat.starts_with("db-1: Voter\n") && seat.contains("the member serves"),
         "{seat}"
     );
     let events = world.tell(&["events", "db", "--warnings"])?;

@@ -7,11 +7,14 @@ use serde::Serialize;
 
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
 use crate::etcd::Figures;
-use crate::failure_modes::{about, reason};
+use crate::failure_modes::{Subject, about, reason};
+use crate::kubectl::Kubectl;
 use crate::objects::ClusterObject;
 use crate::text::{bytes, percent};
 use crate::view::conditions::{TROUBLES, is_complaint};
 use crate::view::detail::ClusterDetail;
+use crate::view::messages::split;
+use crate::view::rank::affected_pod;
 
 /// etcd's quota where nobody names one.
 const DEFAULT_QUOTA: u64 = 2 << 30;
@@ -40,14 +43,27 @@ pub(super) struct Diagnosis {
     pub(super) sentence: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) advice: Option<String>,
+    /// The type of the condition that `sentence` starts with.
+    #[serde(skip)]
+    pub(super) condition: Option<String>,
 }
 
 impl Diagnosis {
+    /// The sentence without the type of its condition.
+    pub(super) fn message(&self) -> &str {
+        let message = self
+            .condition
+            .as_ref()
+            .and_then(|kind| self.sentence.strip_prefix(kind)?.strip_prefix(": "));
+        message.unwrap_or(&self.sentence)
+    }
+
     fn problem(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
         Self {
             severity: Severity::Problem,
             sentence: sentence.into(),
             advice: Some(advice.into()),
+            condition: None,
         }
     }
 
@@ -65,6 +81,7 @@ pub(super) struct Examined<'a> {
     pub(super) cluster: &'a ClusterObject,
     /// Names of the disruption budgets that select the cluster's pods.
     pub(super) budgets: Vec<String>,
+    pub(super) kubectl: &'a Kubectl,
     pub(super) now: Timestamp,
 }
 
@@ -100,12 +117,12 @@ fn operator(examined: &Examined<'_>) -> Vec<Diagnosis> {
         .and_then(|status| status.observed_generation);
     match (seen, examined.cluster.metadata.generation) {
         (None, Some(_)) => vec![Diagnosis::problem(
-            "No operator has looked at this EtcdCluster yet.",
-            "See if the operator runs, and if it watches this namespace: docs/getting-started/install.md.",
+            "No operator has reconciled this EtcdCluster yet.",
+            "Check that the operator is running and watches this namespace: see docs/getting-started/install.md.",
         )],
         (Some(seen), Some(latest)) if seen < latest => vec![Diagnosis::warning(
-            "The operator has not acted on the latest change of the spec.",
-            "If that stays so for a minute: see if the operator runs, and read its log.",
+            "The operator has not reconciled the latest spec.",
+            "If this lasts more than a minute, check that the operator is running and read its log.",
         )],
         _ => vec![],
     }
@@ -122,7 +139,16 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
             false => Severity::Warning,
         },
         sentence: format!("{}: {}", condition.type_, condition.message),
-        advice: reason(&condition.reason).and_then(about).map(|row| row.what_to_do),
+        advice: reason(&condition.reason).and_then(|reason| {
+            let lines = split(&condition.message, &examined.detail.seats);
+            let subject = Subject {
+                kubectl: examined.kubectl,
+                cluster: &examined.detail.cluster.name,
+                pod: affected_pod(reason, &lines, &examined.detail.seats),
+            };
+            Some(subject.advice(&about(reason)?.action))
+        }),
+        condition: Some(condition.type_.clone()),
     })
     .collect()
 }
@@ -136,12 +162,18 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
         let name = &seat.name;
         let (sentence, advice) = match (&seat.unanswered, &seat.etcd) {
             (Some(why), _) => (
-                format!("The member of {name} does not answer: {why}"),
-                format!("Read its log: kubectl logs {name} -c etcd. `kubectl muster why` has its agent's words."),
+                format!("etcd in {name} is not responding: {why}"),
+                format!(
+                    "Read its log with `{}`.",
+                    examined.kubectl.command(&format!("logs {name} -c etcd"))
+                ),
             ),
             (None, None) if number < size => (
-                format!("etcd does not run in {name} (its pod is {}).", seat.pod),
-                format!("`kubectl muster why {} {name}` tells what it waits for.", cluster.name),
+                format!("etcd is not running in {name} (its pod is {}).", seat.pod),
+                format!(
+                    "Run {} for the cause.",
+                    examined.kubectl.muster(&format!("why {}", cluster.name))
+                ),
             ),
             _ => return None,
         };
@@ -154,11 +186,11 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
 fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let leaders: BTreeSet<_> = answering(examined).map(|(_, figures)| figures.leader).collect();
     let none = leaders.iter().any(|leader| leader.0 == 0);
-    let advice =
-        "Look again in a few seconds: an election takes about one. If it stays so, members do not reach each other.";
+    let advice = "Check again in a few seconds: an election takes about 1 s. If this persists, check the \
+                  network between members.";
     match (none, leaders.len()) {
-        (true, _) => vec![Diagnosis::problem("A member knows no leader.", advice)],
-        (false, 2..) => vec![Diagnosis::problem("Members name different leaders.", advice)],
+        (true, _) => vec![Diagnosis::problem("A member has no leader.", advice)],
+        (false, 2..) => vec![Diagnosis::problem("Members report different leaders.", advice)],
         _ => vec![],
     }
 }
@@ -167,27 +199,28 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let cluster = &examined.detail.cluster.name;
     let members: Vec<_> = answering(examined).map(|(_, figures)| figures).collect();
     let corrupt = corrupt(&members).unwrap_or_default();
+    let muster = |command: &str, rest: &str| examined.kubectl.muster(&format!("{command} {cluster}{rest}"));
+    let disarm = muster("etcdctl", " -- alarm disarm");
     let alarms = raised(&members).into_iter().map(|alarm| {
         let mut seats = examined.detail.seats.iter();
         let seat = seats.find(|seat| seat.member_id == Some(alarm.member));
         let advice = match (alarm.kind.as_str(), seat) {
             (NOSPACE, _) => format!(
-                "Compact, defragment (`kubectl muster defrag {cluster}`), then run `kubectl muster etcdctl {cluster} -- \
-                 alarm disarm`; or raise the quota."
+                "Compact the keyspace and defragment with {}, or raise the quota. Then run {disarm}.", muster("defrag", "")
             ),
             (CORRUPT, Some(seat)) if corrupt.contains(&alarm.member) => format!(
-                "Its data differs from that of the others. Replace its volume, but only while the other members are a \
-                 quorum: delete the claim data-{0} and the pod {0}. When the seat is a voter again, run `kubectl muster \
-                 etcdctl {cluster} -- alarm disarm`.",
+                "Its data differs from the other members'. Replace its volume, but only while the others have a quorum: delete \
+                 PVC data-{0} and pod {0}. When the seat is a voter again, run {disarm}.",
                 seat.name
             ),
             _ => format!(
-                "It is not clear whose data is right, so replace no volume yet. `kubectl muster etcdctl {cluster} -- endpoint \
-                 hashkv --cluster` compares the members."
+                "It is unclear which members have correct data, so do not replace any volume yet. Compare \
+                 them with {}.",
+                muster("etcdctl", " -- endpoint hashkv --cluster")
             ),
         };
-        let whose = seat.map_or("a member that no seat has", |seat| &seat.name);
-        Diagnosis::problem(format!("etcd has raised the alarm {} for {whose}.", alarm.kind), advice)
+        let whose = seat.map_or("an unknown member", |seat| &seat.name);
+        Diagnosis::problem(format!("etcd has raised the {} alarm for {whose}.", alarm.kind), advice)
     });
     alarms.collect()
 }
@@ -205,17 +238,24 @@ fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
         let free = size.saturating_sub(figures.database_bytes_in_use);
         if size >= quota / 100 * NEARLY_FULL {
             let sentence = format!(
-                "The database of {name} has {}, which is {} of its quota; etcd refuses writes when it is full.",
+                "The database of {name} is {}, {} of its quota. etcd rejects writes once the quota is reached.",
                 bytes(size),
                 percent(size, quota)
             );
             let advice = format!("Compact and defragment, or raise {QUOTA} in spec.etcdOptions.");
             found.push(Diagnosis::warning(sentence, advice));
         } else if free >= WORTH_IT && free > size / 2 {
-            let sentence = format!("{} of the {} of {name}'s database are free.", bytes(free), bytes(size));
+            let sentence = format!(
+                "The database of {name} is fragmented: {} of {} is unused.",
+                bytes(free),
+                bytes(size)
+            );
+            let defrag = examined
+                .kubectl
+                .muster(&format!("defrag {}", examined.detail.cluster.name));
             found.push(Diagnosis::warning(
                 sentence,
-                "`kubectl muster defrag` gives them back to the disk.",
+                format!("Reclaim the space with {defrag}."),
             ));
         }
     }
@@ -226,8 +266,11 @@ fn behind(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let seats = examined.detail.seats.iter().filter(|seat| seat.lag > Some(MOST_LAG));
     let late = seats.map(|seat| {
         let lag = seat.lag.unwrap_or_default();
-        let advice = "Look at its disk and its CPU limit: kubectl logs has \"slow fdatasync\" or \"took too long\".";
-        Diagnosis::warning(format!("{} is {lag} entries behind the others.", seat.name), advice)
+        let advice = "Check its disk and CPU limit. Search the etcd log for \"slow fdatasync\" or \"took too long\".";
+        Diagnosis::warning(
+            format!("{} is {lag} Raft entries behind the other members.", seat.name),
+            advice,
+        )
     });
     late.collect()
 }
@@ -244,7 +287,7 @@ fn budgets(examined: &Examined<'_>) -> Vec<Diagnosis> {
         budgets.join(", ")
     );
     let advice = format!(
-        "Delete those that are not Muster's; Muster's is {}.",
+        "Delete all except {}, which Muster manages.",
         examined.detail.cluster.name
     );
     vec![Diagnosis::problem(sentence, advice)]
@@ -258,8 +301,8 @@ fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
         .certificates_end
         .filter(|end| *end <= examined.now);
     let ended = ended.map(|end| {
-        let sentence = format!("A certificate ended on {}.", end.strftime("%Y-%m-%d"));
-        Diagnosis::problem(sentence, "See why the operator does not renew it: docs/guides/tls.md.")
+        let sentence = format!("A certificate expired on {}.", end.strftime("%Y-%m-%d"));
+        Diagnosis::problem(sentence, "Find out why it was not renewed: see docs/guides/tls.md.")
     });
     ended.into_iter().collect()
 }
@@ -279,6 +322,7 @@ pub(super) mod tests {
             detail: &detail,
             cluster: &example.cluster,
             budgets: vec!["db".into()],
+            kubectl: &Kubectl::new("apps"),
             now: NOW,
         })
     }
@@ -287,37 +331,33 @@ pub(super) mod tests {
     fn each_bad_state_of_a_member_is_found() {
         type Change = fn(&mut ClusterDetail);
         let cases: [(Severity, &str, Change); 8] = [
-            (Severity::Problem, "knows no leader", |detail| {
+            (Severity::Problem, "has no leader", |detail| {
                 detail.seats[0].etcd.as_mut().unwrap().leader = HexId(0);
             }),
             (Severity::Problem, "different leaders", |detail| {
                 detail.seats[0].etcd.as_mut().unwrap().leader = HexId(0xa2);
             }),
-            (Severity::Warning, "has 1.8 GiB, which is 87 % of its quota", |detail| {
+            (Severity::Warning, "is 1.8 GiB, 87% of its quota", |detail| {
                 detail.seats[2].etcd.as_mut().unwrap().database_bytes = (2 << 30) / 8 * 7;
             }),
-            (
-                Severity::Warning,
-                "994 MiB of the 1.0 GiB of db-2's database are free",
-                |detail| {
-                    detail.seats[2].etcd.as_mut().unwrap().database_bytes = 1 << 30;
-                },
-            ),
-            (Severity::Warning, "db-2 is 5001 entries behind", |detail| {
+            (Severity::Warning, "db-2 is fragmented: 994 MiB of 1.0 GiB", |detail| {
+                detail.seats[2].etcd.as_mut().unwrap().database_bytes = 1 << 30;
+            }),
+            (Severity::Warning, "db-2 is 5001 Raft entries behind", |detail| {
                 detail.seats[2].lag = Some(5_001)
             }),
-            (Severity::Problem, "does not answer: no route", |detail| {
+            (Severity::Problem, "is not responding: no route", |detail| {
                 detail.seats[2].unanswered = Some("no route".into());
             }),
             (
                 Severity::Problem,
-                "does not run in db-2 (its pod is Pending)",
+                "is not running in db-2 (its pod is Pending)",
                 |detail| {
                     detail.seats[2].etcd = None;
                     detail.seats[2].pod = "Pending".into();
                 },
             ),
-            (Severity::Problem, "ended on 2026-01-01", |detail| {
+            (Severity::Problem, "expired on 2026-01-01", |detail| {
                 detail.cluster.certificates_end = Some("2026-01-01T12:00:00Z".parse().unwrap());
             }),
         ];
@@ -347,14 +387,14 @@ pub(super) mod tests {
         let [first, last] = ["memberID:160 alarm:CORRUPT ", "memberID:162 alarm:CORRUPT "];
         let clear = told(&[last]);
         assert!(
-            clear.contains("CORRUPT for db-2") && clear.contains("claim data-db-2"),
+            clear.contains("CORRUPT alarm for db-2") && clear.contains("PVC data-db-2"),
             "{clear}"
         );
         for alarms in [&["alarm:CORRUPT "][..], &["memberID:7 alarm:CORRUPT "], &[first, last]] {
             let unclear = told(alarms);
-            assert!(unclear.contains("CORRUPT") && !unclear.contains("claim"), "{unclear}");
+            assert!(unclear.contains("CORRUPT") && !unclear.contains("PVC"), "{unclear}");
         }
-        assert!(told(&["memberID:161 alarm:NOSPACE "]).contains("NOSPACE for db-1"));
+        assert!(told(&["memberID:161 alarm:NOSPACE "]).contains("NOSPACE alarm for db-1"));
     }
 
     #[test]
@@ -367,6 +407,7 @@ pub(super) mod tests {
                 detail: &detail,
                 cluster: &example.cluster,
                 budgets: vec![],
+                kubectl: &Kubectl::new("apps"),
                 now: NOW,
             };
             change(&mut seen, &mut cluster);
@@ -383,6 +424,6 @@ pub(super) mod tests {
             cluster.metadata.generation = Some(2);
             cluster.status.as_mut().unwrap().observed_generation = Some(1);
         });
-        assert!(late.contains("has not acted"));
+        assert!(late.contains("latest spec"));
     }
 }

@@ -33,7 +33,7 @@ pub(super) async fn newer_than(
     )
     .await;
     let listed = listed.map(|list| list.items).unwrap_or_else(|error| {
-        tell(&format!("only status.lastBackup is compared with {seat}: {error:#}"));
+        tell(&format!("Comparing {seat} with status.lastBackup only: {error:#}"));
         Vec::new()
     });
     let published = look
@@ -74,8 +74,8 @@ fn warning(
         None => format!("{seat} does not report its revision"),
     };
     Some(format!(
-        "EtcdBackup {} of {} has revision {saved}, and {survivor}. Restore that backup (docs/guides/restore.md), or pass --yes --force to \
-         recover from {seat} without those writes",
+        "EtcdBackup {} of {} has revision {saved}, but {survivor}. Restore that backup (docs/guides/restore.md), \
+         or pass --yes --force to recover from {seat} without those writes",
         best.name, best.taken_at
     ))
 }
@@ -98,7 +98,7 @@ mod tests {
         assert!(
             warned(Some(1))
                 .unwrap()
-                .starts_with("EtcdBackup good of 2027-01-01T00:00:00Z has revision 4, and db-2 has only revision 1")
+                .starts_with("EtcdBackup good of 2027-01-01T00:00:00Z has revision 4, but db-2 has only revision 1")
         );
         assert!(warned(None).unwrap().contains("does not report its revision"));
     }

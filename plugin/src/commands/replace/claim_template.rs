@@ -36,7 +36,7 @@ pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: 
         return Ok(None);
     };
     let api = kubernetes.api::<PersistentVolumeClaim>();
-    let read = async |seat| ask("read a volume claim", api.get_opt(&look.names.claim(seat))).await;
+    let read = async |seat| ask("read a PVC", api.get_opt(&look.names.claim(seat))).await;
     let claims: Vec<_> = try_join_all((0..MAX_SIZE.cast_unsigned()).map(read))
         .await?
         .into_iter()
@@ -51,7 +51,7 @@ pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: 
     if !is_outdated(&look.cluster, &set, has, databases.max().unwrap_or(0))? {
         return Ok(None);
     }
-    comes_back(&look.cluster, &set, &claims).context("for other volumes the StatefulSet has to be made anew")?;
+    comes_back(&look.cluster, &set, &claims).context("the StatefulSet must be recreated to apply spec.storage")?;
     Ok(Some(set))
 }
 
@@ -86,7 +86,8 @@ fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, dat
     let (wanted, needed) = (quantity(size), 2 * database + LOG);
     ensure!(
         has <= wanted || Some(needed as f64) <= wanted,
-        "a volume of {size} is too small for the database, its copy and the log: set spec.storage.size to {} or more",
+        "a volume of {size} is too small for the database, its copy during defragmentation and the WAL. Set \
+         spec.storage.size to {} or more",
         bytes(needed)
     );
     let class = template.spec.as_ref().and_then(|spec| spec.storage_class_name.clone());
@@ -99,25 +100,25 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
     let (spec, status) = (&cluster.spec, cluster.status.clone().unwrap_or_default());
     ensure!(
         status.observed_generation == cluster.metadata.generation,
-        "the operator has not seen the spec yet: try again"
+        "the operator has not reconciled the latest spec yet. Try again"
     );
     let stalled = status.conditions.iter().any(|condition| condition.type_ == "Stalled");
     ensure!(
         !spec.paused && !stalled,
-        "the cluster is paused or stalled: see `kubectl muster why`"
+        "the cluster is paused or stalled. Unpause it, or resolve its Stalled condition"
     );
     // The StatefulSet holds a new version back until its backup is made, and until all members can start with it.
     let version = |text: Option<&String>| text?.parse::<Version>().ok();
     let wanted = version(spec.version.as_ref()).or_else(|| Version::of_image(spec.image.as_ref()?));
     ensure!(
         status.target_version.is_none() && (wanted.is_none() || wanted == version(set.annotations().get(VERSION))),
-        "the version of etcd is changing: wait for that, or set spec.storage back"
+        "an etcd version change is in progress. Wait for it to finish, or revert spec.storage"
     );
     for claim in claims {
         let name = claim.name_any();
         ensure!(
             claim.metadata.deletion_timestamp.is_none(),
-            "the claim {name} is being deleted: have its pod end first"
+            "PVC {name} is being deleted. Delete its pod first"
         );
     }
     Ok(())
@@ -130,7 +131,7 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
 pub(super) async fn renew(kubernetes: &ApiAccess, look: &ClusterLook, old: &StatefulSet) -> Result<()> {
     let name = look.names.stateful_set();
     tell(&format!(
-        "the StatefulSet {name} is made anew for the volumes of the spec; its pods go on"
+        "Recreating StatefulSet {name} to apply spec.storage; its pods keep running"
     ));
     delete::<StatefulSet>(&kubernetes.api(), name, DeleteParams::orphan()).await?;
     let renewed = async {
@@ -149,7 +150,9 @@ pub(super) async fn renew(kubernetes: &ApiAccess, look: &ClusterLook, old: &Stat
     };
     let renewed = tokio::time::timeout(PATIENCE, renewed).await.ok();
     renewed.with_context(|| {
-        format!("the StatefulSet {name} is not back with all pods: see that the operator runs, and try again")
+        format!(
+            "StatefulSet {name} was not recreated with all its pods. Check that the operator is running, and try again"
+        )
     })?
 }
 

@@ -24,7 +24,8 @@ use crate::look::look;
 use crate::objects::{PodsBySeat, cluster, has_etcd, pods, resource};
 use crate::pod::ETCD;
 use crate::view::detail::detail;
-use crate::view::wait::{of_cluster, waits};
+use crate::view::explain::explain;
+use crate::view::wait::of_cluster;
 
 /// Containers whose logs are Muster's and etcd's. Those of others may say anything.
 const CONTAINERS: [&str; 2] = [ETCD, "agent"];
@@ -56,7 +57,7 @@ pub(super) async fn collect(kubernetes: &ApiAccess, name: &str, archive: &mut Ar
         "why.txt",
         shown
             .as_ref()
-            .map(|shown| waits(&of_cluster(shown), now))
+            .map(|shown| explain(shown, &of_cluster(shown), &kubernetes.kubectl, now))
             .map_err(again),
     )?;
     let events = events::read(kubernetes, &names).await;
@@ -145,7 +146,7 @@ fn mentioned(value: &Value, found: &mut BTreeSet<String>) {
 async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, archive: &mut Archive) -> Result<()> {
     let api = kubernetes.api::<Secret>();
     for name in secrets {
-        let what = format!("read the Secret {name}, so the logs were not searched for its values");
+        let what = format!("read Secret {name}, so its values were not redacted from the logs");
         match ask(&what, api.get_opt(name)).await {
             Ok(secret) => {
                 for value in secret

@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn the_line_has_the_share_and_the_rate() {
         let shown = line(64 << 20, 192 << 20, Duration::from_secs(2));
-        assert_eq!(shown, "64 MiB of 256 MiB (25 %), 32 MiB/s");
-        assert_eq!(line(0, 0, Duration::ZERO), "0 B of 0 B (0 %), 0 B/s");
+        assert_eq!(shown, "64 MiB of 256 MiB (25%), 32 MiB/s");
+        assert_eq!(line(0, 0, Duration::ZERO), "0 B of 0 B (0%), 0 B/s");
     }
 }

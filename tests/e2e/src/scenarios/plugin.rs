@@ -94,6 +94,14 @@ impl<'a> Plugin<'a> {
         Ok(String::from_utf8(output.stdout)?)
     }
 
+    /// Runs a command that needs `--yes` without it, and returns the plan that it prints before it fails.
+    async fn unconfirmed(&self, line: &str) -> Result<String> {
+        let output = self.run(line).await?;
+        let said = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.code() == Some(1) && said.contains("Pass --yes"), "{said}");
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
     async fn seats(&self) -> Result<Vec<Value>> {
         let detail: Value = serde_json::from_str(&self.tell("status demo -o json").await?)?;
         Ok(detail["seats"].as_array().context("no seats")?.clone())
@@ -134,7 +142,8 @@ async fn plugin(cx: &Ctx) -> Result<()> {
     copy(&plugin).await?;
     sleep_and_renew(&plugin, &cluster).await?;
     recover(&plugin, &cluster).await?;
-    trouble(&plugin).await
+    trouble(&plugin).await?;
+    missing_backup(&plugin).await
 }
 
 /// The snapshot on this machine becomes another cluster.
@@ -149,7 +158,7 @@ async fn copy(plugin: &Plugin<'_>) -> Result<()> {
     let again = plugin.run("restore copy demo.snapshot").await?;
     let said = String::from_utf8_lossy(&again.stderr);
     ensure!(
-        again.status.code() == Some(1) && said.contains("formed already"),
+        again.status.code() == Some(1) && said.contains("already bootstrapped"),
         "{said}"
     );
     Ok(())
@@ -167,8 +176,8 @@ async fn sleep_and_renew(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<(
     plugin.tell("wake demo").await?;
     let before = cluster.converged(3, secs(180)).await?;
     cluster.reported(&before).await?;
-    let asked = plugin.tell("replace demo 1").await?;
-    ensure!(asked.contains("--yes"), "{asked}");
+    let plan = plugin.unconfirmed("replace demo 1").await?;
+    ensure!(plan.contains("PVC data-demo-1"), "{plan}");
     let watch = plugin.watch("status demo --watch")?;
     plugin.tell("replace demo 1 --yes").await?;
     until("another member on seat 1", secs(180), async || {
@@ -201,6 +210,9 @@ async fn back_up(plugin: &Plugin<'_>) -> Result<()> {
     plugin.cx.kubectl.apply(&schedule).await?;
     let said = plugin.tell("backup demo").await?;
     ensure!(said.contains("revision"), "{said}");
+    let select = "get etcdbackups --selector=etcd.etcd.io/backup-schedule=yearly --output=name";
+    let selected = plugin.cx.kubectl.run_line(select).await?;
+    ensure!(selected.contains("yearly-now-"), "{selected}");
     let wide = plugin.tell("status -o wide").await?;
     ensure!(wide.contains("LAST BACKUP"), "{wide}");
     let clusters: Value = serde_json::from_str(&plugin.tell("status -o json").await?)?;
@@ -214,16 +226,13 @@ async fn recover(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     let refusal = plugin.run("recover demo --yes").await?;
     let said = String::from_utf8_lossy(&refusal.stderr);
     ensure!(
-        refusal.status.code() == Some(1) && said.contains("there is a quorum"),
+        refusal.status.code() == Some(1) && said.contains("nothing needs recovering"),
         "{said}"
     );
     delete_volumes(cluster, &[0, 2]).await?;
     until("the seat that is left to be found", secs(90), async || {
-        let plan = plugin.tell("recover demo").await?;
-        ensure!(
-            plan.contains("from the data of demo-1") && plan.contains("--yes"),
-            "{plan}"
-        );
+        let plan = plugin.unconfirmed("recover demo").await?;
+        ensure!(plan.contains("from the data of demo-1"), "{plan}");
         Ok(())
     })
     .await?;
@@ -254,7 +263,7 @@ async fn look(plugin: &Plugin<'_>) -> Result<()> {
         "{members}"
     );
     let why = plugin.tell("why demo").await?;
-    ensure!(why.contains("waits for nothing"), "{why}");
+    ensure!(why.contains("is not waiting for anything"), "{why}");
     // The agent answers by itself: it says since when.
     let seat = plugin.tell("why demo 1").await?;
     ensure!(seat.contains("demo-1: Voter, Serving, for "), "{seat}");
@@ -262,6 +271,8 @@ async fn look(plugin: &Plugin<'_>) -> Result<()> {
     ensure!(events.contains("Formed"), "{events}");
     let health = plugin.tell("etcdctl demo -- endpoint health --cluster").await?;
     ensure!(health.matches("is healthy").count() == 3, "{health}");
+    let list = plugin.tell("etcdctl demo member list").await?;
+    ensure!(list.contains("demo-2"), "{list}");
     let wrong = plugin.run("etcdctl demo -- get").await?;
     ensure!(wrong.status.code() == Some(128), "{wrong:?}");
     let doctor = plugin.run("doctor demo").await?;
@@ -298,11 +309,27 @@ async fn replace(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
 /// Files: a snapshot, and a report.
 async fn save(plugin: &Plugin<'_>) -> Result<()> {
     let said = plugin.tell("snapshot demo demo.snapshot").await?;
-    ensure!(said.contains("the hash is right"), "{said}");
+    ensure!(said.contains("hash verified"), "{said}");
     let again = plugin.run("snapshot demo demo.snapshot").await?;
     ensure!(again.status.code() == Some(1), "a file was replaced: {again:?}");
     plugin.tell("report demo --file demo.tar.gz").await?;
     ensure!(plugin.folder.join("demo.tar.gz").exists(), "there is no report");
+    Ok(())
+}
+
+/// `why` leads with the missing backup from the start, whatever the pods report meanwhile.
+async fn missing_backup(plugin: &Plugin<'_>) -> Result<()> {
+    let cx = plugin.cx;
+    let mut orphan = cx.cluster("orphan").manifest(1);
+    orphan["spec"]["bootstrap"] = json!({ "restore": { "backupName": "absent" } });
+    cx.step("kubectl apply orphan, whose EtcdBackup does not exist");
+    cx.kubectl.apply(&orphan).await?;
+    let why = plugin.tell("why orphan").await?;
+    let command = format!("kubectl get etcdbackups -n {}", cx.namespace);
+    ensure!(
+        why.starts_with("orphan: RestoreHeldUp") && why.contains(&command),
+        "{why}"
+    );
     Ok(())
 }
 

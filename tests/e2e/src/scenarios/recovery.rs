@@ -249,7 +249,10 @@ async fn by_force(cx: &Ctx) -> Result<()> {
     outage(&cluster, 2).await?;
     let refused = plugin.run("recover demo --from 2 --yes").await?;
     let said = String::from_utf8_lossy(&refused.stderr);
-    ensure!(refused.status.code() == Some(1) && said.contains("--force"), "{said}");
+    ensure!(
+        refused.status.code() == Some(1) && said.contains("has a quorum"),
+        "{said}"
+    );
     ensure!(
         !cluster.birth().await?.contains_key("recover"),
         "it was ordered all the same"
