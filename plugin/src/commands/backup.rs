@@ -8,6 +8,7 @@ use kube::api::{ListParams, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::{BackupPhase, EtcdBackup};
+use muster_api::names::BACKUP_SCHEDULE;
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::output::{print, tell};
@@ -15,11 +16,14 @@ use crate::text::bytes;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The label of a backup that carries a schedule's label but was not started by the schedule. It must count neither in
+/// the schedule's status nor among its failed backups.
+const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";
 
-/// Back a cluster up now, to where its schedule does
+/// Back up a cluster now, to the store of its schedule
 ///
-/// It makes an EtcdBackup with the template of the schedule, and waits until it is complete. The schedule's retention does not
-/// count for it.
+/// Creates an EtcdBackup from the schedule's template and waits for it to complete. The schedule's retention policy does
+/// not apply to this backup.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -28,7 +32,7 @@ Examples:
 pub(crate) struct BackupArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// Name of the EtcdBackupSchedule. Default: the only one of the cluster
+    /// Name of the EtcdBackupSchedule. Default: the cluster's only schedule
     #[arg(long)]
     schedule: Option<String>,
 }
@@ -37,17 +41,13 @@ pub(crate) struct BackupArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> Result<()> {
     let name = &arguments.name;
     let schedules: Api<EtcdBackupSchedule> = kubernetes.api();
-    let all = ask("list the schedules", schedules.list(&ListParams::default())).await?;
+    let all = ask("list the EtcdBackupSchedules", schedules.list(&ListParams::default())).await?;
     let schedule = choose(all.items, name, arguments.schedule.as_deref())?;
-    let mut backup = EtcdBackup::new("", schedule.spec.template);
-    backup.metadata = ObjectMeta {
-        generate_name: Some(format!("{}-now-", schedule.metadata.name.unwrap_or_default())),
-        ..ObjectMeta::default()
-    };
+    let backup = from_template(schedule);
     let backups: Api<EtcdBackup> = kubernetes.api();
     let made = ask("create the EtcdBackup", backups.create(&PostParams::default(), &backup)).await?;
     let backup = made.name_any();
-    tell(&format!("EtcdBackup {backup} is made"));
+    tell(&format!("Created EtcdBackup {backup}"));
     let mut said = None;
     loop {
         let status = ask(&format!("read the EtcdBackup {backup}"), backups.get(&backup))
@@ -68,13 +68,26 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
                     snapshot.key, snapshot.revision
                 ));
             }
-            (Some(BackupPhase::Failed), _) => bail!("EtcdBackup {backup} has failed: {message}"),
+            (Some(BackupPhase::Failed), _) => bail!("EtcdBackup {backup} failed: {message}"),
             _ if status.message.is_some() && said != status.message => tell(&message),
             _ => {}
         }
         said = status.message;
         tokio::time::sleep(PAUSE).await;
     }
+}
+
+/// A one-off EtcdBackup that the schedule's selector finds. It has no owner, and its Job gets no `--schedule`, so neither
+/// deleting the schedule nor its retention policy removes it.
+fn from_template(schedule: EtcdBackupSchedule) -> EtcdBackup {
+    let name = schedule.name_any();
+    let mut backup = EtcdBackup::new("", schedule.spec.template);
+    backup.metadata = ObjectMeta {
+        generate_name: Some(format!("{name}-now-")),
+        labels: Some([(BACKUP_SCHEDULE.into(), name), (BACKUP_MANUAL.into(), "true".into())].into()),
+        ..ObjectMeta::default()
+    };
+    backup
 }
 
 /// The schedule of a cluster: that of the name, or the only one.
@@ -90,13 +103,14 @@ fn choose(all: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> R
         .join(", ");
     if let Some(named) = named {
         let found = of_cluster.into_iter().find(|schedule| schedule.name_any() == named);
-        return found.with_context(|| format!("{cluster} has no EtcdBackupSchedule {named}; it has: {names}"));
+        return found.with_context(|| format!("{cluster} has no EtcdBackupSchedule {named}. Its schedules: {names}"));
     }
     match (of_cluster.pop(), of_cluster.is_empty()) {
         (Some(only), true) => Ok(only),
-        (Some(_), false) => bail!("{cluster} has several schedules: choose one with --schedule: {names}"),
+        (Some(_), false) => bail!("{cluster} has several schedules. Choose one with --schedule: {names}"),
         (None, _) => bail!(
-            "{cluster} has no EtcdBackupSchedule, so nobody knows where to: apply an EtcdBackup, or a schedule (docs/guides/backup.md)"
+            "{cluster} has no EtcdBackupSchedule, so there is no store to use. Create a schedule or an \
+             EtcdBackup (docs/guides/backup.md)"
         ),
     }
 }
@@ -107,13 +121,23 @@ mod tests {
 
     use super::*;
 
+    fn schedule(name: &str, cluster: &str) -> EtcdBackupSchedule {
+        let template = json!({ "clusterName": cluster, "store": { "claimName": "c" } });
+        let spec = serde_json::from_value(json!({ "schedule": "0 3 * * *", "template": template })).unwrap();
+        EtcdBackupSchedule::new(name, spec)
+    }
+
+    #[test]
+    fn a_backup_has_the_label_of_its_schedule_and_is_marked_as_manual() {
+        let labels = json!({ "etcd.etcd.io/backup-schedule": "nightly", "etcd.etcd.io/backup-manual": "true" });
+        assert_eq!(
+            json!(from_template(schedule("nightly", "db")).metadata),
+            json!({ "generateName": "nightly-now-", "labels": labels })
+        );
+    }
+
     #[test]
     fn the_only_schedule_of_a_cluster_is_meant() {
-        let schedule = |name: &str, cluster: &str| {
-            let template = json!({ "clusterName": cluster, "store": { "claimName": "c" } });
-            let spec = serde_json::from_value(json!({ "schedule": "0 3 * * *", "template": template })).unwrap();
-            EtcdBackupSchedule::new(name, spec)
-        };
         let all = || {
             vec![
                 schedule("nightly", "db"),
