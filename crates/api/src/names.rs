@@ -46,6 +46,9 @@ pub const CLUSTER_LABEL: &str = "etcd.etcd.io/cluster";
 pub const BACKUP_OF: &str = "etcd.etcd.io/backup-of";
 /// Label of the EtcdBackups and Jobs of a schedule: its name.
 pub const BACKUP_SCHEDULE: &str = "etcd.etcd.io/backup-schedule";
+/// Label of an EtcdBackup that a user created from a schedule's template. It has [`BACKUP_SCHEDULE`] only so that the
+/// schedule's selector finds it: the schedule neither reports nor prunes it.
+pub const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";
 /// Label of EtcdBackups that have ended, and of their Jobs: the phase. The operator does not watch them any more.
 pub const BACKUP_ENDED: &str = "etcd.etcd.io/backup-ended";
 /// Annotation of an EtcdBackup that has finished: a copy of its status, as JSON.

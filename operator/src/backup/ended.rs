@@ -8,10 +8,10 @@ use kube::{Api, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::backup_result::BackupResult;
-use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT, BACKUP_SCHEDULE};
+use muster_api::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
-use super::observe::{JobView, is_job_of};
+use super::observe::{JobView, is_job_of, schedule_of};
 use super::report::{is_doubtful, report};
 use super::revive;
 use crate::k8s::decode::objects;
@@ -35,8 +35,7 @@ pub(super) async fn follow_up(
     status: &EtcdBackupStatus,
     job: Option<&JobView>,
 ) -> Result<(), ReconcileError> {
-    let label = backup.labels.as_ref().and_then(|labels| labels.get(BACKUP_SCHEDULE));
-    let Some(schedule) = label else {
+    let Some(schedule) = schedule_of(backup) else {
         return report(context, cluster, backup, status).await;
     };
     let namespace = backup.namespace.as_deref().unwrap_or_default();
@@ -57,7 +56,7 @@ pub(super) async fn follow_up(
         _ => &[],
     };
     let backups = objects::<EtcdBackup>(&context.client, namespace);
-    let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED}"));
+    let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED},!{BACKUP_MANUAL}"));
     let past = response_limits::list(&backups, &of, |backup| Some(PastBackup::new(&backup.into_inner()))).await;
     for past in outdated(past.map_err(ReconcileError::reading("EtcdBackups"))?, pruned) {
         match backups.delete(&past.name, &delete_preconditions(&past.uid, None)).await {

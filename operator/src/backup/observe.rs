@@ -10,7 +10,7 @@ use kube::api::ListParams;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
-use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE};
+use muster_api::names::{BACKUP_MANUAL, BACKUP_OF, BACKUP_SCHEDULE};
 
 use super::BackupCause;
 use super::access::Reachability;
@@ -178,10 +178,18 @@ pub(crate) fn is_job_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
         .iter()
         .flatten()
         .any(|owner| Some(&owner.uid) == backup.uid.as_ref());
-    let schedule = |object: &ObjectMeta| object.labels.as_ref()?.get(BACKUP_SCHEDULE).cloned();
     let is_backup = job.labels.as_ref().is_some_and(|labels| labels.contains_key(BACKUP_OF));
-    let orphaned = is_backup && controller(job).is_none() && schedule(job).is_none();
-    owned || orphaned || (schedule(job).is_some() && schedule(job) == schedule(backup))
+    let orphaned = is_backup && controller(job).is_none() && schedule_of(job).is_none();
+    owned || orphaned || (schedule_of(job).is_some() && schedule_of(job) == schedule_of(backup))
+}
+
+/// The schedule that started a backup or Job. A manual backup has none, so that it cannot hide a failing schedule.
+pub(super) fn schedule_of(object: &ObjectMeta) -> Option<&String> {
+    let labels = object
+        .labels
+        .as_ref()
+        .filter(|labels| !labels.contains_key(BACKUP_MANUAL))?;
+    labels.get(BACKUP_SCHEDULE)
 }
 
 #[cfg(test)]
@@ -232,5 +240,16 @@ mod tests {
             Some("Job was active too long")
         );
         assert_eq!(with("Suspended"), None);
+    }
+
+    #[test]
+    fn a_manual_backup_was_not_started_by_the_schedule_whose_label_it_has() {
+        let meta = |labels: Value| -> ObjectMeta { serde_json::from_value(json!({ "labels": labels })).unwrap() };
+        let scheduled = meta(json!({ BACKUP_SCHEDULE: "nightly" }));
+        assert_eq!(schedule_of(&scheduled).unwrap(), "nightly");
+        assert_eq!(
+            schedule_of(&meta(json!({ BACKUP_SCHEDULE: "nightly", BACKUP_MANUAL: "true" }))),
+            None
+        );
     }
 }

@@ -10,11 +10,12 @@ use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup::EtcdBackupStatus;
 use muster_api::cluster::EtcdCluster;
-use muster_api::names::{BACKUP_MANAGER, BACKUP_SCHEDULE};
+use muster_api::names::BACKUP_MANAGER;
 use muster_api::status::LastBackup;
 use serde_json::json;
 
 use super::active;
+use super::observe::schedule_of;
 use crate::k8s::conditions::{BACKED_UP, Finding};
 use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
@@ -40,7 +41,7 @@ pub(super) async fn report(
     let Some(cluster) = find(context, namespace, cluster).await? else {
         return Ok(());
     };
-    let own = backup.labels.as_ref().and_then(|labels| labels.get(BACKUP_SCHEDULE));
+    let own = schedule_of(backup);
     let others = active::schedules(context, namespace, &cluster.name_any()).await?;
     let others = others.iter().filter(|schedule| Some(&schedule.name_any()) != own);
     let complaint = others.filter_map(active::complaint).next();

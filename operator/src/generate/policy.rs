@@ -10,7 +10,7 @@ use k8s_openapi::api::admissionregistration::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::bounds::MAX_SIZE;
-use muster_api::names::{BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
+use muster_api::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
 
 use super::operator::{NAME, everywhere};
 use super::{crd, manifest, yaml};
@@ -201,11 +201,14 @@ fn of_objects() -> ValidatingAdmissionPolicy {
 
 /// The EtcdBackups that people create are theirs alone.
 fn of_backups() -> ValidatingAdmissionPolicy {
-    let scheduled = format!("has(it.metadata.labels) && '{BACKUP_SCHEDULE}' in it.metadata.labels");
+    let scheduled = format!(
+        "has(it.metadata.labels) && '{BACKUP_SCHEDULE}' in it.metadata.labels && !('{BACKUP_MANUAL}' in it.metadata.labels)"
+    );
     let ours = validation(
         format!("[object, oldObject].all(it, it == null || ({scheduled}))"),
         format!(
-            "the operator may create and delete only scheduled EtcdBackups, which have the label {BACKUP_SCHEDULE}"
+            "the operator may create and delete only scheduled EtcdBackups, which have the label {BACKUP_SCHEDULE} \
+             and not {BACKUP_MANUAL}"
         ),
     );
     policy(

@@ -8,7 +8,7 @@ use kube::api::{ListParams, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::{BackupPhase, EtcdBackup};
-use muster_api::names::BACKUP_SCHEDULE;
+use muster_api::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::output::{print, tell};
@@ -16,9 +16,6 @@ use crate::text::bytes;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The label of a backup that carries a schedule's label but was not started by the schedule. It must count neither in
-/// the schedule's status nor among its failed backups.
-const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";
 
 /// Back up a cluster now, to the store of its schedule
 ///

@@ -44,7 +44,7 @@ fn escaped(expression: &str) -> String {
         let key = key.replace('.', "__dot__").replace('/', "__slash__");
         key.replace('-', "__dash__")
     };
-    let keys = [BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, APP_ARMOR].into_iter();
+    let keys = [BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, APP_ARMOR].into_iter();
     let text = expression.replace(".namespace", ".__namespace__");
     keys.fold(text, |text, key| text.replace(key, &escape(key)))
 }
@@ -136,10 +136,12 @@ fn the_etcd_backups_of_people_are_theirs() {
         ),
         [""; 0]
     );
-    assert_eq!(
-        written(&of_backups(), &backup(json!({ "app": "shop" })), &Value::Null).len(),
-        1
-    );
+    for labels in [
+        json!({ "app": "shop" }),
+        json!({ BACKUP_SCHEDULE: "nightly", BACKUP_MANUAL: "true" }),
+    ] {
+        assert_eq!(written(&of_backups(), &backup(labels), &Value::Null).len(), 1);
+    }
 }
 
 #[test]
