@@ -1,5 +1,5 @@
-# Generated. The definitions of EtcdCluster, EtcdBackup and EtcdBackupSchedule. Deleting them deletes every such object of every
-# namespace. What is in the stores of backups stays.
+# Generated. The EtcdCluster, EtcdBackup and EtcdBackupSchedule CRDs. Deleting a CRD deletes all objects of its kind
+# in all namespaces. Snapshots in backup stores are not deleted.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -21,30 +21,28 @@ spec:
       jsonPath: .spec.size
       name: Size
       type: integer
-    - description: Number of pods that are ready
+    - description: Number of ready pods
       jsonPath: .status.readyReplicas
       name: Ready
       type: integer
-    - description: Pod of the member that leads the cluster
+    - description: Pod that runs the etcd leader
       jsonPath: .status.leader
       name: Leader
       type: string
-    - description: etcd version that the members run
+    - description: etcd version that the members are running
       jsonPath: .status.version
       name: Version
       type: string
-    - description: etcd version that the members are to run, while it is another one
+    - description: etcd version that the cluster is moving to, during an upgrade or downgrade
       jsonPath: .status.targetVersion
       name: Target
       priority: 1
       type: string
-    - description: State of the cluster in one word, for example Ready, Growing or QuorumLost
+    - description: Phase of the cluster, for example Ready, Growing or QuorumLost
       jsonPath: .status.phase
       name: Status
       type: string
-    - description: >-
-        Cause of what is out of order in one word, for example Unschedulable; empty
-        while nothing is
+    - description: Cause of the current problem, for example Unschedulable; empty if there is none
       jsonPath: .status.reason
       name: Reason
       type: string
@@ -55,19 +53,17 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: >-
-          An etcd cluster. The agent in each pod adds its member to the cluster and
-          removes it again.
+        description: An etcd cluster. An agent in each pod adds and removes that pod's member.
         properties:
           spec:
             description: The desired state of an etcd cluster.
             properties:
               agent:
-                description: Settings of the agent that runs beside etcd in each pod.
+                description: Settings of the agent, the sidecar container in each etcd pod.
                 nullable: true
                 properties:
                   logLevel:
-                    description: "Level of the agent's log: each has the lines of those before it. Default: Info."
+                    description: "Log level of the agent. Each level includes the ones before it. Default: Info."
                     enum:
                     - Error
                     - Warn
@@ -78,9 +74,9 @@ spec:
                     type: string
                   resources:
                     description: |-
-                      Resource requests and limits of the agent container. Default: requests
-                      of 10m CPU and 24Mi memory, limits of 500m CPU and 128Mi memory. A
-                      ResourceQuota with limits also asks for spec.resources.limits.
+                      Resource requests and limits of the agent container. Default: requests of 10m
+                      CPU and 24Mi memory, limits of 500m CPU and 128Mi memory. If a ResourceQuota
+                      covers limits, you must also set spec.resources.limits.
                     nullable: true
                     properties:
                       claims:
@@ -105,10 +101,10 @@ spec:
                     type: object
                   update:
                     description: |-
-                      Time at which pods that run get the agent of a new release of the
-                      operator: with OnPodReplacement when a change of the spec replaces them
-                      anyway, with Rolling at once, one pod at a time. The condition
-                      AgentsOutdated tells if agents are behind. Default: OnPodReplacement.
+                      When running pods get the new agent after an operator upgrade. OnPodReplacement
+                      waits for the next spec change that replaces the pods. Rolling replaces them
+                      immediately, one at a time. The AgentsOutdated condition reports outdated
+                      agents. Default: OnPodReplacement.
                     enum:
                     - OnPodReplacement
                     - Rolling
@@ -116,35 +112,38 @@ spec:
                 type: object
               auth:
                 description: |-
-                  Authentication of clients by etcd's users and roles. It needs TLS. Default:
-                  it stays as it is, which is off in a new cluster.
+                  Client authentication with etcd users and roles. Requires TLS. Default: Muster
+                  leaves authentication unchanged; it is disabled in a new cluster.
                 nullable: true
                 properties:
                   enabled:
                     description: |-
-                      True to have etcd ask each client for its user. A client's user is the
-                      common name of its certificate; the one in the Secret NAME-client-tls is
-                      root, who may do everything. The Secret NAME-etcd-root has root's password.
-                      Other users, roles and their permissions are yours to make, with etcdctl.
+                      Enables etcd authentication. A client's user name is the common name of its
+                      certificate. The certificate in the Secret NAME-client-tls authenticates as
+                      root, which has full access, and the root password is in the Secret
+                      NAME-etcd-root. Create other users, roles and permissions yourself with etcdctl.
                     type: boolean
                 required:
                 - enabled
                 type: object
               bootstrap:
                 description: |-
-                  Origin of the data of a new cluster. It cannot change, except for join.retire,
-                  and can be removed once status.bootstrapped is true. Default: the cluster
-                  starts empty.
+                  Source of a new cluster's initial data. Immutable, except for join.retire. You
+                  can remove it once status.bootstrapped is true. Default: the cluster starts
+                  empty.
                 nullable: true
                 properties:
                   join:
                     description: |-
-                      Etcd cluster that runs elsewhere, and that this one joins and takes over
-                      (docs/guides/migration.md). Default: the cluster is one of its own.
+                      External etcd cluster to join and take over, which preserves all data, revisions
+                      and leases. See docs/guides/migration.md. Default: a new, independent cluster is
+                      created.
                     nullable: true
                     properties:
                       endpoints:
-                        description: "Client URLs of all its members: http or https, a host and a port."
+                        description: |-
+                          Client URLs of all members of the external cluster, each with a scheme (http or
+                          https), a host and a port.
                         items:
                           maxLength: 300
                           pattern: ^https?://[^/,\s]+:[0-9]+$
@@ -154,36 +153,41 @@ spec:
                         type: array
                       retire:
                         description: |-
-                          True to remove its own members, once all seats vote. Until then scaling to one
-                          member, and deleting that, leaves the other cluster as it was. Default:
-                          they stay.
+                          Removes the external members once all seats are voting members. Until then, you
+                          can abort the migration: scale this cluster to 1 member and then delete it,
+                          which leaves the external cluster as it was. Default: false.
                         type: boolean
                     required:
                     - endpoints
                     type: object
                   restore:
-                    description: "Snapshot to form the cluster from. Default: the cluster begins empty."
+                    description: |-
+                      Snapshot to bootstrap the cluster from. A restore never overwrites data: if the
+                      volumes of an earlier cluster with this name exist, the cluster resumes from
+                      them. Default: the cluster starts empty.
                     nullable: true
                     properties:
                       backupName:
-                        description: Name of an EtcdBackup of this namespace. The restore waits until it is complete.
+                        description: |-
+                          Name of an EtcdBackup in the same namespace. The restore waits for that backup
+                          to complete.
                         maxLength: 63
                         minLength: 1
                         nullable: true
                         type: string
                       fromFile:
                         description: |-
-                          True if a person hands the snapshot in, as a file of etcdctl: kubectl muster
-                          restore NAME FILE.
+                          Waits for you to upload an etcdctl snapshot file with kubectl muster restore
+                          NAME FILE.
                         type: boolean
                       job:
-                        description: Settings of the Job that brings the snapshot to the first member.
+                        description: Settings of the restore Job, which sends the snapshot to the first member.
                         nullable: true
                         properties:
                           activeDeadlineSeconds:
                             description: |-
-                              Seconds after which the Job is ended, whatever it does. Default: 21600, which
-                              is six hours; a restore has no limit.
+                              Maximum duration of the Job in seconds, after which it is terminated. Default:
+                              21600 (6 hours) for a backup, and no limit for a restore.
                             format: int64
                             maximum: 604800.0
                             minimum: 1.0
@@ -192,13 +196,13 @@ spec:
                           nodeSelector:
                             additionalProperties:
                               type: string
-                            description: Labels that a node must have to run the Job's pod.
+                            description: Node selector of the Job's pod.
                             type: object
                           resources:
                             description: |-
-                              Resource requests and limits of the Job's container. Default: requests of
-                              10m CPU and 64Mi memory, limits of 2 CPU and 256Mi memory; with verify the
-                              limit is 4Gi.
+                              Resource requests and limits of the Job's container. Default: requests of 10m
+                              CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
+                              memory limit is 4Gi.
                             nullable: true
                             properties:
                               claims:
@@ -223,15 +227,15 @@ spec:
                             type: object
                           serviceAccountName:
                             description: |-
-                              Service account of the Job's pod, for stores that know workloads by it (IAM
-                              roles, workload identity). The pod gets no token for the API server.
-                              Default: the one called default.
+                              ServiceAccount of the Job's pod, for stores that authenticate with IAM roles or
+                              workload identity. No API server token is mounted in the pod. Default: the
+                              namespace's default ServiceAccount.
                             maxLength: 253
                             minLength: 1
                             nullable: true
                             type: string
                           tolerations:
-                            description: Taints of nodes that the Job's pod tolerates.
+                            description: Tolerations of the Job's pod.
                             items:
                               properties:
                                 effect:
@@ -252,16 +256,17 @@ spec:
                         type: object
                       key:
                         description: |-
-                          Name of the snapshot in the store: status.snapshot.key of an EtcdBackup, or
-                          the path of a snapshot that another tool has stored, compressed or not.
+                          Key of the snapshot in the store: status.snapshot.key of an EtcdBackup, or the
+                          path of a snapshot from another tool, which may be compressed.
                         maxLength: 512
                         minLength: 1
                         nullable: true
                         type: string
                       latestOf:
                         description: |-
-                          Cluster whose newest snapshot in the store is meant, as NAMESPACE/NAME. It is
-                          resolved once. The restore stops if an earlier snapshot may be the better one.
+                          Restores the latest snapshot of this cluster, given as NAMESPACE/NAME, from the
+                          store. The snapshot is chosen only once. The restore stops if an earlier
+                          snapshot may be the better choice.
                         maxLength: 320
                         minLength: 3
                         nullable: true
@@ -269,29 +274,29 @@ spec:
                         type: string
                       skipHashCheck:
                         description: |-
-                          True to accept an object at key whose hash is missing or wrong, such as a copy
-                          of member/snap/db. Default: false.
+                          Accepts the object at key even if its integrity hash is missing or wrong, as in
+                          a copy of member/snap/db. Default: false.
                         type: boolean
                       store:
                         description: |-
-                          Store with the snapshot, for example one that another Kubernetes cluster writes
-                          to. Either key or latestOf names the snapshot in it.
+                          Store that holds the snapshot, for example one that another Kubernetes cluster
+                          writes to. Select the snapshot with either key or latestOf.
                         nullable: true
                         properties:
                           claimName:
-                            description: Name of a PersistentVolumeClaim of this namespace, in place of a URL.
+                            description: Name of a PVC in the same namespace, used instead of url.
                             maxLength: 253
                             minLength: 1
                             nullable: true
                             type: string
                           secretName:
                             description: |-
-                              Name of a Secret of this namespace with the store's credentials. Each key is
-                              called as the store's own tools call the environment variable, for example
-                              AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or
-                              GOOGLE_SERVICE_ACCOUNT_KEY. The key ca.crt may hold a further certificate
-                              authority of the store, and age-identity the secret keys to decrypt with.
-                              Default: none, for workload identity.
+                              Name of a Secret in the same namespace with the store's credentials. Name each
+                              key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
+                              AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
+                              The optional key ca.crt holds an additional CA certificate for the store, and
+                              age-identity holds the private keys for decryption. Default: none, for use with
+                              workload identity.
                             maxLength: 253
                             minLength: 1
                             nullable: true
@@ -300,21 +305,20 @@ spec:
                             additionalProperties:
                               type: string
                             description: |-
-                              Settings that are not secret, called in the same way, for example AWS_REGION
-                              and AWS_ENDPOINT. Those in the Secret count first.
+                              Non-secret settings, named after the provider's environment variables, for
+                              example AWS_REGION and AWS_ENDPOINT. Values in the Secret take precedence. See
+                              docs/guides/backup-stores.md.
                             maxProperties: 32
                             type: object
                             x-kubernetes-validations:
-                            - message: >-
-                                settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                                others (docs/guides/backup.md); everything else goes into the Secret
+                            - message: "store.settings allows only AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (see docs/guides/backup-stores.md): move other settings to the Secret in store.secretName"
                               rule: >-
                                 self.all(name,
                                 name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
                           url:
                             description: |-
-                              URL of a bucket, with a prefix if you like: s3://BUCKET/PREFIX for S3 and what
-                              is compatible with it, gs://BUCKET/PREFIX for Google Cloud Storage, or
+                              URL of a bucket, with an optional prefix: s3://BUCKET/PREFIX for S3 and
+                              S3-compatible storage, gs://BUCKET/PREFIX for Google Cloud Storage, or
                               az://CONTAINER/PREFIX for Azure Blob Storage.
                             maxLength: 1024
                             nullable: true
@@ -322,63 +326,68 @@ spec:
                             type: string
                         type: object
                         x-kubernetes-validations:
-                        - message: a store has either url, for a bucket, or claimName, for a volume
+                        - message: set exactly one of store.url (for a bucket) and store.claimName (for a PVC)
                           rule: has(self.url) != has(self.claimName)
                     type: object
                     x-kubernetes-validations:
-                    - message: restore has one of backupName, fromFile, and store with key or latestOf
+                    - message: >-
+                        spec.bootstrap.restore must set exactly one of backupName, fromFile and store;
+                        store requires either key or latestOf, which are not allowed without it
                       rule: "[has(self.backupName), has(self.store), has(self.fromFile) && self.fromFile].filter(named, named).size() == 1 && (has(self.store) ? has(self.key) != has(self.latestOf) : !has(self.key) && !has(self.latestOf))"
                     - message: >-
-                        restore.skipHashCheck needs store and key; for a file, pass --skip-hash-check
-                        to kubectl muster restore
+                        spec.bootstrap.restore.skipHashCheck requires store and key; for a file, pass
+                        --skip-hash-check to kubectl muster restore
                       rule: "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)"
                   volumes:
                     description: |-
-                      Set, as {}, if the PVCs of the cluster's name hold the data of another etcd
-                      cluster, such as clones or those of a Helm chart: a new cluster starts from it.
-                      Default: such volumes are refused.
+                      Set to {} to bootstrap from existing PVCs that have this cluster's PVC names but
+                      hold another etcd cluster's data, such as cloned volumes or those of a Helm
+                      release. Default: such volumes are rejected.
                     nullable: true
                     type: object
                 type: object
               clusterDomain:
                 description: |-
-                  DNS domain of the Kubernetes cluster. Default: the one that the pods'
-                  resolver configuration names.
+                  DNS domain of the Kubernetes cluster. Default: the domain in the pods' resolver
+                  configuration.
                 maxLength: 253
                 minLength: 1
                 nullable: true
                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 type: string
               defragmentation:
-                description: Defragmentation of the members' databases, which gives space back to the disk.
+                description: |-
+                  Defragmentation of the members' databases, which returns free space to the file
+                  system.
                 nullable: true
                 properties:
                   mode:
                     default: Automatic
                     description: |-
-                      Side that has databases defragmented. With Automatic agents do it when a
-                      database is mostly free space, in clusters of three members or more: one
-                      member at a time, the leader last. With Manual, and with ephemeral storage, it is
-                      left to people, who have kubectl muster defrag. Default: Automatic.
+                      How defragmentation is triggered. With Automatic, the agents defragment a
+                      database that is mostly free space, one member at a time and the leader last.
+                      This applies only to clusters with at least 3 members. With Manual, or with
+                      ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
                     enum:
                     - Automatic
                     - Manual
                     type: string
                   window:
                     description: |-
-                      Times at which agents may begin to defragment a member. A database that
-                      refuses writes for want of room does not wait for them. Default: any time.
+                      Maintenance window in which the agents may start to defragment a member. A
+                      database that rejects writes because it has reached its quota does not wait for
+                      the window. Default: any time.
                     nullable: true
                     properties:
                       duration:
-                        description: Time for which it stays open, between 10m and 3d. For example 90m or 4h.
+                        description: How long the window stays open, from 10m to 3d, for example 90m or 4h.
                         maxLength: 7
                         pattern: ^[1-9][0-9]{0,5}[dhm]$
                         type: string
                       schedule:
                         description: |-
-                          Times at which the window opens, as five fields of cron, in UTC. For
-                          example, "0 2 * * SAT" is each Saturday at two.
+                          When the window opens, as a five-field cron expression in UTC. For example,
+                          "0 2 * * SAT" is every Saturday at 02:00.
                         maxLength: 128
                         minLength: 1
                         type: string
@@ -389,16 +398,16 @@ spec:
                 type: object
               deletionProtection:
                 description: |-
-                  True to make the API server refuse the deletion of this EtcdCluster. It needs
-                  the admission policies, and does not protect against the deletion of the
-                  namespace or the CRD. Default: false.
+                  Makes the API server reject the deletion of this EtcdCluster. Requires the
+                  admission policies. It does not protect against deleting the namespace or the
+                  CRD. Default: false.
                 type: boolean
               etcdOptions:
                 description: |-
-                  Additional etcd flags, each written as --flag or --flag=value. Flags
-                  for names, addresses, membership, certificates and the log's place
-                  belong to Muster and are refused. Without a flag that begins with
-                  --auto-compaction-, etcd keeps an hour of history.
+                  Additional etcd flags, each written as --flag or --flag=value. Muster manages
+                  the flags for names, addresses, membership, certificates and log output, and
+                  rejects them here. Unless you set a flag that starts with --auto-compaction-,
+                  etcd keeps one hour of history.
                 items:
                   maxLength: 512
                   pattern: ^--[a-z0-9][a-z0-9-]*(=.*)?$
@@ -406,24 +415,23 @@ spec:
                 maxItems: 64
                 type: array
                 x-kubernetes-validations:
-                - message: write each etcd option as --flag or --flag=value
+                - message: each entry in spec.etcdOptions must have the form --flag or --flag=value
                   rule: self.all(option, option.matches('^--[a-z0-9][a-z0-9-]*(=.*)?$'))
-                - message: "etcdOptions cannot set what Muster decides: identity, membership, addresses, certificates, and where the log goes"
+                - message: "spec.etcdOptions contains a flag that Muster manages: remove flags for identity, membership, addresses, certificates and log output"
                   rule: "!self.exists(option, option.matches('^--(name|data-dir|wal-dir|initial-[a-z0-9-]*|listen-[a-z0-9-]*|advertise-[a-z0-9-]*|discovery[a-z0-9-]*|proxy[a-z0-9-]*|force-new-cluster|unsafe-[a-z0-9-]*|strict-reconfig-check|config-file|max-learners|experimental-max-learners|cert-file|key-file|trusted-ca-file|client-[a-z0-9-]*|peer-[a-z0-9-]*|auto-tls|logger|log-outputs|version|help)(=.*)?$'))"
               image:
                 description: |-
-                  Complete reference of the etcd image, in place of repository and tag.
-                  Set version to the etcd version that the image contains: the condition
-                  VersionMismatch tells if it is another one.
+                  Full reference of the etcd image, used instead of repository and the version
+                  tag. Set version to the etcd version in the image; the VersionMismatch condition
+                  reports a difference.
                 maxLength: 512
                 minLength: 1
                 nullable: true
                 type: string
               imagePullSecrets:
                 description: |-
-                  Secrets with the credentials of the registries that the images of etcd
-                  and of the agent are pulled from. They are in the namespace of the
-                  EtcdCluster. Default: none.
+                  Secrets with the registry credentials for pulling the etcd and agent images.
+                  They must be in the EtcdCluster's namespace. Default: none.
                 items:
                   properties:
                     name:
@@ -434,16 +442,18 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-validations:
-                - message: "each entry of imagePullSecrets needs the name of a Secret: - name: SECRET"
+                - message: "each entry in spec.imagePullSecrets must name a Secret, for example {name: SECRET}"
                   rule: self.all(secret, size(secret.name) > 0)
               network:
-                description: Sources that may reach the pods.
+                description: |-
+                  Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
+                  effect only if the network plugin enforces NetworkPolicies.
                 nullable: true
                 properties:
                   clientsFrom:
                     description: |-
-                      Sources of clients, in the form of a NetworkPolicy's from. Default:
-                      everybody.
+                      Sources that may connect as etcd clients, in the format of a NetworkPolicy's
+                      from field. Default: all sources.
                     items:
                       description: >-
                         NetworkPolicyPeer describes a peer to allow traffic to/from. Only certain
@@ -567,8 +577,8 @@ spec:
                     type: array
                   metricsFrom:
                     description: |-
-                      Sources of requests for metrics and status, in the same form. Default:
-                      everybody.
+                      Sources that may reach the metrics and status endpoints, in the format of a
+                      NetworkPolicy's from field. Default: all sources.
                     items:
                       description: >-
                         NetworkPolicyPeer describes a peer to allow traffic to/from. Only certain
@@ -693,21 +703,22 @@ spec:
                   policy:
                     default: Enabled
                     description: |-
-                      NetworkPolicy of the pods. With Enabled, members and agents are reached
-                      by each other alone, and clients and metrics as the other fields say;
-                      ports that your own containers declare stay open. With Disabled there is none.
-                      Default: Enabled.
+                      Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
+                      the cluster's own pods can reach the peer and agent ports, and clientsFrom and
+                      metricsFrom control access for clients and metrics. Ports that your own
+                      containers declare stay open. With Disabled, there is no NetworkPolicy. Default:
+                      Enabled.
                     enum:
                     - Enabled
                     - Disabled
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: "clientsFrom and metricsFrom need a NetworkPolicy: remove them, or set policy: Enabled"
+                - message: "spec.network.clientsFrom and metricsFrom require a NetworkPolicy: remove them, or set spec.network.policy to Enabled"
                   rule: "!(has(self.policy) && self.policy == 'Disabled' && (has(self.clientsFrom) || has(self.metricsFrom)))"
                 - message: >-
-                    each entry of clientsFrom and metricsFrom has either ipBlock, or podSelector,
-                    namespaceSelector or both
+                    each entry in spec.network.clientsFrom and metricsFrom must set either ipBlock
+                    or selectors (podSelector, namespaceSelector or both)
                   rule: >-
                     (!has(self.clientsFrom) || self.clientsFrom.all(from, has(from.ipBlock) !=
                     (has(from.podSelector) || has(from.namespaceSelector)))) && (!has(self.metricsFrom)
@@ -715,18 +726,18 @@ spec:
                     has(from.namespaceSelector))))
               paused:
                 description: |-
-                  True to pause the operator: it changes nothing of the cluster, and the
-                  condition Paused says so. Agents go on, so that members serve, join and
-                  leave as before. Default: false.
+                  Pauses reconciliation. The operator makes no changes to the cluster and sets the
+                  Paused condition. The agents keep running, so members still serve, join and
+                  leave. Default: false.
                 type: boolean
               podDisruptionBudget:
-                description: Disruption budget of the pods.
+                description: Settings of the PodDisruptionBudget for the etcd pods.
                 nullable: true
                 properties:
                   maxUnavailable:
                     description: |-
-                      Number of pods that may be evicted at a time: 1, or 0 to keep nodes from
-                      being drained and pods from being replaced. Default: 1.
+                      Number of pods that can be evicted at a time: 1 or 0. Setting 0 blocks node
+                      drains and rolling updates. Default: 1.
                     format: int32
                     maximum: 1.0
                     minimum: 0.0
@@ -735,8 +746,8 @@ spec:
                 type: object
               podTemplate:
                 description: |-
-                  Additions to the pods, in the form of Kubernetes' own pod template:
-                  placement on nodes, security context, volumes, containers and more.
+                  Customizes the etcd pods, in the format of a Kubernetes pod template:
+                  scheduling, security context, volumes, containers and more.
                 nullable: true
                 properties:
                   metadata:
@@ -751,19 +762,17 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: |-
-                          Labels to add. Labels that belong to Muster or to Kubernetes are
-                          refused.
+                        description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
                   spec:
                     default: {}
-                    description: Additions to the pods' spec.
+                    description: Fields to add to the pod spec. Each has the same format and meaning as in a Pod.
                     properties:
                       affinity:
                         description: |-
-                          Affinity of the pods. Default: each pod prefers a zone without another
-                          pod of the cluster.
+                          Affinity rules of the pods. Default: each pod prefers a zone that has no other
+                          pod of this cluster.
                         nullable: true
                         properties:
                           nodeAffinity:
@@ -1158,9 +1167,9 @@ spec:
                         type: object
                       containers:
                         description: |-
-                          Additional containers. An entry with the name etcd adds to etcd's own
-                          container: environment, volume mounts, security context, and the times
-                          of the probes.
+                          Additional containers. An entry named etcd is merged into the etcd container
+                          instead, and can set environment variables, volume mounts, the security context
+                          and probe timings.
                         items:
                           properties:
                             args:
@@ -1817,16 +1826,16 @@ spec:
                         maxItems: 16
                         type: array
                         x-kubernetes-validations:
-                        - message: "the container agent belongs to Muster: spec.agent has its settings"
+                        - message: "the container name agent is reserved: remove it from spec.podTemplate.spec.containers, and configure the agent in spec.agent"
                           rule: self.all(container, container.name != 'agent')
-                        - message: "of the container etcd only env, volumeMounts, securityContext and the times of its probes can be added: use spec.image, spec.resources and spec.etcdOptions for the rest"
+                        - message: "the etcd entry in spec.podTemplate.spec.containers can set only env, volumeMounts, securityContext and probe timings: use spec.image, spec.resources and spec.etcdOptions for the rest"
                           rule: >-
                             self.all(container, container.name != 'etcd' || !(has(container.image) ||
                             has(container.command) || has(container.args) || has(container.workingDir) ||
                             has(container.envFrom) || has(container.resources) || has(container.lifecycle) ||
                             has(container.restartPolicy) || has(container.volumeDevices)))
                       dnsConfig:
-                        description: DNS parameters of the pods, added to those of the DNS policy.
+                        description: DNS parameters of the pods, merged with those from dnsPolicy.
                         nullable: true
                         properties:
                           nameservers:
@@ -1853,7 +1862,7 @@ spec:
                         pattern: ^(ClusterFirst|ClusterFirstWithHostNet|Default|None)$
                         type: string
                       hostAliases:
-                        description: Addresses of names that DNS does not know, for the pods' /etc/hosts.
+                        description: Additional entries for the pods' /etc/hosts file.
                         items:
                           properties:
                             hostnames:
@@ -1870,7 +1879,7 @@ spec:
                       nodeSelector:
                         additionalProperties:
                           type: string
-                        description: Labels that a node must have to run a pod.
+                        description: Node selector of the pods.
                         type: object
                       priorityClassName:
                         description: "Name of the pods' PriorityClass. Default: none."
@@ -1881,13 +1890,13 @@ spec:
                         nullable: true
                         type: string
                       schedulerName:
-                        description: "Name of the scheduler. Default: Kubernetes' own."
+                        description: "Name of the scheduler. Default: the default Kubernetes scheduler."
                         nullable: true
                         type: string
                       securityContext:
                         description: |-
-                          Security context of the pods, added to Muster's: no root, and the
-                          runtime's default seccomp profile.
+                          Security context of the pods. It is merged with Muster's defaults, which are a
+                          non-root user and the RuntimeDefault seccomp profile.
                         nullable: true
                         properties:
                           appArmorProfile:
@@ -1975,15 +1984,15 @@ spec:
                         type: object
                       terminationGracePeriodSeconds:
                         description: |-
-                          Seconds that a pod has to end, at least 30: its member leaves, or hands
-                          leadership on. Default: 120.
+                          Termination grace period of the pods, in seconds; at least 30. The member uses
+                          this time to leave the cluster or transfer leadership. Default: 120.
                         format: int64
                         maximum: 86400.0
                         minimum: 30.0
                         nullable: true
                         type: integer
                       tolerations:
-                        description: Taints of nodes that the pods tolerate.
+                        description: Tolerations of the pods.
                         items:
                           properties:
                             effect:
@@ -2003,7 +2012,7 @@ spec:
                         type: array
                       topologySpreadConstraints:
                         description: |-
-                          Topology spread constraints of the pods. Default: pods spread over nodes
+                          Topology spread constraints of the pods. Default: pods are spread across nodes
                           where possible.
                         items:
                           properties:
@@ -2059,9 +2068,7 @@ spec:
                           type: object
                         type: array
                       volumes:
-                        description: |-
-                          Additional volumes. The names data, run, token and muster-tls are
-                          Muster's.
+                        description: Additional volumes. The names data, run, token and muster-tls are reserved.
                         items:
                           properties:
                             awsElasticBlockStore:
@@ -2908,7 +2915,7 @@ spec:
                         maxItems: 32
                         type: array
                         x-kubernetes-validations:
-                        - message: "the volumes data, run, muster-tls, token belong to Muster: choose other names"
+                        - message: "the volume names data, run, muster-tls, token are reserved: use other names in spec.podTemplate.spec.volumes"
                           rule: self.all(volume, !(volume.name in ["data", "run", "muster-tls", "token"]))
                     type: object
                 type: object
@@ -2948,8 +2955,8 @@ spec:
                 type: object
               scheduling:
                 description: |-
-                  Deprecated: set these fields in podTemplate.spec. A field that is set in both
-                  places is refused.
+                  Deprecated: use the same fields in podTemplate.spec. Setting a field in both is
+                  rejected.
                 nullable: true
                 properties:
                   affinity:
@@ -3431,7 +3438,7 @@ spec:
                     type: array
                 type: object
               service:
-                description: Additions to the Service that clients use, in the form of a Service.
+                description: Customizes the client Service, in the format of a Kubernetes Service.
                 nullable: true
                 properties:
                   metadata:
@@ -3446,24 +3453,28 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: |-
-                          Labels to add. Labels that belong to Muster or to Kubernetes are
-                          refused.
+                        description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
                   spec:
                     default: {}
-                    description: Additions to the Service's spec.
+                    description: |-
+                      Fields to add to the Service spec. Each has the same format and meaning as in a
+                      Service.
                     properties:
                       externalTrafficPolicy:
-                        description: "Pods that traffic from there is routed to. Default: Cluster."
+                        description: |-
+                          Routing of this traffic: to pods on any node (Cluster), or only to pods on the
+                          same node (Local). Default: Cluster.
                         enum:
                         - Cluster
                         - Local
                         nullable: true
                         type: string
                       internalTrafficPolicy:
-                        description: "Pods that traffic from there is routed to. Default: Cluster."
+                        description: |-
+                          Routing of this traffic: to pods on any node (Cluster), or only to pods on the
+                          same node (Local). Default: Cluster.
                         enum:
                         - Cluster
                         - Local
@@ -3471,8 +3482,8 @@ spec:
                         type: string
                       ipFamilies:
                         description: |-
-                          IP families, the preferred one first; also those of the Service under
-                          which members find each other. Default: that of the Kubernetes cluster.
+                          IP families of the Service, primary family first. Also applies to the peer
+                          Service. Default: the primary family of the Kubernetes cluster.
                         items:
                           description: An IP family.
                           enum:
@@ -3483,8 +3494,8 @@ spec:
                         type: array
                       ipFamilyPolicy:
                         description: |-
-                          Number of IP families; also that of the Service under which members find
-                          each other. Default: SingleStack.
+                          Whether the Service is single-stack or dual-stack. Also applies to the peer
+                          Service. Default: SingleStack.
                         enum:
                         - SingleStack
                         - PreferDualStack
@@ -3492,11 +3503,13 @@ spec:
                         nullable: true
                         type: string
                       loadBalancerClass:
-                        description: Class of the load balancer. Kubernetes does not change it later.
+                        description: Class of the load balancer. Kubernetes does not allow changing it later.
                         nullable: true
                         type: string
                       loadBalancerSourceRanges:
-                        description: "Address ranges from which the load balancer takes clients. Default: all."
+                        description: |-
+                          CIDR ranges from which the load balancer accepts clients. Default: all
+                          addresses.
                         items:
                           maxLength: 49
                           pattern: ^[0-9a-fA-F.:]+/[0-9]{1,3}$
@@ -3505,8 +3518,8 @@ spec:
                         type: array
                       nodePort:
                         description: |-
-                          Port of every node at which clients reach etcd, as in the Service's
-                          ports. Default: one that Kubernetes chooses.
+                          Node port for etcd clients, like nodePort in a Service's ports. Default:
+                          assigned by Kubernetes.
                         format: int32
                         maximum: 65535.0
                         minimum: 1.0
@@ -3522,11 +3535,11 @@ spec:
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: nodePort needs the type NodePort or LoadBalancer
+                    - message: "spec.service.spec.nodePort requires type NodePort or LoadBalancer: set the type, or remove nodePort"
                       rule: "!has(self.nodePort) || (has(self.type) && self.type != 'ClusterIP')"
                 type: object
               serviceAccount:
-                description: Labels and annotations of the agents' ServiceAccount.
+                description: Labels and annotations to add to the agents' ServiceAccount.
                 nullable: true
                 properties:
                   metadata:
@@ -3541,30 +3554,28 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: |-
-                          Labels to add. Labels that belong to Muster or to Kubernetes are
-                          refused.
+                        description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
                 type: object
               size:
                 description: |-
-                  Desired number of members, from 0 to 9. Prefer an odd number: an even
-                  number of members tolerates no more failures than the odd number below
-                  it. 0 hibernates the cluster: all pods end, no member is removed, and
-                  all data stays on its volumes.
+                  Desired number of members, from 0 to 9. Prefer an odd number: an even number of
+                  members tolerates no more failures than the odd number below it. Set to 0 to
+                  hibernate the cluster: all pods terminate, no member is removed, and the data
+                  stays on the volumes.
                 format: int32
                 maximum: 9.0
                 minimum: 0.0
                 type: integer
                 x-kubernetes-validations:
-                - message: size is between 0 and 9
+                - message: spec.size must be between 0 and 9
                   rule: self >= 0 && self <= 9
               statefulSetScalePolicy:
                 description: |-
-                  Policy for a StatefulSet that somebody scales past the EtcdCluster, as
-                  kubectl scale statefulset does. With Adopt its replicas become the size;
-                  with Revert it gets the replicas for the size again. Default: Adopt.
+                  What the operator does when the StatefulSet is scaled directly, for example with
+                  kubectl scale statefulset. Adopt copies the new replica count to spec.size.
+                  Revert scales the StatefulSet back to match spec.size. Default: Adopt.
                 enum:
                 - Adopt
                 - Revert
@@ -3573,14 +3584,15 @@ spec:
                 default:
                   whenScaled: Retain
                 description: |-
-                  Storage of the members' data. It cannot change between volume claims
-                  and ephemeral storage after the cluster was created.
+                  Storage for the members' data: one PVC per seat (pod ordinal), or an emptyDir
+                  volume per pod if ephemeral is set. You cannot switch between the two after the
+                  cluster is created.
                 properties:
                   ephemeral:
                     description: |-
-                      Data in the pods, without volume claims. A pod that is deleted loses
-                      its copy, and its seat joins as a new member; a cluster that loses
-                      every pod loses all data.
+                      Stores the data in emptyDir volumes instead of PVCs. A deleted pod loses its
+                      copy of the data, and its replacement joins as a new member. If all pods are
+                      lost, so is all data.
                     nullable: true
                     properties:
                       sizeLimit:
@@ -3594,8 +3606,8 @@ spec:
                     type: object
                   metadata:
                     description: |-
-                      Labels and annotations of the volume claims. They cannot change after
-                      the cluster was created.
+                      Labels and annotations to add to the PVCs. Immutable after the cluster is
+                      created.
                     nullable: true
                     properties:
                       annotations:
@@ -3606,39 +3618,38 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: |-
-                          Labels to add. Labels that belong to Muster or to Kubernetes are
-                          refused.
+                        description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
                   retention:
-                    description: Deprecated alias of whenDeleted. Different values in both are refused.
+                    description: Deprecated alias of whenDeleted. Setting both to different values is rejected.
                     enum:
                     - Retain
                     - Delete
                     type: string
                   size:
                     description: |-
-                      Size of each volume, as a Kubernetes quantity. It can grow while the
-                      cluster serves, if the storage class has allowVolumeExpansion: true. A
-                      seat gets a smaller volume by kubectl muster replace. Default: 8Gi.
+                      Size of each volume, as a Kubernetes quantity. You can increase it without
+                      downtime if the StorageClass has allowVolumeExpansion: true. After a decrease,
+                      run kubectl muster replace for each pod to give it a smaller volume. Default:
+                      8Gi.
                     maxLength: 32
                     nullable: true
                     pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|Ei|k|M|G|T|P|E)?$
                     type: string
                   storageClassName:
                     description: |-
-                      Storage class of the volumes. After a change, a seat gets a volume of the
-                      new class by kubectl muster replace. Default: the default class
-                      of the Kubernetes cluster.
+                      StorageClass of the volumes. After a change, run kubectl muster replace for each
+                      pod to give it a volume of the new class. Default: the default StorageClass of
+                      the Kubernetes cluster.
                     maxLength: 253
                     minLength: 1
                     nullable: true
                     type: string
                   whenDeleted:
                     description: |-
-                      Retention policy for all volumes, the TLS Secrets and the root password when
-                      the EtcdCluster is deleted. With Retain, a new EtcdCluster of the same name
+                      What happens to all PVCs, the TLS Secrets and the root password when the
+                      EtcdCluster is deleted. With Retain, a new EtcdCluster with the same name
                       resumes the cluster from them. Default: Retain.
                     enum:
                     - Retain
@@ -3647,52 +3658,50 @@ spec:
                   whenScaled:
                     default: Retain
                     description: |-
-                      Retention policy for the volume of a seat (pod ordinal) that was scaled
-                      away. With Delete, it is deleted once the member has left and the pod is
-                      gone. Default: Retain.
+                      What happens to the PVC of a seat (pod ordinal) that is removed by a scale-down.
+                      With Delete, the PVC is deleted once the member has left and the pod is gone.
+                      Default: Retain.
                     enum:
                     - Retain
                     - Delete
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: "ephemeral storage has no volume claim: remove storage.size and storage.storageClassName"
+                - message: "ephemeral storage does not use PVCs: remove spec.storage.size and spec.storage.storageClassName"
                   rule: "!has(self.ephemeral) || !(has(self.size) || has(self.storageClassName))"
-                - message: >-
-                    storage cannot change between volume claims and ephemeral after the cluster was
-                    created
+                - message: "spec.storage.ephemeral cannot be added or removed after creation: create a new EtcdCluster to switch between PVCs and ephemeral storage"
                   rule: has(self.ephemeral) == has(oldSelf.ephemeral)
-                - message: storage.metadata cannot change after the cluster was created
+                - message: "spec.storage.metadata is immutable: revert it, and label or annotate the PVCs directly"
                   rule: >-
                     has(self.metadata) == has(oldSelf.metadata) && (!has(self.metadata) ||
                     self.metadata == oldSelf.metadata)
-                - message: "storage.retention is a deprecated alias of storage.whenDeleted, and they differ: remove one by setting it to null"
+                - message: "spec.storage.retention is a deprecated alias of spec.storage.whenDeleted, and they differ: remove one by setting it to null"
                   rule: "!has(self.retention) || !has(self.whenDeleted) || self.retention == self.whenDeleted"
               tls:
                 description: |-
-                  TLS between clients, members and agents. A cluster that runs is switched on
-                  or off in two steps: see plaintextClients. Default: the mode Auto for a new
-                  cluster; one that was created without TLS stays without.
+                  TLS for client, peer and agent connections. Enabling or disabling TLS on a
+                  running cluster takes two steps: see plaintextClients. Default: mode Auto for a
+                  new cluster. A cluster that was created without TLS keeps running without it.
                 nullable: true
                 properties:
                   certificateDuration:
                     description: |-
-                      Life of a certificate in days, hours or minutes, from 10m to 3650d. It is
-                      renewed after two thirds of it. Default: 90d. With the mode Secrets you
-                      make them.
+                      Validity period of the certificates in days, hours or minutes, from 10m to
+                      3650d. A certificate is renewed after two thirds of this period. In mode
+                      Secrets, you issue and renew the certificates yourself. Default: 90d.
                     maxLength: 7
                     nullable: true
                     pattern: ^[1-9][0-9]{0,5}[dhm]$
                     type: string
                     x-kubernetes-validations:
                     - message: >-
-                        certificateDuration is a number of days, hours or minutes, for example 90d,
-                        2160h or 30m
+                        spec.tls.certificateDuration must be a number of days, hours or minutes, for
+                        example 90d, 2160h or 30m
                       rule: self.matches('^[1-9][0-9]{0,5}[dhm]$')
                   dnsNames:
                     description: |-
-                      Further DNS names under which clients reach etcd, for example that of a
-                      load balancer. Those of the cluster's Services and pods are there anyway.
+                      Additional DNS names for the server certificate, for example the name of a load
+                      balancer. The names of the cluster's Services and pods are always included.
                     items:
                       maxLength: 253
                       pattern: >-
@@ -3702,23 +3711,23 @@ spec:
                     type: array
                     x-kubernetes-validations:
                     - message: >-
-                        each entry of dnsNames is a DNS name in lower case, for example
+                        each entry in spec.tls.dnsNames must be a lowercase DNS name, for example
                         etcd.example.com or *.example.com
                       rule: >-
                         self.all(name,
                         name.matches('^([*][.])?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$'))
                   holdRotation:
                     description: |-
-                      Step before which a CA rotation waits. BeforeSigning: etcd keeps its certificate
-                      of the old CA, so clients need not trust the new one yet. BeforeRetiring: etcd
-                      still accepts client certificates of the old CA. A hold ends when a certificate
-                      would otherwise expire. Default: none.
+                      Holds a CA rotation before the given step. With BeforeSigning, etcd keeps its
+                      certificate from the old CA, so clients do not need to trust the new CA yet.
+                      With BeforeRetiring, etcd still accepts client certificates from the old CA. The
+                      hold is released if a certificate would otherwise expire. Default: no hold.
                     enum:
                     - BeforeSigning
                     - BeforeRetiring
                     type: string
                   ipAddresses:
-                    description: Further IP addresses under which clients reach etcd.
+                    description: Additional IP addresses for the server certificate.
                     items:
                       maxLength: 45
                       pattern: ^[0-9a-fA-F.:]+$
@@ -3727,14 +3736,14 @@ spec:
                     type: array
                     x-kubernetes-validations:
                     - message: >-
-                        each entry of ipAddresses is an IP address, for example 192.0.2.10 or
-                        2001:db8::10
+                        each entry in spec.tls.ipAddresses must be an IP address, for example
+                        192.0.2.10 or 2001:db8::10
                       rule: self.all(address, address.matches('^[0-9a-fA-F.:]+$'))
                   issuerRef:
                     description: |-
-                      Issuer of cert-manager that signs the certificates, with the mode
-                      CertManager. Whoever else gets a certificate for clients from it can read
-                      and write everything in etcd.
+                      The cert-manager issuer that signs the certificates in mode CertManager. Anyone
+                      who can get a client certificate from this issuer can read and write all data in
+                      etcd.
                     nullable: true
                     properties:
                       group:
@@ -3746,7 +3755,7 @@ spec:
                       kind:
                         default: Issuer
                         description: |-
-                          Kind of the issuer. Default: Issuer, which is one in the cluster's
+                          Kind of the issuer. Default: Issuer, which must be in the EtcdCluster's
                           namespace.
                         maxLength: 63
                         minLength: 1
@@ -3762,12 +3771,11 @@ spec:
                   mode:
                     default: Auto
                     description: |-
-                      Source of the certificates. With Auto the operator makes a certificate
-                      authority for this cluster alone, and renews the certificates that it
-                      signs; clients find theirs in the Secret NAME-client-tls. With
-                      CertManager, cert-manager's issuerRef signs them instead. With Secrets
-                      you keep them yourself, in secretNames. With Disabled all traffic is
-                      plain text. Default: Auto.
+                      Source of the certificates. With Auto, the operator creates a dedicated CA for
+                      this cluster, and issues and renews the certificates; the client certificate is
+                      in the Secret NAME-client-tls. With CertManager, the cert-manager issuer in
+                      issuerRef issues them instead. With Secrets, you provide them in secretNames.
+                      With Disabled, all traffic is plaintext. Default: Auto.
                     enum:
                     - Auto
                     - CertManager
@@ -3776,10 +3784,10 @@ spec:
                     type: string
                   plaintextClients:
                     description: |-
-                      Treatment of clients without TLS. A cluster that runs is switched on or off
-                      in two steps, and Accepted is the one in between: etcd serves clients with
-                      TLS and without, at the same port, until all of them are moved. Members
-                      and agents prefer TLS among themselves, and do not insist on it. Default:
+                      Whether etcd accepts clients without TLS. Enabling or disabling TLS on a running
+                      cluster takes two steps, and Accepted is the intermediate one: etcd serves both
+                      TLS and plaintext on the same port while you migrate the clients. Meanwhile,
+                      members and agents prefer TLS between themselves but do not require it. Default:
                       Refused.
                     enum:
                     - Refused
@@ -3787,26 +3795,26 @@ spec:
                     type: string
                   secretNames:
                     description: |-
-                      Secrets with the certificates, with the mode Secrets. Each has the keys
-                      tls.crt, tls.key and ca.crt.
+                      Secrets that hold the certificates in mode Secrets. Each must be in the
+                      EtcdCluster's namespace and have the keys tls.crt, tls.key and ca.crt.
                     nullable: true
                     properties:
                       agent:
                         description: |-
-                          Secret with the certificate that members and agents show where they
-                          connect.
+                          Secret with the client certificate that members and agents present on outgoing
+                          connections.
                         maxLength: 253
                         minLength: 1
                         type: string
                       peer:
                         description: |-
-                          Secret with the certificate that members and agents show to those that
-                          connect to them.
+                          Secret with the server certificate that members and agents present on incoming
+                          peer connections.
                         maxLength: 253
                         minLength: 1
                         type: string
                       server:
-                        description: Secret with the certificate that etcd shows to clients.
+                        description: Secret with the server certificate that etcd presents to clients.
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -3817,39 +3825,39 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: "issuerRef belongs to the mode CertManager, which needs it: issuerRef: {name: ISSUER}"
+                - message: "spec.tls.issuerRef is required in mode CertManager and not allowed in other modes: set issuerRef: {name: ISSUER}, or remove it"
                   rule: (self.mode == 'CertManager') == has(self.issuerRef)
-                - message: "secretNames belongs to the mode Secrets, which needs it: secretNames: {server: SECRET, peer: SECRET, agent: SECRET}"
+                - message: "spec.tls.secretNames is required in mode Secrets and not allowed in other modes: set secretNames: {server: SECRET, peer: SECRET, agent: SECRET}, or remove it"
                   rule: (self.mode == 'Secrets') == has(self.secretNames)
               version:
                 description: |-
-                  etcd version, with or without a leading v, for example 3.6.16. It moves
-                  up or down by one minor version at a time, and down only while all
-                  members run; also after the EtcdCluster or its StatefulSet was made
-                  again. Default: the version that wrote the cluster's data; for
-                  a new cluster, the default of this release of the operator.
+                  etcd version, with or without a leading v, for example 3.6.16. You can upgrade
+                  or downgrade by one minor version at a time, and a downgrade requires all
+                  members to be running. These rules also apply after the EtcdCluster or its
+                  StatefulSet is re-created. Default: the version that wrote the cluster's data
+                  or, for a new cluster, the default version of this operator release.
                 maxLength: 32
                 nullable: true
                 pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+$
                 type: string
                 x-kubernetes-validations:
-                - message: version is of the form 3.6.16 or v3.6.16
+                - message: spec.version must have the form 3.6.16 or v3.6.16
                   rule: self.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$')
-                - message: supported etcd versions are those from 3.5.11 up to, but not including, 3.8.0
+                - message: "spec.version must be a supported etcd version: at least 3.5.11 and lower than 3.8.0"
                   rule: "!self.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$') || self.matches('^v?3[.]([67][.][0-9]+|5[.](1[1-9]|[2-9][0-9]|[1-9][0-9][0-9]+))$')"
             required:
             - size
             type: object
             x-kubernetes-validations:
-            - message: "clients would be cut off: set tls.plaintextClients to Accepted first, and change tls again when all clients have moved"
+            - message: "switching TLS in one step would disconnect clients: set spec.tls.plaintextClients to Accepted first, migrate all clients, then change spec.tls again"
               rule: "!((has(oldSelf.tls) && oldSelf.tls.mode == 'Disabled') && (has(self.tls) && self.tls.mode != 'Disabled' && (!has(self.tls.plaintextClients) || self.tls.plaintextClients != 'Accepted'))) && !((has(self.tls) && self.tls.mode == 'Disabled') && (has(oldSelf.tls) && oldSelf.tls.mode != 'Disabled' && (!has(oldSelf.tls.plaintextClients) || oldSelf.tls.plaintextClients != 'Accepted')))"
-            - message: "auth needs TLS for all clients: set auth.enabled to false, or remove tls.plaintextClients and the mode Disabled"
+            - message: "spec.auth requires TLS for all clients: enable TLS in spec.tls.mode and remove spec.tls.plaintextClients, or set spec.auth.enabled to false"
               rule: "!(has(self.auth) && self.auth.enabled && has(self.tls) && (self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted')))"
-            - message: "set image or repository, not both: image is a complete reference"
+            - message: "set spec.image or spec.repository, not both: spec.image is a full image reference"
               rule: "!(has(self.image) && has(self.repository))"
-            - message: bootstrap has one of restore, join and volumes
+            - message: spec.bootstrap must set at most one of restore, join and volumes
               rule: "!has(self.bootstrap) || [has(self.bootstrap.restore), has(self.bootstrap.join), has(self.bootstrap.volumes)].filter(named, named).size() <= 1"
-            - message: "scheduling is a deprecated alias of podTemplate.spec, and both set the same field: remove it from scheduling"
+            - message: "the same field is set in spec.podTemplate.spec and its deprecated alias spec.scheduling: remove it from spec.scheduling"
               rule: "!has(self.scheduling) || !has(self.podTemplate) || !has(self.podTemplate.spec) || !((has(self.scheduling.nodeSelector) && has(self.podTemplate.spec.nodeSelector)) || (has(self.scheduling.tolerations) && has(self.podTemplate.spec.tolerations)) || (has(self.scheduling.affinity) && has(self.podTemplate.spec.affinity)) || (has(self.scheduling.topologySpreadConstraints) && has(self.podTemplate.spec.topologySpreadConstraints)) || (has(self.scheduling.priorityClassName) && has(self.podTemplate.spec.priorityClassName)))"
           status:
             description: The observed state of an etcd cluster.
@@ -3857,41 +3865,37 @@ spec:
             properties:
               auth:
                 description: |-
-                  State of etcd's authentication when it was looked at last. The agent beside
-                  the leader publishes it if spec.auth is set, or if etcd locks agents out.
+                  State of etcd authentication at the last check. Reported by the leader's agent
+                  if spec.auth is set, or if etcd denies the agents access.
                 nullable: true
                 properties:
                   enabled:
-                    description: True if etcd asks each client for its user.
+                    description: Whether etcd authentication is enabled.
                     type: boolean
                   message:
-                    description: |-
-                      Steps that are left or cannot be made, in one sentence; absent if there
-                      are none.
+                    description: Describes the steps that are pending or blocked. Absent if there are none.
                     type: string
                 required:
                 - enabled
                 type: object
               bootstrapped:
                 description: |-
-                  True once spec.bootstrap has done its work and may be removed: the cluster has
-                  formed, and the old members of a migration have left.
+                  True once bootstrap is complete and you can remove spec.bootstrap: the cluster
+                  has formed and, in a migration, the external members have left.
                 type: boolean
               clusterID:
-                description: |-
-                  ID of the etcd cluster, in hexadecimal digits. The agent beside the
-                  leader publishes it.
+                description: etcd cluster ID, in hexadecimal. Reported by the leader's agent.
                 nullable: true
                 pattern: ^[0-9a-f]{16}$
                 type: string
               conditions:
                 description: |-
-                  Conditions of the cluster: Ready, Available, Reconciling, Degraded,
-                  QuorumLost, and where they apply Stalled, Paused, BackedUp, AgentsOutdated,
-                  CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull, NotRestored,
-                  PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory, VersionMismatch,
-                  VolumesOutdated and VolumesTooSmall. Progressing is a deprecated alias of
-                  Reconciling.
+                  Conditions of the cluster: Ready, Available, Reconciling, Degraded and
+                  QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
+                  AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
+                  NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode, VersionAdvisory,
+                  VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
+                  deprecated alias of Reconciling.
                 items:
                   properties:
                     lastTransitionTime:
@@ -3923,12 +3927,12 @@ spec:
                 x-kubernetes-list-type: map
               lastBackup:
                 description: |-
-                  Last good backup of the cluster that an EtcdBackup has made. The condition
-                  BackedUp tells if a later one has failed.
+                  The cluster's last successful EtcdBackup. The BackedUp condition reports whether
+                  a later backup failed.
                 nullable: true
                 properties:
                   clusterID:
-                    description: ID of the etcd cluster that it was taken from, in hexadecimal digits.
+                    description: ID of the etcd cluster that the snapshot was taken from, in hexadecimal.
                     nullable: true
                     pattern: ^[0-9a-f]{16}$
                     type: string
@@ -3936,47 +3940,45 @@ spec:
                     description: Name of the EtcdBackup.
                     type: string
                   revision:
-                    description: Revision of etcd in the snapshot.
+                    description: etcd revision of the snapshot.
                     format: int64
                     maximum: 9.223372036854775e+18
                     minimum: -9.223372036854775e+18
                     nullable: true
                     type: integer
                   takenAt:
-                    description: Time at which the snapshot was taken, in the format of RFC 3339.
+                    description: When the snapshot was taken, in RFC 3339 format.
                     type: string
                 required:
                 - name
                 - takenAt
                 type: object
               leader:
-                description: |-
-                  Name of the pod whose member leads the cluster. The agent beside the
-                  leader publishes it.
+                description: Name of the pod that runs the etcd leader. Reported by the leader's agent.
                 nullable: true
                 type: string
               members:
-                description: Member list of etcd. The agent beside the leader publishes it.
+                description: The etcd member list. Reported by the leader's agent.
                 items:
-                  description: An entry of etcd's member list.
+                  description: An entry in the etcd member list.
                   properties:
                     id:
-                      description: ID of the member, in hexadecimal digits.
+                      description: Member ID, in hexadecimal.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     name:
                       default: ""
                       description: |-
-                        Name of the member, which is the name of its pod; empty until the member
-                        has started.
+                        Member name, which is also the name of its pod. Empty until the member has
+                        started.
                       type: string
                     peerURL:
-                      description: URL under which the other members reach the member.
+                      description: URL at which the other members reach this member.
                       type: string
                     role:
                       description: |-
-                        Role of the member: a Voter counts for the quorum, a Learner does not.
-                        Other values are of another release.
+                        Role of the member: a Voter counts toward quorum, and a Learner does not. Other
+                        Muster releases may report other values.
                       type: string
                     started:
                       description: True if the member has started at least once.
@@ -3993,13 +3995,13 @@ spec:
                 x-kubernetes-list-type: map
               membersConfirmed:
                 description: |-
-                  Question of the operator that members answers: the list was read from
-                  etcd after the operator had asked. The agent that publishes members
-                  publishes it.
+                  Token of the operator's request for a fresh member list. It confirms that
+                  members was read from etcd after that request. Reported by the same agent as
+                  members.
                 nullable: true
                 type: string
               observedGeneration:
-                description: Generation of the spec that the operator has acted on last.
+                description: The most recent metadata.generation that the operator has reconciled.
                 format: int64
                 maximum: 9.223372036854775e+18
                 minimum: -9.223372036854775e+18
@@ -4007,14 +4009,14 @@ spec:
                 type: integer
               phase:
                 description: |-
-                  State of the cluster in one word: Ready, Creating, Growing, Joining,
-                  Leaving, Shrinking, ShrinkWaiting, Updating, Degraded, QuorumLost,
-                  Rescuing, Hibernating, Hibernated, Waking, Paused, Lost, Waiting,
-                  Blocked, Refused or Invalid. The conditions have the details.
+                  One-word summary of the cluster's state: Ready, Creating, Growing, Joining,
+                  Leaving, Shrinking, ShrinkWaiting, Updating, Degraded, QuorumLost, Rescuing,
+                  Hibernating, Hibernated, Waking, Paused, Lost, Waiting, Blocked, Refused or
+                  Invalid. See the conditions for details.
                 nullable: true
                 type: string
               readyReplicas:
-                description: Number of pods that are ready, without pods that are being deleted.
+                description: Number of ready pods, excluding terminating pods.
                 format: int32
                 maximum: 2147483647.0
                 minimum: -2147483648.0
@@ -4022,14 +4024,14 @@ spec:
                 type: integer
               reason:
                 description: |-
-                  Cause of what is out of order, in one CamelCase word of a fixed list
-                  (docs/reference/conditions-and-reasons.md), for example Unschedulable or ImagePullBackOff;
-                  absent while nothing is. The condition Degraded or Stalled has the
-                  sentence.
+                  Machine-readable cause of the current problem, for example Unschedulable or
+                  ImagePullBackOff. Absent if there is no problem. The Degraded or Stalled
+                  condition has the full message. All reasons are listed in
+                  docs/reference/conditions-and-reasons.md.
                 nullable: true
                 type: string
               replicas:
-                description: Number of pods that exist.
+                description: Number of existing pods.
                 format: int32
                 maximum: 2147483647.0
                 minimum: -2147483648.0
@@ -4037,26 +4039,26 @@ spec:
                 type: integer
               restoredFrom:
                 description: |-
-                  Data that the cluster started from, at its last restore or recovery. Absent if
-                  it started empty.
+                  The data that the cluster started from at its last restore or recovery. Absent
+                  if the cluster started empty.
                 nullable: true
                 properties:
                   clusterID:
                     description: |-
-                      ID of the etcd cluster that wrote the data, in hexadecimal digits. Absent for
-                      a file or a snapshot of another tool, which do not record it.
+                      ID of the etcd cluster that wrote the data, in hexadecimal. Absent for a file or
+                      a snapshot from another tool, because those do not record it.
                     nullable: true
                     pattern: ^[0-9a-f]{16}$
                     type: string
                   doubtful:
-                    description: True if no quorum confirmed the snapshot, so that it may lack writes.
+                    description: True if no quorum confirmed the snapshot, so it may be missing writes.
                     type: boolean
                   key:
-                    description: Key of the snapshot in its store, or the name of the file.
+                    description: Key of the snapshot in its store, or the file name.
                     nullable: true
                     type: string
                   revision:
-                    description: Last revision in the data, as read from the database itself.
+                    description: Latest revision in the data, read from the database itself.
                     format: int64
                     maximum: 9.223372036854775e+18
                     minimum: -9.223372036854775e+18
@@ -4064,55 +4066,52 @@ spec:
                     type: integer
                   source:
                     description: |-
-                      Source as it was requested: the snapshot in spec.bootstrap.restore, or the
-                      pod whose volume the cluster was recovered from.
+                      The requested source: the snapshot in spec.bootstrap.restore, or the pod whose
+                      volume the cluster was recovered from.
                     type: string
                   takenAt:
                     description: |-
-                      Time at which the snapshot was taken, in RFC 3339 format. For a file or a
-                      snapshot of another tool, the time at which it was last modified.
+                      When the snapshot was taken, in RFC 3339 format. For a file or a snapshot from
+                      another tool, this is the modification time.
                     nullable: true
                     type: string
                 type: object
               seats:
                 description: |-
-                  State of each seat (pod ordinal). Each seat's own agent publishes it. The
-                  condition SeatsSilent names those that cannot.
+                  State of each seat (pod ordinal), reported by the seat's own agent. The
+                  SeatsSilent condition lists the seats whose agents cannot report.
                 items:
-                  description: State of a seat (pod ordinal), as its agent publishes it.
+                  description: State of a seat (pod ordinal), as reported by its agent.
                   properties:
                     agentVersion:
-                      description: |-
-                        Release of the agent in the seat's pod; absent with an agent that does
-                        not say it.
+                      description: Version of the agent in the seat's pod. Absent if the agent does not report it.
                       nullable: true
                       type: string
                     alarms:
                       description: |-
-                        Alarms of etcd, as the seat's member tells them: NOSPACE if a database has
-                        reached its quota, CORRUPT if members have different data. With either,
-                        etcd refuses writes.
+                        Active etcd alarms that the seat's member reports: NOSPACE if a database has
+                        reached its space quota, CORRUPT if the members' data is inconsistent. etcd
+                        rejects writes during either alarm.
                       items:
                         type: string
                       type: array
                     clockAheadSeconds:
                       description: |-
-                        Seconds by which the clock of the pod's node is ahead of the API server's, or behind it if negative; absent if they
-                        agree within a minute.
+                        Clock skew between the pod's node and the API server, in seconds: positive if
+                        the node is ahead, negative if it is behind. Absent if the clocks are within a
+                        minute of each other.
                       format: int64
                       maximum: 9.223372036854775e+18
                       minimum: -9.223372036854775e+18
                       nullable: true
                       type: integer
                     databaseIsNearlyFull:
-                      description: |-
-                        True if the database of the seat's member has less than a fifth of its quota
-                        left.
+                      description: True if the member's database has less than 20% of its space quota left.
                       type: boolean
                     differsAt:
                       description: |-
-                        Revision up to which the data of the seat's member were found to be others
-                        than those of most members. Absent while they are the same, or nobody knows.
+                        Revision at which the member's data was found to differ from that of the
+                        majority. Absent if the data is consistent, or if that is not known.
                       format: int64
                       maximum: 9.223372036854775e+18
                       minimum: -9.223372036854775e+18
@@ -4120,15 +4119,13 @@ spec:
                       type: integer
                     logVersion:
                       description: |-
-                        Oldest minor version of etcd whose entries the seat's member would read
-                        from its log if it started now: 3.5, or 3.6 for any later one. etcd 3.7
-                        cannot read those of 3.5.
+                        Oldest etcd minor version whose log entries the member would replay if it
+                        restarted now: 3.5, or 3.6 for any later version. etcd 3.7 cannot read entries
+                        written by 3.5.
                       nullable: true
                       type: string
                     memberID:
-                      description: |-
-                        ID of the seat's member, in hexadecimal digits; absent while the seat has
-                        none.
+                      description: ID of the seat's member, in hexadecimal. Absent while the seat has no member.
                       nullable: true
                       pattern: ^[0-9a-f]{16}$
                       type: string
@@ -4137,8 +4134,8 @@ spec:
                       type: string
                     oldMembersLive:
                       description: |-
-                        Number of the old members of a migration that answer this seat and have a
-                        leader. Absent when there are no old members.
+                        Number of external members in a migration that respond to this seat and have a
+                        leader. Absent if there are no external members.
                       format: int32
                       maximum: 2147483647.0
                       minimum: -2147483648.0
@@ -4146,52 +4143,50 @@ spec:
                       type: integer
                     outage:
                       description: |-
-                        Name of the time for which the seat's member has known no leader, while
-                        it lasts. An order to go on from this seat's data names it
-                        (docs/troubleshooting/disaster-recovery.md).
+                        Identifier of the current outage, set while the seat's member has no leader. A
+                        request to recover from this seat's data must include it. See
+                        docs/troubleshooting/disaster-recovery.md.
                       nullable: true
                       type: string
                     phase:
                       description: |-
-                        Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving,
-                        Left, Refused or Lost. Other values are of another release.
+                        Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving, Left,
+                        Refused or Lost. Other Muster releases may report other values.
                       type: string
                     quorum:
                       default: Unknown
                       description: |-
-                        The quorum as the seat's own member sees it: Ok if it answers
-                        linearizable reads, Lost if it runs and does not, Unknown otherwise.
+                        Quorum as seen by the seat's member: Ok if the member serves linearizable reads,
+                        Lost if it is running but does not serve them, and otherwise Unknown.
                       type: string
                     reason:
                       description: |-
-                        Reason for the phase, in one CamelCase word of a fixed list
-                        (docs/reference/conditions-and-reasons.md). Empty or unknown with an agent of another release.
+                        Machine-readable reason for the phase. All reasons are listed in
+                        docs/reference/conditions-and-reasons.md. An agent from another Muster release
+                        may report an unlisted reason, or none.
                       type: string
                     storageVersion:
                       description: |-
-                        Oldest minor version of etcd that can start with the seat's data. It is
-                        that of version, but while etcd goes back to an earlier one. Absent until
-                        etcd has served.
+                        Oldest etcd minor version that can start with the seat's data. It matches
+                        version, except during a downgrade. Absent until etcd has served requests.
                       nullable: true
                       type: string
                     version:
-                      description: |-
-                        etcd version that the seat's member runs, in etcd's own words; absent
-                        until etcd has answered.
+                      description: etcd version that the seat's member reports. Absent until etcd has responded.
                       nullable: true
                       type: string
                     voters:
                       default: 0
                       description: |-
-                        Number of voters in the member list that the seat read last; 0 if it has
-                        read none.
+                        Number of voting members in the member list that the agent last read, or 0 if it
+                        has not read one.
                       format: int32
                       maximum: 2147483647.0
                       minimum: -2147483648.0
                       type: integer
                     why:
                       default: ""
-                      description: Reason for the phase, in one sentence.
+                      description: Human-readable message that explains the phase.
                       type: string
                   required:
                   - name
@@ -4210,28 +4205,28 @@ spec:
                 nullable: true
                 type: string
               targetVersion:
-                description: etcd version that the members are to run; absent while it is version.
+                description: etcd version that the cluster is moving to. Absent if it equals version.
                 nullable: true
                 type: string
               version:
                 description: |-
-                  etcd version that the members run: the lowest one while they are being
-                  replaced, and that of the data while there are no pods. Absent until a
-                  member has started.
+                  etcd version that the members are running. During a rolling update, this is the
+                  lowest version. While there are no pods, it is the version of the data. Absent
+                  until a member has started.
                 nullable: true
                 type: string
               volumeSize:
                 description: |-
-                  Size of the smallest volume while it is less than storage.size, which can
-                  be set back to it. Absent otherwise.
+                  Size of the smallest volume, if it is less than spec.storage.size; otherwise
+                  absent. You can set spec.storage.size back to this value.
                 maxLength: 32
                 nullable: true
                 type: string
               whenDeleted:
                 description: |-
-                  Retention policy that is in effect for the volumes: Retain, or Delete if
-                  they end with the EtcdCluster. After a change of storage.whenDeleted it is
-                  the earlier one until the operator has acted. Absent with ephemeral
+                  Retention policy in effect for the PVCs: Retain, or Delete if they are deleted
+                  with the EtcdCluster. After you change spec.storage.whenDeleted, this shows the
+                  previous policy until the operator has applied the change. Absent with ephemeral
                   storage.
                 nullable: true
                 type: string
@@ -4241,11 +4236,14 @@ spec:
         title: EtcdCluster
         type: object
         x-kubernetes-validations:
-        - message: "the name of an EtcdCluster has at most 52 lower-case letters, digits and hyphens, begins with a letter and does not end with a hyphen: pods, services and labels are named after it"
+        - message: >-
+            metadata.name must have at most 52 lowercase letters, digits and hyphens, start
+            with a letter and not end with a hyphen, because it is used in pod names,
+            Service names and labels
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
-        - message: "spec.bootstrap cannot change, except for join.retire: create another EtcdCluster. It can be removed once status.bootstrapped is true, which for join is when the old members have left"
+        - message: "spec.bootstrap cannot change, except for join.retire: create a new EtcdCluster instead. You can remove it once status.bootstrapped is true (for join, after the external members have left)"
           rule: >-
             (((has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) ==
             (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.restore)) &&
@@ -4284,7 +4282,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: EtcdCluster that is backed up
+    - description: Name of the EtcdCluster to back up
       jsonPath: .spec.clusterName
       name: Cluster
       type: string
@@ -4292,43 +4290,56 @@ spec:
       jsonPath: .status.phase
       name: Phase
       type: string
-    - description: Cause of a backup that waits or has failed, in one word
+    - description: Why the backup is waiting or has failed
       jsonPath: .status.reason
       name: Reason
       type: string
-    - description: Bytes of the snapshot
-      jsonPath: .status.snapshot.size
+    - description: Size of the uncompressed snapshot
+      jsonPath: .status.size
       name: Size
-      type: integer
-    - description: Revision of etcd in the snapshot
+      type: string
+    - description: etcd revision of the snapshot
       jsonPath: .status.snapshot.revision
       name: Revision
       type: integer
+    - description: How long the backup took
+      jsonPath: .status.duration
+      name: Duration
+      type: string
+    - description: Key of the snapshot in the store
+      jsonPath: .status.snapshot.key
+      name: Key
+      type: string
     - description: Time since the EtcdBackup was created
       jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - description: Size of the uncompressed snapshot in bytes
+      jsonPath: .status.snapshot.size
+      name: Bytes
+      priority: 1
+      type: integer
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: "A backup of an etcd cluster: one snapshot in a store. Its spec cannot change. Deleting an EtcdBackup deletes nothing in the store."
+        description: "A backup of an etcd cluster: one snapshot in a store. The spec is immutable. Deleting an EtcdBackup does not delete its snapshot."
         properties:
           spec:
             description: One backup of an etcd cluster.
             properties:
               clusterName:
-                description: Name of the EtcdCluster to back up. It is in the same namespace.
+                description: Name of the EtcdCluster to back up, in the same namespace.
                 maxLength: 52
                 minLength: 1
                 type: string
               job:
-                description: Settings of the Job that does the work.
+                description: Settings of the backup Job.
                 nullable: true
                 properties:
                   activeDeadlineSeconds:
                     description: |-
-                      Seconds after which the Job is ended, whatever it does. Default: 21600, which
-                      is six hours; a restore has no limit.
+                      Maximum duration of the Job in seconds, after which it is terminated. Default:
+                      21600 (6 hours) for a backup, and no limit for a restore.
                     format: int64
                     maximum: 604800.0
                     minimum: 1.0
@@ -4337,13 +4348,13 @@ spec:
                   nodeSelector:
                     additionalProperties:
                       type: string
-                    description: Labels that a node must have to run the Job's pod.
+                    description: Node selector of the Job's pod.
                     type: object
                   resources:
                     description: |-
-                      Resource requests and limits of the Job's container. Default: requests of
-                      10m CPU and 64Mi memory, limits of 2 CPU and 256Mi memory; with verify the
-                      limit is 4Gi.
+                      Resource requests and limits of the Job's container. Default: requests of 10m
+                      CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
+                      memory limit is 4Gi.
                     nullable: true
                     properties:
                       claims:
@@ -4368,15 +4379,15 @@ spec:
                     type: object
                   serviceAccountName:
                     description: |-
-                      Service account of the Job's pod, for stores that know workloads by it (IAM
-                      roles, workload identity). The pod gets no token for the API server.
-                      Default: the one called default.
+                      ServiceAccount of the Job's pod, for stores that authenticate with IAM roles or
+                      workload identity. No API server token is mounted in the pod. Default: the
+                      namespace's default ServiceAccount.
                     maxLength: 253
                     minLength: 1
                     nullable: true
                     type: string
                   tolerations:
-                    description: Taints of nodes that the Job's pod tolerates.
+                    description: Tolerations of the Job's pod.
                     items:
                       properties:
                         effect:
@@ -4397,9 +4408,9 @@ spec:
                 type: object
               recipients:
                 description: |-
-                  Public keys of age to encrypt the snapshot for; each looks like age1…. Who
-                  restores it needs the secret key of one of them. Default: no encryption by
-                  Muster; the store may have its own.
+                  Public age keys (age1…) to encrypt the snapshot with. A restore requires the
+                  private key of one of them. Default: Muster does not encrypt the snapshot,
+                  although the store may.
                 items:
                   maxLength: 2048
                   pattern: ^age1[0-9a-z]+$
@@ -4408,23 +4419,23 @@ spec:
                 type: array
               store:
                 description: |-
-                  Store that the snapshot goes to. What is in it stays when the EtcdBackup is
-                  deleted.
+                  Where to store the snapshot: an object storage bucket or a PVC. Deleting the
+                  EtcdBackup does not delete the snapshot.
                 properties:
                   claimName:
-                    description: Name of a PersistentVolumeClaim of this namespace, in place of a URL.
+                    description: Name of a PVC in the same namespace, used instead of url.
                     maxLength: 253
                     minLength: 1
                     nullable: true
                     type: string
                   secretName:
                     description: |-
-                      Name of a Secret of this namespace with the store's credentials. Each key is
-                      called as the store's own tools call the environment variable, for example
-                      AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or
-                      GOOGLE_SERVICE_ACCOUNT_KEY. The key ca.crt may hold a further certificate
-                      authority of the store, and age-identity the secret keys to decrypt with.
-                      Default: none, for workload identity.
+                      Name of a Secret in the same namespace with the store's credentials. Name each
+                      key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
+                      AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
+                      The optional key ca.crt holds an additional CA certificate for the store, and
+                      age-identity holds the private keys for decryption. Default: none, for use with
+                      workload identity.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -4433,21 +4444,20 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Settings that are not secret, called in the same way, for example AWS_REGION
-                      and AWS_ENDPOINT. Those in the Secret count first.
+                      Non-secret settings, named after the provider's environment variables, for
+                      example AWS_REGION and AWS_ENDPOINT. Values in the Secret take precedence. See
+                      docs/guides/backup-stores.md.
                     maxProperties: 32
                     type: object
                     x-kubernetes-validations:
-                    - message: >-
-                        settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                        others (docs/guides/backup.md); everything else goes into the Secret
+                    - message: "store.settings allows only AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (see docs/guides/backup-stores.md): move other settings to the Secret in store.secretName"
                       rule: >-
                         self.all(name,
                         name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
                   url:
                     description: |-
-                      URL of a bucket, with a prefix if you like: s3://BUCKET/PREFIX for S3 and what
-                      is compatible with it, gs://BUCKET/PREFIX for Google Cloud Storage, or
+                      URL of a bucket, with an optional prefix: s3://BUCKET/PREFIX for S3 and
+                      S3-compatible storage, gs://BUCKET/PREFIX for Google Cloud Storage, or
                       az://CONTAINER/PREFIX for Azure Blob Storage.
                     maxLength: 1024
                     nullable: true
@@ -4455,13 +4465,13 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: a store has either url, for a bucket, or claimName, for a volume
+                - message: set exactly one of store.url (for a bucket) and store.claimName (for a PVC)
                   rule: has(self.url) != has(self.claimName)
               verify:
                 description: |-
-                  True to have etcd start with the snapshot in the Job's pod, and to keep it only
-                  if that works. It takes up to three times the size of the database on the
-                  node's disk, and the memory that a member has. Default: false.
+                  Verifies the snapshot by starting etcd from it in the Job's pod, and discards
+                  the snapshot if that fails. Requires node disk space of up to 3 times the
+                  database size, and as much memory as a member uses. Default: false.
                 type: boolean
             required:
             - clusterName
@@ -4472,16 +4482,20 @@ spec:
             nullable: true
             properties:
               completedAt:
-                description: Time at which the backup was complete, or had failed.
+                description: When the backup completed or failed.
                 format: date-time
                 nullable: true
                 type: string
+              duration:
+                description: Human-readable time from startedAt to completedAt, for example 3s or 2m5s.
+                nullable: true
+                type: string
               message:
-                description: The same in a sentence, with what to do.
+                description: Human-readable message that explains the reason and what to do.
                 nullable: true
                 type: string
               phase:
-                description: State of a backup.
+                description: Phase of the backup. Completed and Failed are final.
                 enum:
                 - Pending
                 - Running
@@ -4491,60 +4505,69 @@ spec:
                 type: string
               reason:
                 description: |-
-                  Cause for which the backup waits or has failed, in one CamelCase word of a
-                  fixed list (docs/reference/conditions-and-reasons.md), for example StoreRefused.
+                  Machine-readable reason why the backup is waiting or has failed, for example
+                  StoreRefused. All reasons are listed in
+                  docs/reference/conditions-and-reasons.md.
+                nullable: true
+                type: string
+              size:
+                description: |-
+                  Human-readable size of the uncompressed snapshot, for example 4.0Mi. The exact
+                  number of bytes is in snapshot.size.
                 nullable: true
                 type: string
               snapshot:
-                description: Snapshot in the store, once it is complete.
+                description: The stored snapshot. Set when the backup completes.
                 nullable: true
                 properties:
                   clusterID:
-                    description: ID of the etcd cluster that it was taken from, in hexadecimal digits.
+                    description: ID of the etcd cluster that the snapshot was taken from, in hexadecimal.
                     pattern: ^[0-9a-f]{16}$
                     type: string
                   doubtful:
-                    description: True if no quorum confirmed it, so that it may lack writes.
+                    description: True if no quorum confirmed the snapshot, so it may be missing writes.
                     type: boolean
                   encrypted:
                     default: false
-                    description: True if it is encrypted with age.
+                    description: True if the snapshot is encrypted with age.
                     type: boolean
                   etcdVersion:
-                    description: Version of etcd that it was taken from.
+                    description: etcd version that the snapshot was taken from.
                     type: string
                   key:
                     description: |-
-                      Name of the snapshot in the store, as spec.bootstrap.restore.key of an
-                      EtcdCluster takes it.
+                      Key of the snapshot in the store. To restore it, use this value in
+                      spec.bootstrap.restore.key of an EtcdCluster.
                     type: string
                   revision:
-                    description: Revision of etcd in it.
+                    description: etcd revision of the snapshot.
                     format: int64
                     maximum: 9.223372036854775e+18
                     minimum: -9.223372036854775e+18
                     type: integer
                   sha256:
-                    description: SHA-256 of the snapshot as etcdctl writes it, in hexadecimal digits.
+                    description: |-
+                      SHA-256 checksum of the uncompressed snapshot as etcdctl would save it, in
+                      hexadecimal.
                     type: string
                   size:
-                    description: Bytes of the snapshot as etcdctl writes it.
+                    description: Size of the uncompressed snapshot in bytes, as etcdctl would save it.
                     format: int64
                     maximum: 9.223372036854775e+18
                     minimum: -9.223372036854775e+18
                     type: integer
                   storedSize:
-                    description: Bytes that it takes in the store.
+                    description: Size of the snapshot in the store, in bytes.
                     format: int64
                     maximum: 9.223372036854775e+18
                     minimum: -9.223372036854775e+18
                     type: integer
                   takenAt:
-                    description: Time at which it was taken, in the format of RFC 3339.
+                    description: When the snapshot was taken, in RFC 3339 format.
                     type: string
                   verified:
                     default: false
-                    description: True if etcd has started with it before it counted.
+                    description: True if the snapshot was verified by starting etcd from it.
                     type: boolean
                 required:
                 - clusterID
@@ -4557,7 +4580,7 @@ spec:
                 - takenAt
                 type: object
               startedAt:
-                description: Time at which the Job started.
+                description: When the Job started.
                 format: date-time
                 nullable: true
                 type: string
@@ -4567,11 +4590,13 @@ spec:
         title: EtcdBackup
         type: object
         x-kubernetes-validations:
-        - message: "the name of an EtcdBackup has at most 63 lower-case letters, digits and hyphens, and neither begins nor ends with a hyphen: its Job is named after it"
+        - message: >-
+            metadata.name of an EtcdBackup must have at most 63 lowercase letters, digits
+            and hyphens, and not start or end with a hyphen, because it is used in Job names
           rule: >-
             size(self.metadata.name) <= 63 &&
             self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-        - message: "the spec of an EtcdBackup cannot change: create another one"
+        - message: "spec is immutable: create a new EtcdBackup instead"
           rule: self.spec == oldSelf.spec
     served: true
     storage: true
@@ -4591,23 +4616,23 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: EtcdCluster that is backed up
+    - description: Name of the EtcdCluster to back up
       jsonPath: .spec.template.clusterName
       name: Cluster
       type: string
-    - description: Times of the backups
+    - description: Schedule in cron format
       jsonPath: .spec.schedule
       name: Schedule
       type: string
-    - description: Time since the last backup that is complete
+    - description: Time since the last successful backup
       jsonPath: .status.lastCompletedAt
       name: Last good
       type: date
-    - description: Cause for which the last backup has failed
+    - description: Why the last backup failed
       jsonPath: .status.lastFailure
       name: Last failure
       type: string
-    - description: Cause for which nothing is backed up at the moment
+    - description: Why the schedule is not taking backups
       jsonPath: .status.message
       name: Message
       type: string
@@ -4619,49 +4644,50 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          A schedule of backups of an etcd cluster. Each of them is an EtcdBackup with
-          the label etcd.etcd.io/backup-schedule. Deleting the schedule deletes no
-          EtcdBackup, and nothing in the store.
+          Recurring backups of an etcd cluster. Each backup is an EtcdBackup with the
+          label etcd.etcd.io/backup-schedule. Deleting the schedule does not delete its
+          EtcdBackups or their snapshots.
         properties:
           spec:
-            description: Backups of an etcd cluster, again and again.
+            description: Recurring backups of an etcd cluster.
             properties:
               retention:
                 description: |-
-                  Snapshots of this schedule that stay in the store. An EtcdBackup whose snapshot
-                  is deleted by this goes with it. Default: all of them.
+                  Which of this schedule's snapshots to keep. A snapshot is kept if any of the
+                  fields selects it. The others are deleted, along with their EtcdBackups, after
+                  the next successful backup. Default: all snapshots are kept.
                 nullable: true
                 properties:
                   daily:
-                    description: Number of days of which to keep the newest snapshot.
+                    description: "Number of daily snapshots to keep: the latest one from each day."
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   hourly:
-                    description: Number of hours of which to keep the newest snapshot.
+                    description: "Number of hourly snapshots to keep: the latest one from each hour."
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   last:
-                    description: Number of the newest snapshots to keep.
+                    description: Number of most recent snapshots to keep.
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   monthly:
-                    description: Number of months of which to keep the newest snapshot.
+                    description: "Number of monthly snapshots to keep: the latest one from each month."
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   weekly:
-                    description: Number of weeks of which to keep the newest snapshot.
+                    description: "Number of weekly snapshots to keep: the latest one from each week."
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
@@ -4670,39 +4696,39 @@ spec:
                 type: object
               schedule:
                 description: |-
-                  Times of the backups, as a CronJob has them: minute, hour, day of the month,
-                  month and day of the week, for example 0 3 * * *, or @hourly.
+                  Schedule in the cron format of a CronJob: minute, hour, day of month, month and
+                  day of week. Examples: "0 3 * * *" and "@hourly".
                 maxLength: 128
                 minLength: 1
                 type: string
               startingDeadlineSeconds:
                 description: |-
-                  Seconds by which a backup may begin late, for example after an outage of
-                  Kubernetes' controllers. Default: no limit.
+                  Deadline in seconds for starting a backup that missed its scheduled time, for
+                  example during a kube-controller-manager outage. Default: no deadline.
                 format: int64
                 maximum: 604800.0
                 minimum: 10.0
                 nullable: true
                 type: integer
               suspend:
-                description: "True to begin no further backups. Default: false."
+                description: "Suspends the schedule, so that no new backups start. Default: false."
                 type: boolean
               template:
-                description: Spec of each EtcdBackup.
+                description: Spec of the EtcdBackups that the schedule creates.
                 properties:
                   clusterName:
-                    description: Name of the EtcdCluster to back up. It is in the same namespace.
+                    description: Name of the EtcdCluster to back up, in the same namespace.
                     maxLength: 52
                     minLength: 1
                     type: string
                   job:
-                    description: Settings of the Job that does the work.
+                    description: Settings of the backup Job.
                     nullable: true
                     properties:
                       activeDeadlineSeconds:
                         description: |-
-                          Seconds after which the Job is ended, whatever it does. Default: 21600, which
-                          is six hours; a restore has no limit.
+                          Maximum duration of the Job in seconds, after which it is terminated. Default:
+                          21600 (6 hours) for a backup, and no limit for a restore.
                         format: int64
                         maximum: 604800.0
                         minimum: 1.0
@@ -4711,13 +4737,13 @@ spec:
                       nodeSelector:
                         additionalProperties:
                           type: string
-                        description: Labels that a node must have to run the Job's pod.
+                        description: Node selector of the Job's pod.
                         type: object
                       resources:
                         description: |-
-                          Resource requests and limits of the Job's container. Default: requests of
-                          10m CPU and 64Mi memory, limits of 2 CPU and 256Mi memory; with verify the
-                          limit is 4Gi.
+                          Resource requests and limits of the Job's container. Default: requests of 10m
+                          CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
+                          memory limit is 4Gi.
                         nullable: true
                         properties:
                           claims:
@@ -4742,15 +4768,15 @@ spec:
                         type: object
                       serviceAccountName:
                         description: |-
-                          Service account of the Job's pod, for stores that know workloads by it (IAM
-                          roles, workload identity). The pod gets no token for the API server.
-                          Default: the one called default.
+                          ServiceAccount of the Job's pod, for stores that authenticate with IAM roles or
+                          workload identity. No API server token is mounted in the pod. Default: the
+                          namespace's default ServiceAccount.
                         maxLength: 253
                         minLength: 1
                         nullable: true
                         type: string
                       tolerations:
-                        description: Taints of nodes that the Job's pod tolerates.
+                        description: Tolerations of the Job's pod.
                         items:
                           properties:
                             effect:
@@ -4771,9 +4797,9 @@ spec:
                     type: object
                   recipients:
                     description: |-
-                      Public keys of age to encrypt the snapshot for; each looks like age1…. Who
-                      restores it needs the secret key of one of them. Default: no encryption by
-                      Muster; the store may have its own.
+                      Public age keys (age1…) to encrypt the snapshot with. A restore requires the
+                      private key of one of them. Default: Muster does not encrypt the snapshot,
+                      although the store may.
                     items:
                       maxLength: 2048
                       pattern: ^age1[0-9a-z]+$
@@ -4782,23 +4808,23 @@ spec:
                     type: array
                   store:
                     description: |-
-                      Store that the snapshot goes to. What is in it stays when the EtcdBackup is
-                      deleted.
+                      Where to store the snapshot: an object storage bucket or a PVC. Deleting the
+                      EtcdBackup does not delete the snapshot.
                     properties:
                       claimName:
-                        description: Name of a PersistentVolumeClaim of this namespace, in place of a URL.
+                        description: Name of a PVC in the same namespace, used instead of url.
                         maxLength: 253
                         minLength: 1
                         nullable: true
                         type: string
                       secretName:
                         description: |-
-                          Name of a Secret of this namespace with the store's credentials. Each key is
-                          called as the store's own tools call the environment variable, for example
-                          AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or
-                          GOOGLE_SERVICE_ACCOUNT_KEY. The key ca.crt may hold a further certificate
-                          authority of the store, and age-identity the secret keys to decrypt with.
-                          Default: none, for workload identity.
+                          Name of a Secret in the same namespace with the store's credentials. Name each
+                          key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
+                          AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
+                          The optional key ca.crt holds an additional CA certificate for the store, and
+                          age-identity holds the private keys for decryption. Default: none, for use with
+                          workload identity.
                         maxLength: 253
                         minLength: 1
                         nullable: true
@@ -4807,21 +4833,20 @@ spec:
                         additionalProperties:
                           type: string
                         description: |-
-                          Settings that are not secret, called in the same way, for example AWS_REGION
-                          and AWS_ENDPOINT. Those in the Secret count first.
+                          Non-secret settings, named after the provider's environment variables, for
+                          example AWS_REGION and AWS_ENDPOINT. Values in the Secret take precedence. See
+                          docs/guides/backup-stores.md.
                         maxProperties: 32
                         type: object
                         x-kubernetes-validations:
-                        - message: >-
-                            settings may be AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few
-                            others (docs/guides/backup.md); everything else goes into the Secret
+                        - message: "store.settings allows only AWS_REGION, AWS_ENDPOINT, AZURE_STORAGE_ACCOUNT_NAME and a few others (see docs/guides/backup-stores.md): move other settings to the Secret in store.secretName"
                           rule: >-
                             self.all(name,
                             name.matches('^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME)$'))
                       url:
                         description: |-
-                          URL of a bucket, with a prefix if you like: s3://BUCKET/PREFIX for S3 and what
-                          is compatible with it, gs://BUCKET/PREFIX for Google Cloud Storage, or
+                          URL of a bucket, with an optional prefix: s3://BUCKET/PREFIX for S3 and
+                          S3-compatible storage, gs://BUCKET/PREFIX for Google Cloud Storage, or
                           az://CONTAINER/PREFIX for Azure Blob Storage.
                         maxLength: 1024
                         nullable: true
@@ -4829,13 +4854,13 @@ spec:
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: a store has either url, for a bucket, or claimName, for a volume
+                    - message: set exactly one of store.url (for a bucket) and store.claimName (for a PVC)
                       rule: has(self.url) != has(self.claimName)
                   verify:
                     description: |-
-                      True to have etcd start with the snapshot in the Job's pod, and to keep it only
-                      if that works. It takes up to three times the size of the database on the
-                      node's disk, and the memory that a member has. Default: false.
+                      Verifies the snapshot by starting etcd from it in the Job's pod, and discards
+                      the snapshot if that fails. Requires node disk space of up to 3 times the
+                      database size, and as much memory as a member uses. Default: false.
                     type: boolean
                 required:
                 - clusterName
@@ -4843,8 +4868,8 @@ spec:
                 type: object
               timeZone:
                 description: |-
-                  Time zone of the schedule, for example Europe/Vienna. Default: that of
-                  Kubernetes' controllers, which mostly is UTC.
+                  Time zone of the schedule, for example Europe/Vienna. Default: the time zone of
+                  kube-controller-manager, which is usually UTC.
                 maxLength: 64
                 minLength: 1
                 nullable: true
@@ -4858,27 +4883,27 @@ spec:
             nullable: true
             properties:
               lastBackup:
-                description: Name of the last EtcdBackup that was begun.
+                description: Name of the most recently started EtcdBackup.
                 nullable: true
                 type: string
               lastCompletedAt:
-                description: Time at which the last good backup was complete.
+                description: When the last successful backup completed.
                 format: date-time
                 nullable: true
                 type: string
               lastFailure:
                 description: |-
-                  Name of the last backup, and the cause for which it has failed; absent after a
-                  good one.
+                  Name and error message of the last backup, if it failed. Cleared by a successful
+                  backup.
                 nullable: true
                 type: string
               lastScheduledAt:
-                description: Time at which the last backup was begun.
+                description: When the most recent backup was started.
                 format: date-time
                 nullable: true
                 type: string
               message:
-                description: Cause for which nothing is backed up at the moment.
+                description: Why the schedule is not taking backups at the moment.
                 nullable: true
                 type: string
             type: object
@@ -4887,7 +4912,10 @@ spec:
         title: EtcdBackupSchedule
         type: object
         x-kubernetes-validations:
-        - message: "the name of an EtcdBackupSchedule has at most 52 lower-case letters, digits and hyphens, and neither begins nor ends with a hyphen: its Job is named after it"
+        - message: >-
+            metadata.name of an EtcdBackupSchedule must have at most 52 lowercase letters,
+            digits and hyphens, and not start or end with a hyphen, because it is used in Job
+            names
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')

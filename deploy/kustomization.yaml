@@ -1,4 +1,5 @@
-# Generated. The same objects as in install.yaml, for an overlay with the names of your images: docs/getting-started/install.md has one.
+# Generated. The objects of install.yaml, as a base for an overlay that sets your image names.
+# See docs/getting-started/install.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

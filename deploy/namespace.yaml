@@ -1,4 +1,5 @@
-# Generated. The operator's namespace. It is no part of operator.yaml: with a namespace go all etcd clusters in it.
+# Generated. The operator's namespace. It is separate from operator.yaml, because deleting a namespace deletes all
+# etcd clusters in it.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,9 +1,9 @@
-# Generated. One etcd cluster with TLS that needs neither operator nor custom resource.
-# Its certificates are in Secrets, which this command makes:
+# Generated. An etcd cluster with TLS that runs without the operator or the CRDs.
+# The first command creates the Secrets with its certificates:
 #   muster-operator certificates --name etcd --namespace NAMESPACE | kubectl create -f -
 #   kubectl apply -f no-operator-tls.yaml
 #   kubectl scale statefulset etcd --replicas=3
-# An EtcdCluster of the same name takes it over.
+# To let the operator take it over, create an EtcdCluster with the same name.
 apiVersion: v1
 kind: ServiceAccount
 automountServiceAccountToken: false

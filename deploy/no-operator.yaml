@@ -1,9 +1,9 @@
-# Generated. One etcd cluster that needs neither operator nor custom resource:
+# Generated. An etcd cluster that runs without the operator or the CRDs:
 #   kubectl apply -f no-operator.yaml
 #   kubectl scale statefulset etcd --replicas=3
-# All its traffic is plain text; no-operator-tls.yaml has the same cluster with TLS.
-# An EtcdCluster of the same name takes it over.
-# Agents cannot publish a status without an EtcdCluster; ask one directly:
+# Its traffic is unencrypted; no-operator-tls.yaml is the same cluster with TLS.
+# To let the operator take it over, create an EtcdCluster with the same name.
+# Without an EtcdCluster, the agents cannot publish their status. Query an agent directly:
 #   kubectl get --raw /api/v1/namespaces/NAMESPACE/pods/etcd-0:2382/proxy/status
 apiVersion: v1
 kind: ServiceAccount

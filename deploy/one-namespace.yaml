@@ -1,4 +1,4 @@
-# Generated. The operator, for the one namespace that it is installed in, without rights anywhere else:
+# Generated. The operator, watching only the namespace that it is installed in, with no RBAC permissions elsewhere:
 #   kubectl apply --server-side -f crd.yaml
 #   kubectl apply --server-side --namespace NAMESPACE -f one-namespace.yaml
 apiVersion: v1
@@ -13,8 +13,8 @@ kind: Role
 metadata:
   annotations:
     kubernetes.io/description: >-
-      The operator makes and renews the Secrets of clusters with TLS, and reads by
-      name those that a spec names. It lists and watches none.
+      The operator creates and renews the Secrets of TLS clusters, and gets the
+      Secrets that a spec references by name. It does not list or watch Secrets.
   labels:
     app.kubernetes.io/name: muster-operator
   name: muster-operator

@@ -1,6 +1,6 @@
-# Generated. The operator, for all namespaces. Apply the definitions first; policy.yaml needs Kubernetes 1.30:
+# Generated. The operator, watching all namespaces. Apply the CRDs first; policy.yaml requires Kubernetes 1.30 or later:
 #   kubectl apply --server-side -f crd.yaml -f namespace.yaml -f policy.yaml -f operator.yaml
-# Deleting this file's objects ends no etcd cluster.
+# Deleting the objects in this file leaves etcd clusters running.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -14,8 +14,8 @@ kind: ClusterRole
 metadata:
   annotations:
     kubernetes.io/description: >-
-      The operator makes and renews the Secrets of clusters with TLS, and reads by
-      name those that a spec names. It lists and watches none.
+      The operator creates and renews the Secrets of TLS clusters, and gets the
+      Secrets that a spec references by name. It does not list or watch Secrets.
   labels:
     app.kubernetes.io/name: muster-operator
   name: muster-operator

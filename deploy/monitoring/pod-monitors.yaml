@@ -1,4 +1,5 @@
-# Generated. Has the Prometheus of a Prometheus Operator ask etcd, agents and operator, with the labels that alerts and dashboards expect:
+# Generated. Prometheus Operator PodMonitors that scrape etcd, the agents and the operator, with the labels that the
+# alerts and dashboards expect:
 #   kubectl apply --server-side -f pod-monitors.yaml -f prometheus-rule.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

@@ -1,4 +1,5 @@
-# Generated from alerts.yaml, which Prometheus takes without its operator. docs/guides/monitoring.md explains the alerts.
+# Generated from alerts.yaml, the rules file for a Prometheus that runs without the Prometheus Operator.
+# docs/reference/metrics-and-alerts.md describes the alerts.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -9,12 +10,12 @@ metadata:
 spec:
   groups:
 
-  # The alerts of etcd's own mixin, under its names, so that runbooks and silences for them fit.
+  # These alerts use the names from the etcd mixin, so existing runbooks and silences apply.
   - name: etcd
     rules:
 
-    # A member counts as down if it was not seen once in ten minutes: a roll-out takes them one after the other. A pod without a
-    # node has no address to scrape, but the other members fail to send to it.
+    # A member counts as down only after 10 minutes without a successful scrape, so rollouts do not trigger the alert. An
+    # unscheduled pod has no scrape target; it is detected by the other members' send failures.
     - alert: etcdMembersDown
       expr: |
         count by (namespace, cluster) (
@@ -30,12 +31,15 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Members of an etcd cluster are down.
-        description: '{{ $value }} members of {{ $labels.namespace }}/{{ $labels.cluster }} have been down for 20 minutes.'
+        summary: etcd members are down.
+        description: >-
+          {{ $value }} member(s) of {{ $labels.namespace }}/{{ $labels.cluster }} have been down for 20 minutes. Find the cause
+          with: kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
         failure_mode: A pod does not run
+        runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
-    # Members without a pod have no `up`, so the quorum is that of the member list, also if no agent is left to tell it. Agents of
-    # an earlier release do not: then it is that of the pods.
+    # Members without a pod have no `up` series, so quorum is computed from the member list, or from its last known size if no
+    # agent is running. If the agents do not export muster_agent_voters, the number of pods is used.
     - alert: etcdInsufficientMembers
       expr: |
         sum by (namespace, cluster) (up{job="muster-etcd"})
@@ -58,11 +62,12 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: An etcd cluster has fewer members than a quorum.
+        summary: An etcd cluster has too few members for quorum.
         description: >-
-          Only {{ $value }} members of {{ $labels.namespace }}/{{ $labels.cluster }} can be reached, fewer than a quorum: nobody
-          can write.
-        failure_mode: The quorum is lost for a while
+          {{ $labels.namespace }}/{{ $labels.cluster }} cannot accept writes: only {{ $value }} member(s) are reachable, which is
+          less than quorum. Bring the missing members back.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
 
     - alert: etcdNoLeader
       expr: min by (namespace, cluster, pod) (etcd_server_has_leader{job="muster-etcd"}) == 0
@@ -70,11 +75,14 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: A member of an etcd cluster sees no leader.
-        description: '{{ $labels.namespace }}/{{ $labels.pod }} sees no leader: its clients can neither write nor read.'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd member has no leader.
+        description: >-
+          {{ $labels.namespace }}/{{ $labels.pod }} has no leader, so it cannot serve writes or linearizable reads. Check the
+          other members and the network.
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
 
-    # Each member that starts explains one change: a roll-out moves the leader as often as it has to.
+    # One leader change is discounted for each restarted member, because a rollout moves leadership.
     - alert: etcdHighNumberOfLeaderChanges
       expr: |
         max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{job="muster-etcd"}[15m]))
@@ -89,14 +97,15 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The leader of an etcd cluster changes often.
+        summary: An etcd cluster changes its leader frequently.
         description: >-
-          {{ $labels.namespace }}/{{ $labels.cluster }} has had {{ $value | humanize }} elections within 15 minutes that no restart
-          explains. Slow disks, a slow network or too little CPU are the usual causes.
-        failure_mode: The disk of a member, or of all, is slow
+          {{ $labels.namespace }}/{{ $labels.cluster }} had {{ $value | humanize }} leader changes in 15 minutes that were not
+          caused by restarts. Check for slow disks, network latency or too little CPU.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
 
-    # Changes of the membership are refused until the cluster is ready for them, and agents ask again. A stream ends with
-    # Unavailable when its member restarts, and few streams end otherwise. A learner refuses most requests.
+    # Expected errors are excluded: membership changes that etcd rejects until it is ready for them, streams that close with
+    # Unavailable when a member restarts, and requests to learners.
     - alert: etcdHighNumberOfFailedGRPCRequests
       expr: |
         100 * sum by (namespace, cluster, pod, grpc_service, grpc_method) (
@@ -111,10 +120,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Requests to an etcd cluster fail.
+        summary: gRPC requests to etcd are failing.
         description: >-
-          {{ $value | humanize }} % of the {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} fail.
-        failure_mode: Requests fail or take long
+          {{ $value | humanize }}% of {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} are failing.
+          Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
     - alert: etcdHighNumberOfFailedGRPCRequests
       expr: |
@@ -130,12 +141,14 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: Requests to an etcd cluster fail.
+        summary: gRPC requests to etcd are failing.
         description: >-
-          {{ $value | humanize }} % of the {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} fail.
-        failure_mode: Requests fail or take long
+          {{ $value | humanize }}% of {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} are failing.
+          Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
-    # etcd 3.5 and 3.6 measure their requests only with --metrics=extensive, and 3.7 does always.
+    # etcd 3.5 and 3.6 export request latency only with --metrics=extensive; 3.7 always does.
     - alert: etcdGRPCRequestsSlow
       expr: |
         (
@@ -154,11 +167,12 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: Requests to an etcd cluster are slow.
+        summary: gRPC requests to etcd are slow.
         description: >-
-          One in a hundred {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} takes longer than
-          {{ $value | humanizeDuration }}.
-        failure_mode: Requests fail or take long
+          The 99th percentile latency of {{ $labels.grpc_method }} requests to {{ $labels.namespace }}/{{ $labels.pod }} is
+          {{ $value | humanizeDuration }}. Check disk latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
     - alert: etcdMemberCommunicationSlow
       expr: |
@@ -169,11 +183,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Members of an etcd cluster are slow to reach each other.
+        summary: Communication between etcd members is slow.
         description: >-
-          The way from {{ $labels.namespace }}/{{ $labels.pod }} to member {{ $labels.To }} and back takes
-          {{ $value | humanizeDuration }}.
-        failure_mode: Requests fail or take long
+          The 99th percentile round-trip time from {{ $labels.namespace }}/{{ $labels.pod }} to member {{ $labels.To }} is
+          {{ $value | humanizeDuration }}. Check the network between their nodes.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
     - alert: etcdHighNumberOfFailedProposals
       expr: sum by (namespace, cluster, pod) (rate(etcd_server_proposals_failed_total{job="muster-etcd"}[15m])) > 5
@@ -181,9 +196,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Writes to an etcd cluster fail.
-        description: '{{ $value | humanize }} proposals of {{ $labels.namespace }}/{{ $labels.pod }} fail each second.'
-        failure_mode: Requests fail or take long
+        summary: etcd proposals are failing.
+        description: >-
+          {{ $value | humanize }} proposals per second are failing on {{ $labels.namespace }}/{{ $labels.pod }}. Check disk
+          latency, network latency, CPU and client load.
+        failure_mode: Requests fail or are slow
+        runbook: docs/troubleshooting/failure-modes.md#requests-fail-or-are-slow
 
     - alert: etcdHighFsyncDurations
       expr: |
@@ -194,11 +212,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The disk of an etcd member is slow.
+        summary: etcd WAL fsyncs are slow.
         description: >-
-          One in a hundred syncs of the log of {{ $labels.namespace }}/{{ $labels.pod }} takes longer than
-          {{ $value | humanizeDuration }}.
-        failure_mode: The disk of a member, or of all, is slow
+          The 99th percentile WAL fsync duration of {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value | humanizeDuration }}.
+          Check what else uses the disk.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
 
     - alert: etcdHighFsyncDurations
       expr: |
@@ -209,11 +228,12 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: The disk of an etcd member is slow.
+        summary: etcd WAL fsyncs are slow.
         description: >-
-          One in a hundred syncs of the log of {{ $labels.namespace }}/{{ $labels.pod }} takes longer than
-          {{ $value | humanizeDuration }}.
-        failure_mode: The disk of a member, or of all, is slow
+          The 99th percentile WAL fsync duration of {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value | humanizeDuration }}.
+          Check what else uses the disk.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
 
     - alert: etcdHighCommitDurations
       expr: |
@@ -224,11 +244,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The disk of an etcd member is slow.
+        summary: etcd backend commits are slow.
         description: >-
-          One in a hundred commits of the database of {{ $labels.namespace }}/{{ $labels.pod }} takes longer than
-          {{ $value | humanizeDuration }}.
-        failure_mode: The disk of a member, or of all, is slow
+          The 99th percentile backend commit duration of {{ $labels.namespace }}/{{ $labels.pod }} is
+          {{ $value | humanizeDuration }}. Check what else uses the disk.
+        failure_mode: A disk is slow
+        runbook: docs/troubleshooting/failure-modes.md#a-disk-is-slow
 
     - alert: etcdDatabaseQuotaLowSpace
       expr: |
@@ -239,13 +260,14 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: The database of an etcd cluster is nearly full.
+        summary: An etcd database has almost reached its space quota.
         description: >-
-          The database of {{ $labels.namespace }}/{{ $labels.pod }} has reached {{ $value | humanizePercentage }} of its quota. When
-          it is full, etcd refuses writes.
-        failure_mode: The database comes near its quota
+          The database of {{ $labels.namespace }}/{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its space quota. At
+          the quota, etcd rejects writes. Compact and defragment it, or raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
-    # A member that has just joined has received its database at once, which is no growth.
+    # Members that started in the last hour are excluded: receiving the initial snapshot is not growth.
     - alert: etcdExcessiveDatabaseGrowth
       expr: |
         max by (namespace, cluster, pod) (
@@ -258,11 +280,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The database of an etcd cluster grows fast.
+        summary: An etcd database is growing quickly.
         description: >-
-          If it grows on as in the last four hours, the database of {{ $labels.namespace }}/{{ $labels.pod }} reaches its quota
-          within four hours.
-        failure_mode: The database comes near its quota
+          At the growth rate of the last 4 hours, the database of {{ $labels.namespace }}/{{ $labels.pod }} will reach its space
+          quota within 4 hours. Check client writes and compaction.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
     - alert: etcdDatabaseHighFragmentationRatio
       expr: |
@@ -277,17 +300,18 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The database of an etcd cluster is mostly free space.
+        summary: An etcd database is fragmented.
         description: >-
-          Only {{ $value | humanizePercentage }} of the database of {{ $labels.namespace }}/{{ $labels.pod }} is in use: defragment
-          it.
-        failure_mode: The database comes near its quota
+          Only {{ $value | humanizePercentage }} of the database of {{ $labels.namespace }}/{{ $labels.pod }} is in use.
+          Defragment it with: kubectl muster defrag {{ $labels.cluster }} --namespace {{ $labels.namespace }}
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
-  # What Muster's agents and operator know.
+  # Alerts specific to Muster.
   - name: muster
     rules:
 
-    # The reason may change while a seat waits, so it is looked up when the alert is told.
+    # The reason can change during the wait, so the description looks it up instead of using a label.
     - alert: MusterSeatWaits
       expr: |
         max by (namespace, cluster, pod) (
@@ -299,12 +323,13 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: A seat of an etcd cluster has waited for a quarter of an hour.
+        summary: An etcd pod has been waiting for 15 minutes.
         description: >-
-          {{ $labels.namespace }}/{{ $labels.pod }} waits:
+          {{ $labels.namespace }}/{{ $labels.pod }} is waiting with reason
           {{ with printf "muster_agent_seat{namespace='%s',pod='%s'}" $labels.namespace $labels.pod | query }}{{ (first .).Labels.reason }}{{ end }}.
-          The sentence is in the answer of kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
-        failure_mode: A seat waits for long
+          For details, run: kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
+        failure_mode: A seat is stuck waiting
+        runbook: docs/troubleshooting/failure-modes.md#a-seat-is-stuck-waiting
 
     - alert: MusterSeatRefused
       expr: max by (namespace, cluster, pod, reason) (muster_agent_seat{job="muster-agent", phase="Refused"})
@@ -312,9 +337,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: A seat of an etcd cluster does not start what is on its volume.
-        description: '{{ $labels.namespace }}/{{ $labels.pod }} waits for a person, with the reason {{ $labels.reason }}.'
-        failure_mode: A volume of another cluster
+        summary: An agent refuses to start etcd on its volume.
+        description: >-
+          {{ $labels.namespace }}/{{ $labels.pod }} does not start etcd, with reason {{ $labels.reason }}. For the fix, run:
+          kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
+        failure_mode: A volume holds foreign data
+        runbook: docs/troubleshooting/failure-modes.md#a-volume-holds-foreign-data
 
     - alert: MusterClusterLost
       expr: max by (namespace, cluster) (muster_agent_seat{job="muster-agent", phase="Lost"})
@@ -322,9 +350,12 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: No volume holds the data of an etcd cluster.
-        description: '{{ $labels.namespace }}/{{ $labels.cluster }} does not start: none of its volumes has its data.'
-        failure_mode: Every volume is gone
+        summary: An etcd cluster has lost all of its volumes.
+        description: >-
+          {{ $labels.namespace }}/{{ $labels.cluster }} cannot start because none of its volumes holds its data. Bring a volume
+          back, or restore a backup.
+        failure_mode: All volumes are lost
+        runbook: docs/troubleshooting/failure-modes.md#all-volumes-are-lost
 
     - alert: MusterQuorumLost
       expr: sum(muster_operator_cluster_conditions{job="muster-operator", condition="QuorumLost", status="True"}) > 0
@@ -332,9 +363,12 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: etcd clusters have no quorum.
-        description: '{{ $value }} EtcdClusters have no quorum. Their names: kubectl get etcdcluster --all-namespaces'
-        failure_mode: The quorum is lost for a while
+        summary: An etcd cluster has lost quorum.
+        description: >-
+          {{ $value }} EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster
+          --all-namespaces
+        failure_mode: Quorum is lost
+        runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
 
     - alert: MusterClusterStalled
       expr: sum by (reason) (muster_operator_cluster_conditions{job="muster-operator", condition="Stalled", status="True"}) > 0
@@ -342,11 +376,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: EtcdClusters wait for a person.
+        summary: An EtcdCluster needs manual intervention.
         description: >-
-          {{ $value }} EtcdClusters are Stalled with the reason {{ $labels.reason }}. Their names:
-          kubectl get etcdcluster --all-namespaces
-        failure_mode: A spec that cannot work
+          {{ $value }} EtcdCluster(s) are Stalled with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster
+          --all-namespaces
+        failure_mode: The spec is invalid
+        runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
 
     - alert: MusterClusterDegraded
       expr: sum by (reason) (muster_operator_cluster_conditions{job="muster-operator", condition="Degraded", status="True"}) > 0
@@ -354,11 +389,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Something that should work in an EtcdCluster does not.
+        summary: An EtcdCluster is degraded.
         description: >-
-          {{ $value }} EtcdClusters are Degraded with the reason {{ $labels.reason }}. Their names:
-          kubectl get etcdcluster --all-namespaces
+          {{ $value }} EtcdCluster(s) are Degraded with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster
+          --all-namespaces
         failure_mode: A pod does not run
+        runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
     - alert: MusterDatabaseNearlyFull
       expr: |
@@ -369,23 +405,26 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The database of an etcd cluster comes near its quota.
+        summary: An etcd database is approaching its space quota.
         description: >-
-          The database of {{ $labels.namespace }}/{{ $labels.pod }} has reached {{ $value | humanizePercentage }} of its quota. When
-          it is full, etcd refuses writes.
-        failure_mode: The database comes near its quota
+          The database of {{ $labels.namespace }}/{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its space quota. At
+          the quota, etcd rejects writes. Compact and defragment it, or raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
-    # etcd has no metric of its alarms.
+    # etcd does not export its alarms as metrics, so the agents do.
     - alert: MusterDatabaseFull
       expr: max by (namespace, cluster) (muster_agent_etcd_alarm{job="muster-agent", alarm="NOSPACE"}) == 1
       for: 1m
       labels:
         severity: critical
       annotations:
-        summary: The database of an etcd cluster is full.
+        summary: An etcd database is full.
         description: >-
-          etcd refuses writes to {{ $labels.namespace }}/{{ $labels.cluster }}: a database has reached its quota (alarm NOSPACE).
-        failure_mode: The database comes near its quota
+          {{ $labels.namespace }}/{{ $labels.cluster }} rejects writes because a database has reached its space quota (NOSPACE
+          alarm). Compact and defragment it, or raise the quota.
+        failure_mode: The database is near its quota
+        runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
     - alert: MusterMembersDiffer
       expr: >-
@@ -396,26 +435,30 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: The members of an etcd cluster have different data.
+        summary: etcd members have inconsistent data.
         description: >-
-          Clients of {{ $labels.namespace }}/{{ $labels.cluster }} may read what is wrong. With its alarm CORRUPT, etcd refuses them.
-        failure_mode: Members have different data
+          Members of {{ $labels.namespace }}/{{ $labels.cluster }} have inconsistent data. Reads may be wrong, and with the
+          CORRUPT alarm etcd rejects all clients. Find the members to replace with: kubectl muster why {{ $labels.cluster }}
+          --namespace {{ $labels.namespace }}
+        failure_mode: Members have inconsistent data
+        runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
 
-    # The next backup may be good: then there is nothing left to do.
+    # The alert waits an hour, because the next backup may succeed.
     - alert: MusterBackupsFail
       expr: sum(muster_operator_cluster_conditions{job="muster-operator", condition="BackedUp", status="False"}) > 0
       for: 1h
       labels:
         severity: warning
       annotations:
-        summary: An etcd cluster lacks backups.
+        summary: etcd backups are failing.
         description: >-
-          {{ $value }} EtcdClusters lack a backup for an hour: the last one has failed, or a schedule brings none. The causes:
-          kubectl get etcdbackups,etcdbackupschedules --all-namespaces
+          The latest backup of {{ $value }} EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the
+          cause with: kubectl get etcdbackups,etcdbackupschedules --all-namespaces
         failure_mode: A backup fails
+        runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 
-    # Certificates are renewed when a third of their life is left, which may be minutes or years: alerts go by the part that is
-    # left, and begin a month before the end at the earliest. With the usual 90 days that is two weeks, and two days.
+    # Certificates are renewed with a third of their validity left, which may be minutes or years. The thresholds are therefore
+    # fractions, capped at 30 and 7 days. For the default 90 days, they are about 15 days and 2 days.
     - alert: MusterCertificateExpiring
       expr: |
         min by (namespace, cluster, certificate) (
@@ -429,11 +472,13 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: A certificate of an etcd cluster ends soon, and was not renewed.
+        summary: An etcd certificate expires soon.
         description: >-
-          The certificate {{ $labels.certificate }} of {{ $labels.namespace }}/{{ $labels.cluster }} ends in
-          {{ $value | humanizeDuration }}. Members and clients refuse each other then.
+          The {{ $labels.certificate }} certificate of {{ $labels.namespace }}/{{ $labels.cluster }} expires in
+          {{ $value | humanizeDuration }} and has not been renewed. Peer and client connections will then fail. Check the
+          operator, or renew the certificate if you provide it.
         failure_mode: Certificates are not renewed
+        runbook: docs/troubleshooting/failure-modes.md#certificates-are-not-renewed
 
     - alert: MusterCertificateExpiring
       expr: |
@@ -448,13 +493,15 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: A certificate of an etcd cluster ends soon, and was not renewed.
+        summary: An etcd certificate expires soon.
         description: >-
-          The certificate {{ $labels.certificate }} of {{ $labels.namespace }}/{{ $labels.cluster }} ends in
-          {{ $value | humanizeDuration }}. Members and clients refuse each other then.
+          The {{ $labels.certificate }} certificate of {{ $labels.namespace }}/{{ $labels.cluster }} expires in
+          {{ $value | humanizeDuration }} and has not been renewed. Peer and client connections will then fail. Check the
+          operator, or renew the certificate if you provide it.
         failure_mode: Certificates are not renewed
+        runbook: docs/troubleshooting/failure-modes.md#certificates-are-not-renewed
 
-    # A rotation that is held for months alerts a week before the hold ends.
+    # A rotation that is held for months alerts only in the last week of the hold.
     - alert: MusterCARotation
       expr: |
         min by (namespace, cluster) (muster_operator_ca_rotation_deadline_timestamp_seconds{job="muster-operator"})
@@ -462,11 +509,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The clients of an etcd cluster must reload their certificates.
+        summary: etcd clients must reload their certificates.
         description: >-
           The CA of {{ $labels.namespace }}/{{ $labels.cluster }} is being rotated. Clients that have not reloaded their
-          certificates by {{ $value | humanizeTimestamp }} are refused. The condition CARotation says what to do.
+          certificates by {{ $value | humanizeTimestamp }} will be rejected. Follow the message in the CARotation condition.
         failure_mode: The CA is being rotated
+        runbook: docs/troubleshooting/failure-modes.md#the-ca-is-being-rotated
 
     - alert: MusterVolumeAlmostFull
       expr: |
@@ -477,9 +525,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The disk of an etcd member is nearly full.
-        description: Only {{ $value | humanizePercentage }} of the volume of {{ $labels.namespace }}/{{ $labels.pod }} is free.
-        failure_mode: The disk of a member is full
+        summary: An etcd volume is almost full.
+        description: >-
+          Only {{ $value | humanizePercentage }} of the volume of {{ $labels.namespace }}/{{ $labels.pod }} is free. Raise
+          spec.storage.size.
+        failure_mode: A volume is full
+        runbook: docs/troubleshooting/failure-modes.md#a-volume-is-full
 
     - alert: MusterAgentDown
       expr: max by (namespace, cluster, pod) (up{job="muster-agent"}) == 0
@@ -487,9 +538,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The agent of an etcd member does not answer.
-        description: 'The agent in {{ $labels.namespace }}/{{ $labels.pod }} does not answer. etcd does not need it to serve.'
+        summary: A Muster agent is down.
+        description: >-
+          The agent in {{ $labels.namespace }}/{{ $labels.pod }} cannot be scraped. etcd can serve without it. Check the log of
+          the agent container.
         failure_mode: An agent is down
+        runbook: docs/troubleshooting/failure-modes.md#an-agent-is-down
 
     - alert: MusterOperatorDown
       expr: absent(muster_operator_leading{job="muster-operator"} == 1)
@@ -497,9 +551,12 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: No operator works.
-        description: No operator holds the Lease, or none can be scraped. etcd clusters run on, and nobody changes them.
+        summary: The Muster operator is down.
+        description: >-
+          No operator holds the Lease, or none can be scraped. etcd clusters keep running, but spec changes have no effect. Check
+          the operator Deployment.
         failure_mode: The operator is down
+        runbook: docs/troubleshooting/failure-modes.md#the-operator-is-down
 
     - alert: MusterOperatorUnwatched
       expr: sum(muster_operator_unwatched_namespaces{job="muster-operator"}) > 0
@@ -507,11 +564,14 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The operator does not see changes.
-        description: In {{ $value }} namespaces the API server does not let the operator watch, or does not answer.
-        failure_mode: The operator may not watch
+        summary: The Muster operator cannot watch resources.
+        description: >-
+          The operator misses changes in {{ $value }} namespace(s) because its watches are denied or time out. Check its RBAC
+          permissions and the API server.
+        failure_mode: The operator cannot watch resources
+        runbook: docs/troubleshooting/failure-modes.md#the-operator-cannot-watch-resources
 
-    # A conflict means that somebody else was quicker. A cluster that waits for a person is blocked, and Stalled says so.
+    # Conflicts with a concurrent write are harmless. Blocked clusters are covered by MusterClusterStalled.
     - alert: MusterReconciliationsFail
       expr: |
         sum by (result) (
@@ -521,8 +581,9 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The operator fails again and again.
+        summary: Reconciliation keeps failing.
         description: >-
-          Reconciliations have failed for a quarter of an hour, with the result {{ $labels.result }}. The operator's log names the
-          clusters.
-        failure_mode: The operator fails for a cluster
+          Reconciliations have been failing for 15 minutes with result {{ $labels.result }}. Check the operator log for the
+          affected clusters and the error.
+        failure_mode: Reconciliation keeps failing
+        runbook: docs/troubleshooting/failure-modes.md#reconciliation-keeps-failing

@@ -77,7 +77,7 @@ spec:
       (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) && has(object.spec.version) ==
       has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
       oldObject.spec.version)
-    message: of an EtcdCluster's spec the operator changes the size and nothing else
+    message: the operator may change only the size in an EtcdCluster's spec
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -112,9 +112,13 @@ spec:
   - expression: "!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp))"
     message: "spec.deletionProtection is true: set it to false before you delete this EtcdCluster"
   - expression: "!(has(oldObject.status) && has(oldObject.status.whenDeleted) && oldObject.status.whenDeleted == 'Delete') || (has(oldObject.spec.storage) && (has(oldObject.spec.storage.whenDeleted) && oldObject.spec.storage.whenDeleted == 'Delete' || has(oldObject.spec.storage.retention) && oldObject.spec.storage.retention == 'Delete')) || (namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) || (has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')"
-    message: "the volumes would be deleted, although storage.whenDeleted is Retain: the operator has not acted on that yet. Try again when status.whenDeleted is Retain; without an operator, --cascade=orphan deletes the EtcdCluster alone"
+    message: "the volumes would be deleted, because the operator has not yet applied storage.whenDeleted: Retain. Try again when status.whenDeleted is Retain. If no operator is running, use --cascade=orphan to delete only the EtcdCluster"
   - expression: "!(!(namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)) && !(has(request.options) && has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan')) || !(has(oldObject.spec.bootstrap) && has(oldObject.spec.bootstrap.join) && has(oldObject.status) && has(oldObject.status.members)) || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() == 0 || oldObject.status.members.filter(member, member.role == 'Voter' && !member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size() > oldObject.status.members.filter(member, member.role == 'Voter' && member.peerURL.matches('//' + oldObject.metadata.name + '-[0-9]+[.]' + oldObject.metadata.name + '-peer[.]')).size()"
-    message: "the members that run elsewhere would lose their quorum, and the old cluster with them. Scale the EtcdCluster to 1 first, and wait until the other seats have left (docs/guides/migration.md, \"The way back\"). If both are to go, or the old members are gone already: delete it with --cascade=orphan, and then its StatefulSet"
+    message: >-
+      deleting this EtcdCluster would make the old cluster lose quorum. Scale it to 1
+      first, and wait until its other members have left (docs/guides/migration.md,
+      "Roll back a migration"). To delete both clusters, or if the old members are already
+      gone, delete it with --cascade=orphan, then delete its StatefulSet
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -214,8 +218,8 @@ spec:
   validations:
   - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/cluster' in it.metadata.labels) || (has(it.metadata.ownerReferences) && it.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' && owner.apiVersion.startsWith('etcd.etcd.io/')))) || (object != null && oldObject != null && request.resource.resource == 'configmaps' && has(oldObject.metadata.labels) && 'app.kubernetes.io/managed-by' in oldObject.metadata.labels && oldObject.metadata.labels['app.kubernetes.io/managed-by'] == 'muster' && 'app.kubernetes.io/instance' in oldObject.metadata.labels && oldObject.metadata.name == oldObject.metadata.labels['app.kubernetes.io/instance'] + '-birth')"
     message: >-
-      the operator writes only objects with the label etcd.etcd.io/cluster, or with
-      an EtcdCluster as owner
+      the operator may write only objects that have the label etcd.etcd.io/cluster or
+      are owned by an EtcdCluster
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -282,8 +286,8 @@ spec:
       it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
       [object.metadata.labels['etcd.etcd.io/cluster']]))))
     message: >-
-      of Roles the operator writes only those of agents, NAME-agent, with the rights
-      that agents need
+      the operator may write only agent Roles, named <cluster>-agent, with the
+      permissions that agents need
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -327,7 +331,9 @@ spec:
       object.metadata.name && has(object.subjects) && object.subjects.size() == 1 &&
       object.subjects.all(it, it.kind == 'ServiceAccount' && it.name == object.metadata.name &&
       has(it.namespace) && it.namespace == object.metadata.namespace)
-    message: "of RoleBindings the operator writes only those of agents: the Role NAME-agent for the service account NAME-agent"
+    message: >-
+      the operator may write only agent RoleBindings, which bind Role <cluster>-agent
+      to the service account of the same name
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -368,9 +374,7 @@ spec:
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (has(object.spec.template.spec.serviceAccountName) &&
       object.spec.template.spec.serviceAccountName == object.metadata.name + '-agent')
-    message: >-
-      the pods of an etcd cluster run under the service account of its agents,
-      NAME-agent
+    message: etcd pods must run under the agent service account, <cluster>-agent
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.spec.hostNetwork) ||
@@ -381,14 +385,12 @@ spec:
       (!has(object.spec.template.spec.initContainers) || object.spec.template.spec.initContainers.all(it,
       (!has(it.ports) || it.ports.all(port, (!has(port.hostPort) || port.hostPort ==
       0))))))
-    message: >-
-      the pods of an etcd cluster have namespaces of their own, not those of the
-      node, and no ports of the node
+    message: etcd pods must not use host namespaces or host ports
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (!has(object.spec.template.spec.volumes) || object.spec.template.spec.volumes.all(it,
       !has(it.hostPath)))
-    message: the pods of an etcd cluster use no folder of the node
+    message: etcd pods must not use hostPath volumes
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, has(it.securityContext) &&
@@ -408,7 +410,7 @@ spec:
       it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER',
       'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP',
       'SETUID', 'SYS_CHROOT']))))))
-    message: "the pods of an etcd cluster have containers with allowPrivilegeEscalation: false, and without privileges"
+    message: "etcd pods must run unprivileged containers with allowPrivilegeEscalation: false"
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, (!has(it.securityContext) ||
@@ -444,15 +446,15 @@ spec:
       (!has(object.spec.template.spec.securityContext.windowsOptions.hostProcess) ||
       !object.spec.template.spec.securityContext.windowsOptions.hostProcess)))))
     message: >-
-      the pods of an etcd cluster keep the profiles of seccomp, AppArmor and SELinux,
-      and run no process of the host
+      etcd pods must keep seccomp, AppArmor and SELinux confinement, and not run host
+      processes
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.metadata) ||
       (!has(object.spec.template.metadata.annotations) || object.spec.template.metadata.annotations.all(key,
       !key.startsWith('container.apparmor.security.beta.kubernetes.io/') ||
       object.spec.template.metadata.annotations[key] != 'unconfined'))))
-    message: the pods of an etcd cluster keep the profiles of AppArmor
+    message: etcd pods must keep AppArmor confinement
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.spec.securityContext) ||
@@ -462,7 +464,7 @@ spec:
       'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout', 'net.ipv4.tcp_keepalive_intvl',
       'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
       'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem']))))
-    message: the pods of an etcd cluster set only kernel parameters that a pod has for itself
+    message: etcd pods must set only safe sysctls
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, (!has(it.livenessProbe) ||
@@ -503,9 +505,7 @@ spec:
       it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket) ||
       (!has(it.lifecycle.preStop.tcpSocket.host) ||
       it.lifecycle.preStop.tcpSocket.host == '')))))))))
-    message: >-
-      the pods of an etcd cluster have probes and hooks that ask the pod itself, and
-      no other host
+    message: etcd pods must not set a host in probes or lifecycle hooks
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -547,7 +547,7 @@ spec:
       (has(object.spec.template.spec.automountServiceAccountToken) &&
       !object.spec.template.spec.automountServiceAccountToken && (!has(object.spec.template.spec.volumes) ||
       object.spec.template.spec.volumes.all(it, !has(it.projected))))
-    message: the pods of a backup get no token for the API server
+    message: backup pods must not mount a service account token
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.spec.hostNetwork) ||
@@ -558,14 +558,12 @@ spec:
       (!has(object.spec.template.spec.initContainers) || object.spec.template.spec.initContainers.all(it,
       (!has(it.ports) || it.ports.all(port, (!has(port.hostPort) || port.hostPort ==
       0))))))
-    message: >-
-      the pods of a backup have namespaces of their own, not those of the node, and
-      no ports of the node
+    message: backup pods must not use host namespaces or host ports
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (!has(object.spec.template.spec.volumes) || object.spec.template.spec.volumes.all(it,
       !has(it.hostPath)))
-    message: the pods of a backup use no folder of the node
+    message: backup pods must not use hostPath volumes
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, has(it.securityContext) &&
@@ -585,7 +583,7 @@ spec:
       it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER',
       'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP',
       'SETUID', 'SYS_CHROOT']))))))
-    message: "the pods of a backup have containers with allowPrivilegeEscalation: false, and without privileges"
+    message: "backup pods must run unprivileged containers with allowPrivilegeEscalation: false"
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, (!has(it.securityContext) ||
@@ -621,15 +619,15 @@ spec:
       (!has(object.spec.template.spec.securityContext.windowsOptions.hostProcess) ||
       !object.spec.template.spec.securityContext.windowsOptions.hostProcess)))))
     message: >-
-      the pods of a backup keep the profiles of seccomp, AppArmor and SELinux, and
-      run no process of the host
+      backup pods must keep seccomp, AppArmor and SELinux confinement, and not run
+      host processes
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.metadata) ||
       (!has(object.spec.template.metadata.annotations) || object.spec.template.metadata.annotations.all(key,
       !key.startsWith('container.apparmor.security.beta.kubernetes.io/') ||
       object.spec.template.metadata.annotations[key] != 'unconfined'))))
-    message: the pods of a backup keep the profiles of AppArmor
+    message: backup pods must keep AppArmor confinement
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       ((!has(object.spec.template.spec.securityContext) ||
@@ -639,7 +637,7 @@ spec:
       'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout', 'net.ipv4.tcp_keepalive_intvl',
       'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
       'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem']))))
-    message: the pods of a backup set only kernel parameters that a pod has for itself
+    message: backup pods must set only safe sysctls
   - expression: >-
       (oldObject != null && oldObject.spec.template == object.spec.template) ||
       (object.spec.template.spec.containers.all(it, (!has(it.livenessProbe) ||
@@ -680,9 +678,7 @@ spec:
       it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket) ||
       (!has(it.lifecycle.preStop.tcpSocket.host) ||
       it.lifecycle.preStop.tcpSocket.host == '')))))))))
-    message: >-
-      the pods of a backup have probes and hooks that ask the pod itself, and no
-      other host
+    message: backup pods must not set a host in probes or lifecycle hooks
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -726,7 +722,7 @@ spec:
       !object.spec.jobTemplate.spec.template.spec.automountServiceAccountToken && (!has(object.spec.jobTemplate.spec.template.spec.volumes)
       || object.spec.jobTemplate.spec.template.spec.volumes.all(it,
       !has(it.projected))))
-    message: the pods of a backup get no token for the API server
+    message: backup pods must not mount a service account token
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -739,15 +735,13 @@ spec:
       (!has(object.spec.jobTemplate.spec.template.spec.initContainers) ||
       object.spec.jobTemplate.spec.template.spec.initContainers.all(it, (!has(it.ports) || it.ports.all(port,
       (!has(port.hostPort) || port.hostPort == 0))))))
-    message: >-
-      the pods of a backup have namespaces of their own, not those of the node, and
-      no ports of the node
+    message: backup pods must not use host namespaces or host ports
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
       (!has(object.spec.jobTemplate.spec.template.spec.volumes) || object.spec.jobTemplate.spec.template.spec.volumes.all(it,
       !has(it.hostPath)))
-    message: the pods of a backup use no folder of the node
+    message: backup pods must not use hostPath volumes
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -768,7 +762,7 @@ spec:
       it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER',
       'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP',
       'SETUID', 'SYS_CHROOT']))))))
-    message: "the pods of a backup have containers with allowPrivilegeEscalation: false, and without privileges"
+    message: "backup pods must run unprivileged containers with allowPrivilegeEscalation: false"
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -808,8 +802,8 @@ spec:
       (!has(object.spec.jobTemplate.spec.template.spec.securityContext.windowsOptions.hostProcess) ||
       !object.spec.jobTemplate.spec.template.spec.securityContext.windowsOptions.hostProcess)))))
     message: >-
-      the pods of a backup keep the profiles of seccomp, AppArmor and SELinux, and
-      run no process of the host
+      backup pods must keep seccomp, AppArmor and SELinux confinement, and not run
+      host processes
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -817,7 +811,7 @@ spec:
       object.spec.jobTemplate.spec.template.metadata.annotations.all(key,
       !key.startsWith('container.apparmor.security.beta.kubernetes.io/') ||
       object.spec.jobTemplate.spec.template.metadata.annotations[key] != 'unconfined'))))
-    message: the pods of a backup keep the profiles of AppArmor
+    message: backup pods must keep AppArmor confinement
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -828,7 +822,7 @@ spec:
       'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout', 'net.ipv4.tcp_keepalive_intvl',
       'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time',
       'net.ipv4.tcp_rmem', 'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem']))))
-    message: the pods of a backup set only kernel parameters that a pod has for itself
+    message: backup pods must set only safe sysctls
   - expression: >-
       (oldObject != null && oldObject.spec.jobTemplate.spec.template ==
       object.spec.jobTemplate.spec.template) ||
@@ -870,9 +864,7 @@ spec:
       it.lifecycle.preStop.httpGet.host == '')) &&
       (!has(it.lifecycle.preStop.tcpSocket) || (!has(it.lifecycle.preStop.tcpSocket.host) ||
       it.lifecycle.preStop.tcpSocket.host == '')))))))))
-    message: >-
-      the pods of a backup have probes and hooks that ask the pod itself, and no
-      other host
+    message: backup pods must not set a host in probes or lifecycle hooks
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -909,10 +901,10 @@ spec:
       resources:
       - etcdbackups
   validations:
-  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/backup-schedule' in it.metadata.labels))"
+  - expression: "[object, oldObject].all(it, it == null || (has(it.metadata.labels) && 'etcd.etcd.io/backup-schedule' in it.metadata.labels && !('etcd.etcd.io/backup-manual' in it.metadata.labels)))"
     message: >-
-      the operator creates and deletes only EtcdBackups of a schedule, with the label
-      etcd.etcd.io/backup-schedule
+      the operator may create and delete only scheduled EtcdBackups, which have the
+      label etcd.etcd.io/backup-schedule and not etcd.etcd.io/backup-manual
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -953,9 +945,9 @@ spec:
       object.metadata.labels) || (has(object.metadata.ownerReferences) &&
       object.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' &&
       owner.apiVersion.startsWith('etcd.etcd.io/')))
-    message: the operator creates only volume claims with the label etcd.etcd.io/cluster
+    message: the operator may create only PVCs with the label etcd.etcd.io/cluster
   - expression: "!has(object.spec.volumeName) && !has(object.spec.dataSource) && !has(object.spec.dataSourceRef)"
-    message: the operator creates only volume claims for new and empty volumes
+    message: the operator may create only PVCs for new, empty volumes
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1003,8 +995,8 @@ spec:
       '4', '5', '6', '7', '8'].exists(seat, oldObject.metadata.name == 'data-' +
       oldObject.metadata.labels['app.kubernetes.io/instance'] + '-' + seat))
     message: >-
-      the operator writes only volume claims that have the label etcd.etcd.io/cluster
-      already, or an EtcdCluster as owner
+      the operator may write only PVCs that already have the label
+      etcd.etcd.io/cluster or are owned by an EtcdCluster
   - expression: >-
       object == null || (has(object.spec.accessModes) ==
       has(oldObject.spec.accessModes) && (!has(object.spec.accessModes) || object.spec.accessModes ==
@@ -1023,13 +1015,11 @@ spec:
       (!has(object.spec.volumeMode) || object.spec.volumeMode == oldObject.spec.volumeMode) &&
       has(object.spec.volumeName) == has(oldObject.spec.volumeName) &&
       (!has(object.spec.volumeName) || object.spec.volumeName == oldObject.spec.volumeName))
-    message: >-
-      of a volume claim the operator changes its metadata and the size that it asks
-      for, and nothing else
+    message: the operator may change only the metadata and the requested size of a PVC
   - expression: >-
       object != null || (has(oldObject.metadata.annotations) &&
       'etcd.etcd.io/cluster-id' in oldObject.metadata.annotations)
-    message: "the operator deletes only volume claims that a cluster has used: etcd.etcd.io/cluster-id is missing"
+    message: "the operator may delete only PVCs that a cluster has used: annotation etcd.etcd.io/cluster-id is missing"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1066,4 +1056,4 @@ spec:
       - pods/eviction
   validations:
   - expression: request.name.matches('-[0-8]$')
-    message: the operator evicts only pods of StatefulSets, whose names end with a number
+    message: the operator may evict only StatefulSet pods, whose names end with an ordinal
