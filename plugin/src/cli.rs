@@ -185,6 +185,7 @@ mod tests {
                 "db --context=a -- -w json get k",
             ),
             ("etcdctl db put k -- -n", "db -- put k -- -n"),
+            ("etcdctl db del k -- --prefix", "db -- del k --prefix"),
         ] {
             let error = etcdctl_line(line);
             let expected = format!("\n  kubectl muster etcdctl {corrected}\n");

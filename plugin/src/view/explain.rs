@@ -107,7 +107,12 @@ fn entries<'a>(shown: &ClusterDetail, waits: &'a [Waiting]) -> Vec<Entry<'a>> {
 impl Entry<'_> {
     fn pod<'a>(&'a self, shown: &'a ClusterDetail) -> Option<&'a str> {
         let of_condition = || affected_pod(reason(&self.wait.reason)?, &self.lines, &shown.seats);
-        self.seats.first().copied().or_else(of_condition)
+        match self.seats[..] {
+            [] => of_condition(),
+            [seat] => Some(seat),
+            // Some advice deletes a PVC, and one of these may hold the only data.
+            _ => None,
+        }
     }
 
     fn heading(&self, now: Timestamp) -> String {

@@ -78,7 +78,8 @@ pub(crate) fn rank(wait: &Waiting, cluster: &str) -> Rank {
     match reason(&wait.reason) {
         _ if blocked.contains(&state) || wait.remedy.is_some() => Rank::NeedsUser,
         Some(R::RestoreHeldUp) => Rank::NeedsUser,
-        Some(R::SeatsSilent) => Rank::Fault,
+        // Often the result of a pod that cannot run, whose condition then comes first.
+        Some(R::SeatsSilent) => Rank::Transient,
         Some(reason) if TRANSIENT.contains(&reason) => Rank::Transient,
         Some(reason) if CONSEQUENCES.contains(&reason) => Rank::Consequence,
         Some(reason) if is_seat && SEAT_FAULTS.contains(&reason) => Rank::Fault,

@@ -39,7 +39,7 @@ pub(crate) enum Invalid {
     #[error(
         "etcd {0} would crash on etcd 3.5 log entries, which {1} may still have. With all members running 3.6, agents \
          of this release clear them within minutes, and the upgrade then starts. If the cluster is not running, set \
-         spec.version to 3.6 first"
+         spec.version to a 3.6 release, such as 3.6.16, first"
     )]
     OldLogs(Version, String),
     /// A minor upgrade waits for its backup. Holds the target version and the condition that it waits for.

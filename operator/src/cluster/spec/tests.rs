@@ -156,7 +156,7 @@ fn what_belongs_to_muster_is_not_added_to_pods() {
         .is_ok()
     );
     for (containers, volume, word) in [
-        (vec![], "data", "volume data"),
+        (vec![], "data", "volume name data"),
         (vec![container("agent", &[])], "more", "spec.agent"),
         (
             vec![container("etcd", &["ETCD_FORCE_NEW_CLUSTER"])],

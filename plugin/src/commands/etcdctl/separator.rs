@@ -11,8 +11,11 @@ pub(crate) fn corrected(words: &[String]) -> Option<String> {
     let mut words = words.iter().map(String::as_str);
     while let Some(word) = words.next() {
         if word == "--" {
-            others.push(word);
-            others.extend(words.by_ref());
+            let rest: Vec<_> = words.by_ref().collect();
+            // Misplaced before a flag, it would make etcdctl take the flag for a key.
+            let is_misplaced = others.len() > 2 && rest.first().is_some_and(|next| next.starts_with("--"));
+            others.extend((!is_misplaced).then_some(word));
+            others.extend(rest);
         } else if OWN_FLAGS.contains(&word) {
             own.extend([word, words.next()?]);
         } else if OWN_FLAGS.contains(&word.split('=').next()?) || word.starts_with("-n") {

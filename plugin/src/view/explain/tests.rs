@@ -84,3 +84,19 @@ fn a_reason_of_another_release_still_gets_a_command() {
         "db-2: Restoring, Thawing, for 60s\n  the volume is thawing\n  Run:        kubectl logs db-2 -c agent -n apps\n"
     );
 }
+
+#[test]
+fn a_pod_that_cannot_be_scheduled_comes_before_its_silent_agent() {
+    let shown = text(&[
+        wait("db", "Degraded", "Unschedulable", "db-2: no node fits."),
+        wait("db", "SeatsSilent", "SeatsSilent", "db-2: its agent is not running."),
+    ]);
+    assert!(shown.starts_with("db: Degraded, Unschedulable"), "{shown}");
+}
+
+#[test]
+fn advice_names_no_volume_to_delete_if_several_seats_are_refused() {
+    let refused = |seat| wait(seat, "Refused", "WrongCluster", "the volume may be a copy");
+    let shown = text(&[refused("db-0"), refused("db-1")]);
+    assert!(shown.contains("pvc/data-<pod>"), "{shown}");
+}
