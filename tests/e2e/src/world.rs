@@ -29,6 +29,8 @@ pub(crate) struct World {
     pub(crate) operator_traffic: OperatorTraffic,
     /// True if clusters have TLS, as new ones do that say nothing of it.
     pub(crate) tls: bool,
+    /// False on Kubernetes 1.29, which has no ValidatingAdmissionPolicy.
+    pub(crate) has_admission_policies: bool,
 }
 
 /// The etcd versions there are images of.
@@ -46,7 +48,7 @@ impl World {
         config.connect_timeout = Some(Duration::from_secs(3));
         config.read_timeout = Some(Duration::from_secs(15));
         let client = kube::Client::try_from(config)?;
-        client
+        let kubernetes = client
             .apiserver_version()
             .await
             .context("the API server does not answer; is the test bed up?")?;
@@ -59,6 +61,7 @@ impl World {
             etcd: Clients::with_patience(Duration::from_secs(5)),
             operator_traffic,
             tls: true,
+            has_admission_policies: kubernetes.minor != "29",
         })
     }
 }

@@ -115,14 +115,16 @@ async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
     join(new).await?;
     all_vote(new, &before).await?;
     lists(new, 6).await?;
-    new.cx
-        .step("kubectl delete etcdcluster, which would take the quorum from the old members");
-    let delete = ["delete", "etcdcluster", new.name()];
-    let said = new.cx.kubectl.refused(&delete, None).await?;
-    ensure!(
-        said.contains("the old cluster lose quorum"),
-        "refused, but with: {said}"
-    );
+    if new.cx.world.has_admission_policies {
+        new.cx
+            .step("kubectl delete etcdcluster, which would take the quorum from the old members");
+        let delete = ["delete", "etcdcluster", new.name()];
+        let said = new.cx.kubectl.refused(&delete, None).await?;
+        ensure!(
+            said.contains("the old cluster lose quorum"),
+            "refused, but with: {said}"
+        );
+    }
     // Clients go over before the old members end.
     let report = writer.finish(new).await?;
     ensure!(report.errors == 0, "while the seats joined: {report:?}");

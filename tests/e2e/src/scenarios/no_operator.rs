@@ -76,7 +76,9 @@ fn prepare(object: &mut Value, version: &str) {
     if let Some(metadata) = object["metadata"].as_object_mut() {
         metadata.remove("namespace");
     }
-    for subject in object["subjects"].as_array_mut().into_iter().flatten() {
+    // Indexing would add `subjects: null` to every object, which Kubernetes 1.29 rejects.
+    let subjects = object.get_mut("subjects").and_then(Value::as_array_mut);
+    for subject in subjects.into_iter().flatten() {
         if let Some(subject) = subject.as_object_mut() {
             subject.remove("namespace");
         }
