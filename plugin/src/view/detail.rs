@@ -144,7 +144,7 @@ fn sentences(seats: &[SeatLine], wide: bool, printed: &mut Printed, now: Timesta
                 &format!("{}{}", seat.why, old.unwrap_or_default()),
             ));
         }
-        if let Some(unanswered) = &seat.unanswered {
+        if let Some(unanswered) = seat.unanswered.as_ref().filter(|_| wide || seat.should_answer()) {
             lines.push(Line::about(
                 &seat.name,
                 &format!("etcd status is unavailable: {unanswered}"),
@@ -206,5 +206,23 @@ mod tests {
     #[test]
     fn a_member_that_does_not_answer_is_marked_with_the_reason() {
         golden("status-troubled", &detail(&detail_of(&troubled()), false, NOW));
+    }
+
+    #[test]
+    fn etcd_is_not_expected_to_answer_in_a_pod_that_terminates_or_waits() {
+        for (pod, phase, reported) in [
+            ("Running", "Voter", true),
+            ("Terminating", "Voter", false),
+            ("Running", "Waiting", false),
+        ] {
+            let mut shown = detail_of(&healthy());
+            let seat = &mut shown.seats[2];
+            (seat.pod, seat.phase, seat.unanswered) = (pod.into(), phase.into(), Some("no route".into()));
+            assert_eq!(
+                detail(&shown, false, NOW).contains("no route"),
+                reported,
+                "{pod}, {phase}"
+            );
+        }
     }
 }

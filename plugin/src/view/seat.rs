@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::status::{MemberStatus, Role, SeatStatus};
+use muster_api::status::{MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::{HexId, Names};
 use serde::Serialize;
 
@@ -39,6 +39,20 @@ pub(crate) struct SeatLine {
     pub(crate) unanswered: Option<String>,
     /// Entries of the log by which the member is behind the newest one that any member has.
     pub(crate) lag: Option<u64>,
+}
+
+impl SeatLine {
+    /// False if the pod or the phase already explains why etcd does not respond.
+    pub(crate) fn should_answer(&self) -> bool {
+        let without_etcd = [
+            SeatPhase::Waiting,
+            SeatPhase::Leaving,
+            SeatPhase::Left,
+            SeatPhase::Refused,
+            SeatPhase::Lost,
+        ];
+        self.pod != "Terminating" && without_etcd.iter().all(|phase| phase.name() != self.phase)
+    }
 }
 
 /// Answers beside the objects of a cluster: the zones of nodes, and the figures of members by pod.

@@ -11,8 +11,10 @@ use crate::k8s::conditions::{
 impl HealthInput<'_> {
     pub(super) fn warnings(&self) -> Vec<Finding> {
         let size = self.plan.size;
-        let even = (size >= 2 && size.is_multiple_of(2))
-            .then(|| format!("{size} members tolerate no more failures than {}.", size - 1));
+        let even = (size >= 2 && size.is_multiple_of(2)).then(|| {
+            let (quorum, odd) = (size / 2 + 1, size + 1);
+            format!("The size is even: quorum needs {quorum} of {size} members. Scale to {odd} to tolerate one more failure.")
+        });
         let all = [
             (EVEN_SIZE, Reason::EvenSize, even),
             (
