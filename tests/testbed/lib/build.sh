@@ -2,6 +2,7 @@
 # Static binaries from the Go modules in build/, cached by the content of
 # their sources: a changed go.sum or flag makes a new folder, nothing else does.
 
+# Keep client-go's dependencies at the same versions in build/{kube,coredns,provisioner}: Go then compiles client-go once.
 GO_FLAGS=(-trimpath -buildvcs=false)
 
 # The build plan: one line for each target, "name module expectation".
@@ -11,9 +12,9 @@ build_targets() {
 	for version in $(etcd_versions); do
 		echo "etcd-$version etcd/$version one-minute"
 	done
-	echo "kubernetes kube ten-minutes"
+	echo "kubernetes kube seven-minutes"
 	echo "coredns coredns two-minutes"
-	echo "provisioner provisioner one-minute"
+	echo "provisioner provisioner half-a-minute"
 	echo "pause pause a-few-seconds"
 }
 
@@ -103,7 +104,7 @@ build_one() {
 		exec 8>"$CACHE/locks/$name"
 		flock --nonblock 8 || { say "$name: another run is building it; waiting for that" && flock 8; }
 		[[ -d $dir ]] && exit 0
-		say "building $name ($which); on 2 cores a first build takes about $expected"
+		say "building $name ($which); on 2 cores a first build takes $expected or more"
 		rm -rf "$CACHE/bin/.$name".*
 		compile "$name" "$module" "$CACHE/bin/.$name.$$" || exit 1
 		mv "$CACHE/bin/.$name.$$" "$dir"
@@ -119,7 +120,8 @@ compile() {
 		install_node_modules "$out"
 		return
 	fi
-	export CGO_ENABLED=0 GOFLAGS=-mod=readonly
+	# The linker drops debug information anyway, and the compiler spends much of its time collecting garbage.
+	export CGO_ENABLED=0 GOFLAGS="-mod=readonly -gcflags=all=-dwarf=false" GOGC=400 GOMEMLIMIT=2GiB
 	log=$out/build.log
 	say "$name: fetching modules"
 	go mod download >"$log" 2>&1 || { cat "$log" >&2; return 1; }
