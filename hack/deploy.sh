@@ -5,6 +5,7 @@
 #
 # REGISTRY     where the images are pushed, and the nodes pull them from
 # PULL_SECRET  a Secret in muster-system with which the nodes pull the operator's image
+# TIMEOUT      how long to wait for the operator   default: 180s
 set -euo pipefail
 export CARGO_PROFILE_RELEASE_LTO=${CARGO_PROFILE_RELEASE_LTO:-fat}
 # shellcheck source=hack/lib.sh

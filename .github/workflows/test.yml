@@ -37,7 +37,7 @@ jobs:
       - name: Install the Rust of rust-toolchain.toml
         run: rustup toolchain install
 
-      # Kubernetes and etcd, built from source: a quarter of an hour without the cache.
+      # Kubernetes and etcd are built from source, which is slow without the cache.
       - id: cached
         uses: actions/cache/restore@v5
         with:
