@@ -30,8 +30,13 @@ push_images() {
 		for platform in "$@"; do
 			"${buildah[@]}" manifest add "$part" "docker-archive:$work/${platform#*/}/$part.tar" >/dev/null
 		done
-		"${buildah[@]}" manifest push --quiet --all --format oci --digestfile "$work/digest" "$part" "docker://$REGISTRY/$part:$tag" ||
+		rm -f "$work/digest"
+		"${buildah[@]}" manifest push --quiet --all --format oci --digestfile "$work/digest" "$part" "docker://$REGISTRY/$part:$tag" || true
+		# Some releases of buildah exit with 0 and no message when this push fails, so the digest is the proof.
+		grep -qsxE 'sha256:[0-9a-f]{64}' "$work/digest" || {
+			"${buildah[@]}" manifest inspect "docker://$REGISTRY/$part:$tag" >/dev/null || true
 			die "cannot push to $REGISTRY. If it needs a password, run 'buildah login ${REGISTRY%%/*}' and try again"
+		}
 		PUSHED[$part]=$REGISTRY/$part:$tag@$(<"$work/digest")
 	done
 	rm -rf "$work"

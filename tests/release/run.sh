@@ -151,6 +151,7 @@ read -r host ca <<<"$registry"
 REGISTRY=$host/muster
 # Credentials and trust for this run only. Downloads still need the machine's own CAs.
 cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$ca" >"$work/ca.crt"
+echo "{}" >"$work/buildah.json"
 export SSL_CERT_FILE=$work/ca.crt REGISTRY_AUTH_FILE=$work/buildah.json HELM_REGISTRY_CONFIG=$work/helm.json
 
 stage "make deploy"
