@@ -52,8 +52,8 @@ The annotations of the operator's Role or ClusterRole.
 */}}
 {{- define "muster.roleAnnotations" -}}
 kubernetes.io/description: >-
-  The operator makes and renews the Secrets of clusters with TLS, and reads by
-  name those that a spec names. It lists and watches none.
+  The operator creates and renews the Secrets of TLS clusters, and gets the
+  Secrets that a spec references by name. It does not list or watch Secrets.
 {{- end }}
 
 {{/*
