@@ -12,7 +12,6 @@ use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 
-use super::is_rejection;
 use super::job::KEPT_SECONDS;
 use super::observe::JobView;
 use crate::k8s::error::ReconcileError;
@@ -141,7 +140,7 @@ async fn rejected(
     match tried.map_err(ReconcileError::writing("create the next Job")) {
         Ok(_) => Ok(None),
         Err(error) if error.is_already_there() || is_own_quota(schedule, &error.to_string(), now) => Ok(None),
-        Err(error) if is_rejection(&error) => Ok(Some(format!("{error}."))),
+        Err(error) if error.is_rejected_write() => Ok(Some(format!("{error}."))),
         Err(error) => Err(error),
     }
 }

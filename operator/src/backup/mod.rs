@@ -16,7 +16,6 @@ use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup_result::BackupFailure;
 
 use crate::k8s::diagnose::Obstacle;
-use crate::k8s::error::ReconcileError;
 
 pub(crate) mod access;
 pub(crate) mod active;
@@ -44,16 +43,6 @@ pub(crate) mod tests;
 type BackupKey = PartialObjectMeta<EtcdBackup>;
 /// A schedule in the queue, in the same form.
 type ScheduleKey = PartialObjectMeta<EtcdBackupSchedule>;
-
-/// Whether the API server rejected a Job or CronJob, so that the status has to say so. An admission webhook chooses its
-/// own status code, and one that is down gives 500.
-pub(crate) fn is_rejection(error: &ReconcileError) -> bool {
-    let ReconcileError::Write { source, .. } = error else {
-        return false;
-    };
-    let is_transient = |code| matches!(code, 401 | 409 | 429 | 502..=504);
-    matches!(source.as_ref(), kube::Error::Api(status) if !is_transient(status.code))
-}
 
 /// The cause for which a backup or a restore does not go on.
 #[derive(Debug, Clone, PartialEq, Eq)]

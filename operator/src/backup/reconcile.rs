@@ -16,7 +16,7 @@ use serde_json::json;
 use super::access::Reachability;
 use super::feed::place;
 use super::observe::{self, JobView};
-use super::{BackupCause, BackupKey, ended, is_rejection, plan, sidecar, summary};
+use super::{BackupCause, BackupKey, ended, plan, sidecar, summary};
 use crate::backup::observe::is_job_of;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
@@ -149,7 +149,7 @@ async fn begin(
     let job = setting.backup(&name, owner, &backup.spec);
     match create_job(&context.client, namespace, job).await {
         Ok(()) => Ok((plan::pending(None), Action::requeue(PAUSES[0]))),
-        Err(error) if is_rejection(&error) => {
+        Err(error) if error.is_rejected_write() => {
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job was rejected: {error}."));
             Ok((plan::pending(Some(cause)), Action::requeue(WAIT)))
         }

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::access::Reachability;
 use super::blocked::{self, BLOCKED};
 use super::feed::place;
-use super::{BackupCause, ScheduleKey, cron_job, ended, is_rejection, observe, overdue, report};
+use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -224,7 +224,7 @@ async fn time(
     let applied = cron_jobs.patch(&name, &parameters, &Patch::Apply(&wanted)).await;
     match applied.map_err(ReconcileError::writing(format!("apply CronJob {name}"))) {
         Ok(cron_job) => check(context, namespace, schedule, &cron_job.into_inner(), active).await,
-        Err(error) if is_rejection(&error) => {
+        Err(error) if error.is_rejected_write() => {
             // The CronJob goes on with the last spec that was accepted, but it must not go on against `suspend`.
             if found.is_some() && schedule.spec.suspend {
                 let patch = Patch::Merge(json!({ "spec": { "suspend": true } }));

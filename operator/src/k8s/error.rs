@@ -94,6 +94,13 @@ impl ReconcileError {
         matches!(self, Self::Write { .. }) && self.api_status().is_some() && !self.is_conflict()
     }
 
+    /// Whether a write failed for another cause than authentication, throttling or an unavailable API server, so that
+    /// the status has to say so at once. An admission webhook chooses its own status code, and one that is down gives 500.
+    pub(crate) fn is_rejected_write(&self) -> bool {
+        let is_transient = |status: &kube::core::Status| matches!(status.code, 401 | 409 | 429 | 502..=504);
+        matches!(self, Self::Write { .. }) && self.api_status().is_some_and(|status| !is_transient(status))
+    }
+
     fn api_status(&self) -> Option<&kube::core::Status> {
         match self {
             Self::Read { source, .. } | Self::Write { source, .. } => match source.as_ref() {

@@ -29,7 +29,7 @@ use crate::backup::access::Access;
 use crate::backup::job::{JobSettings, RestoreStep};
 use crate::backup::observe::{self, JobEnd, JobView};
 use crate::backup::resources::ResourceBounds;
-use crate::backup::{is_rejection, revive};
+use crate::backup::revive;
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
@@ -92,7 +92,7 @@ pub(crate) async fn advance(
             };
             let Some(job) = job else {
                 return match create_job(&context.client, &namespace, wanted).await {
-                    Err(error) if is_rejection(&error) => {
+                    Err(error) if error.is_rejected_write() => {
                         Ok(Some(waits(&format!("the restore Job was rejected: {error}."))))
                     }
                     created => created.map(|()| None),

@@ -24,7 +24,7 @@ use muster_api::workload::BACKUP_ASKED;
 use crate::backup::access::Reachability;
 use crate::backup::job::JobSettings;
 use crate::backup::report::is_doubtful;
-use crate::backup::{active, cron_job, is_rejection, observe, revive};
+use crate::backup::{active, cron_job, observe, revive};
 use crate::cluster::desired::{ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::objects;
@@ -148,7 +148,7 @@ async fn check_or_start(
     let setting = observe::settings(context, &access, schedule.spec.template.job.as_ref()).await?;
     // The schedule's controller creates the EtcdBackup when it sees the Job.
     match create_job(&context.client, &namespace, job(schedule, &setting, name.clone())).await {
-        Err(error) if is_rejection(&error) => Ok(BackupProgress::Awaited(format!(
+        Err(error) if error.is_rejected_write() => Ok(BackupProgress::Awaited(format!(
             "The backup Job was rejected: {error}."
         ))),
         created => created.map(|()| BackupProgress::Awaited(format!("EtcdBackup {name} is about to start."))),
