@@ -51,7 +51,7 @@ pub(super) async fn follow_up(
     // The schedule first: the cluster hears of all that fail, and two may end at the same time.
     tell(context, namespace, schedule, told).await?;
     report(context, cluster, backup, status).await?;
-    let pruned = match job.and_then(|job| job.words.as_ref()) {
+    let pruned = match job.and_then(|job| job.result.as_ref()) {
         Some(BackupResult::Saved(saved)) => saved.pruned.as_slice(),
         _ => &[],
     };

@@ -1,4 +1,4 @@
-//! Backups and restores: Jobs that run `muster-backup`, whose pods say in their last words how it went.
+//! Backups and restores: Jobs that run `muster-backup`, whose pods report the result in their termination message.
 //!
 //! ```text
 //!   EtcdBackupSchedule ─▶ CronJob ─▶ Job ─▶ an EtcdBackup of the Job's name

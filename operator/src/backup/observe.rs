@@ -1,4 +1,4 @@
-//! Reads what a backup or a restore depends on: its cluster, its Job, and the last words of the Job's pods. Client required.
+//! Reads what a backup or a restore depends on: its cluster, its Job, and the results of the Job's pods. Client required.
 
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ pub(crate) struct JobView {
     /// True if Muster's container works at the moment.
     pub(crate) works: bool,
     /// The result in the termination message of the pod that succeeded, or else of the newest that has one.
-    pub(crate) words: Option<BackupResult>,
+    pub(crate) result: Option<BackupResult>,
     /// The obstacle that keeps its newest pod from running, or has ended it.
     pub(crate) obstacle: Option<Obstacle>,
     /// What the operator has to do because of a sidecar.
@@ -51,7 +51,7 @@ pub(crate) struct JobView {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct JobEnd {
     pub(crate) at: Option<Time>,
-    /// Kubernetes' words, if it has failed for good.
+    /// Kubernetes' message, if it has failed for good.
     pub(crate) failure: Option<String>,
 }
 
@@ -162,7 +162,7 @@ pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Resul
     Ok(Some(JobView { obstacle, ..view }))
 }
 
-/// Finds what keeps Muster's container from running, or has ended it without words.
+/// Finds what keeps Muster's container from running, or has ended it without a result.
 async fn obstacle(
     context: &Context,
     namespace: &str,
@@ -201,13 +201,13 @@ impl JobView {
             (None, Some(SidecarStep::DeleteJob)) => Some(end_of(pods.first(), Some("all attempts failed"))),
             (None, _) => ended,
         };
-        let words = succeeded.into_iter().chain(pods).find_map(pods::last_words);
+        let result = succeeded.into_iter().chain(pods).find_map(pods::last_result);
         Self {
             metadata: job.metadata.clone(),
             started: status.start_time,
             end,
             works: pods.first().is_some_and(pods::works),
-            words: words.or_else(|| Attempts::of(job)?.words),
+            result: result.or_else(|| Attempts::of(job)?.result),
             obstacle: None,
             sidecar,
         }
@@ -290,14 +290,14 @@ mod tests {
             Timestamp::UNIX_EPOCH,
         );
         assert!(view.works && view.end.is_none());
-        assert!(matches!(view.words, Some(BackupResult::Failed(failure)) if failure.reason == "StoreFull"));
+        assert!(matches!(view.result, Some(BackupResult::Failed(failure)) if failure.reason == "StoreFull"));
         let killed = json!({ "terminated": { "exitCode": 137, "reason": "OOMKilled" } });
         let view = JobView::new(
             &Job::default(),
             &[pod(killed, json!({})), pod(failed("StoreRefused"), json!({}))],
             Timestamp::UNIX_EPOCH,
         );
-        assert!(matches!(view.words, Some(BackupResult::Failed(failure)) if failure.reason == "StoreRefused"));
+        assert!(matches!(view.result, Some(BackupResult::Failed(failure)) if failure.reason == "StoreRefused"));
     }
 
     #[test]

@@ -37,7 +37,7 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
             ..on_the_way(job)
         };
     };
-    let status = match (&end.failure, &job.words) {
+    let status = match (&end.failure, &job.result) {
         (None, Some(BackupResult::Saved(saved))) => EtcdBackupStatus {
             snapshot: Some(saved.clone().into()),
             ..told(BackupPhase::Completed, saved.doubtful.then(doubt))
@@ -50,7 +50,7 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
                 Some(BackupCause::new(Reason::BackupInterrupted, message)),
             )
         }
-        (Some(words), _) => told(BackupPhase::Failed, Some(failure(job, words))),
+        (Some(message), _) => told(BackupPhase::Failed, Some(failure(job, message))),
     };
     EtcdBackupStatus {
         started_at: job.started.clone(),
@@ -72,7 +72,7 @@ fn on_the_way(job: &JobView) -> EtcdBackupStatus {
     } else {
         BackupPhase::Pending
     };
-    match (&job.words, &job.obstacle) {
+    match (&job.result, &job.obstacle) {
         (Some(BackupResult::Failed(failure)), obstacle) => {
             let mut cause = BackupCause::from(failure.clone());
             cause.message = format!("{} Retrying.", cause.message);
@@ -86,14 +86,14 @@ fn on_the_way(job: &JobView) -> EtcdBackupStatus {
     }
 }
 
-/// The cause for which a Job has failed for good: the program's own words, or what Kubernetes says of a pod without words.
-fn failure(job: &JobView, words: &str) -> BackupCause {
-    if let (None, Some(BackupResult::Failed(failure))) = (&job.obstacle, &job.words) {
+/// The cause for which a Job has failed for good: the program's own result, or else Kubernetes' message.
+fn failure(job: &JobView, message: &str) -> BackupCause {
+    if let (None, Some(BackupResult::Failed(failure))) = (&job.obstacle, &job.result) {
         return failure.clone().into();
     }
     let why = match &job.obstacle {
         Some(obstacle) => &obstacle.clause,
-        None => words.trim_end_matches('.'),
+        None => message.trim_end_matches('.'),
     };
     let message = format!("The Job stopped before it completed: {why}.");
     BackupCause::new(Reason::BackupInterrupted, message)
@@ -123,14 +123,14 @@ mod tests {
         Time(Timestamp::UNIX_EPOCH)
     }
 
-    fn ended(failure: Option<&str>, words: Option<BackupResult>, obstacle: Option<Obstacle>) -> JobView {
+    fn ended(failure: Option<&str>, result: Option<BackupResult>, obstacle: Option<Obstacle>) -> JobView {
         let end = JobEnd {
             at: None,
             failure: failure.map(str::to_owned),
         };
         JobView {
             end: Some(end),
-            words,
+            result,
             obstacle,
             ..JobView::default()
         }
@@ -204,7 +204,7 @@ mod tests {
     #[test]
     fn a_job_that_tries_again_says_what_was_wrong() {
         let job = JobView {
-            words: Some(refused()),
+            result: Some(refused()),
             ..JobView::default()
         };
         let (phase, reason, message) = error_message(&job);
@@ -220,7 +220,7 @@ mod tests {
         assert_eq!(error_message(&stuck).0, "Pending");
         assert!(error_message(&stuck).2.contains("secret \"s3\" not found"));
         let (_, _, message) = error_message(&JobView {
-            words: job.words,
+            result: job.result,
             ..stuck
         });
         assert!(message.contains("Retrying. The Job's pod is not running"), "{message}");

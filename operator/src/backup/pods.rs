@@ -33,7 +33,7 @@ fn terminated(container: &ContainerStatus) -> Option<&ContainerStateTerminated> 
     container.state.as_ref()?.terminated.as_ref()
 }
 
-fn words(exit: &ContainerStateTerminated) -> Option<BackupResult> {
+fn result(exit: &ContainerStateTerminated) -> Option<BackupResult> {
     BackupResult::from_message(exit.message.as_deref()?)
 }
 
@@ -51,23 +51,23 @@ pub(super) fn works(pod: &Pod) -> bool {
     state.is_some_and(|state| state.running.is_some())
 }
 
-/// The words of the last run of Muster's container that has left any.
-pub(super) fn last_words(pod: &Pod) -> Option<BackupResult> {
+/// The result of the last run of Muster's container that has left any.
+pub(super) fn last_result(pod: &Pod) -> Option<BackupResult> {
     let container = own(pod)?;
     let states = [&container.state, &container.last_state].into_iter();
     states
         .filter_map(|state| state.as_ref()?.terminated.as_ref())
-        .find_map(words)
+        .find_map(result)
 }
 
 /// Whether Muster's container has done its work, even if it was killed after it had said so.
 pub(super) fn has_succeeded(pod: &Pod) -> bool {
-    let is_good = |words| !matches!(words, BackupResult::Failed(_));
-    exit(pod).is_some_and(|exit| exit.exit_code == 0 || words(exit).is_some_and(is_good))
+    let is_good = |result| !matches!(result, BackupResult::Failed(_));
+    exit(pod).is_some_and(|exit| exit.exit_code == 0 || result(exit).is_some_and(is_good))
 }
 
 pub(super) fn has_explained_its_end(pod: &Pod) -> bool {
-    exit(pod).and_then(words).is_some()
+    exit(pod).and_then(result).is_some()
 }
 
 /// Whether the Job controller counts the pod as active.

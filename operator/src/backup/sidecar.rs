@@ -33,8 +33,8 @@ const BACKOFF: i64 = 10;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Attempts {
     failed: i32,
-    /// The words of the last one.
-    pub(super) words: Option<BackupResult>,
+    /// The result of the last one.
+    pub(super) result: Option<BackupResult>,
 }
 
 impl Attempts {
@@ -81,8 +81,8 @@ impl SidecarStep {
         if exited.is_some_and(|exited| now.duration_since(exited.0) < backoff) {
             return Some(Self::Wait);
         }
-        let words = pods::last_words(pod);
-        Some(Self::RemovePod(Box::new(Attempts { failed, words })))
+        let result = pods::last_result(pod);
+        Some(Self::RemovePod(Box::new(Attempts { failed, result })))
     }
 
     /// The merge patch of the Job that carries the step out, if it is one.

@@ -114,7 +114,7 @@ async fn follow(
     let namespace = observed.cluster.namespace().unwrap_or_default();
     let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(SPEC_DIGEST).cloned();
     let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
-    if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.words, &observed.record) {
+    if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.result, &observed.record) {
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
         let records: Api<Lenient<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
         let noted = records
@@ -173,7 +173,7 @@ async fn delete(context: &Context, job: &JobView) -> Result<(), ReconcileError> 
 
 /// The message about what keeps the Job from succeeding, if anything does.
 fn problem(job: &JobView) -> Option<String> {
-    let why = match (&job.words, &job.obstacle, &job.end) {
+    let why = match (&job.result, &job.obstacle, &job.end) {
         (Some(BackupResult::Failed(failure)), ..) => format!("{} ({})", failure.message, failure.reason),
         (Some(_), ..) => return None,
         (None, Some(obstacle), _) => format!("the pod of Job {}: {}.", job.metadata.name.as_deref()?, obstacle.clause),
@@ -283,7 +283,7 @@ mod tests {
         };
         let job = JobView {
             works: true,
-            words: Some(BackupResult::Failed(failure)),
+            result: Some(BackupResult::Failed(failure)),
             ..JobView::default()
         };
         let sentence = "The cluster is waiting for its snapshot: The key is wrong. (StoreRefused)";
