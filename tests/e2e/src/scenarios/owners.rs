@@ -43,6 +43,8 @@ async fn owner_changes(cx: &Ctx) -> Result<()> {
     cx.step("a new EtcdCluster adopts the orphans of the old one");
     cx.kubectl.run_line("delete etcdcluster demo --cascade=orphan").await?;
     cluster.create(1).await?;
+    // etcd has run all along, so only the new object's status shows that the operator has acted.
+    cluster.says("Ready", "ready voter", secs(30)).await?;
     expect_owned(&cluster, &OTHERS, true).await?;
 
     cx.step("the operator's token deletes none of them");
