@@ -4,6 +4,7 @@
 //! go on as before, once theirs has the role root; clients with the certificate in the Secret NAME-client-tls are root
 //! itself. Each step can be made again: what is there already is no failure.
 
+use std::path::Path;
 use std::time::Duration;
 
 use etcd_client::{Client, ConnectOptions, Error, GetOptions, UserAddOptions};
@@ -31,7 +32,32 @@ pub(crate) enum Login {
     NoPassword,
 }
 
+/// What a member lets the agents do with their certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// Everything: authentication is disabled, or their user has the root role.
+    Full,
+    /// Their user does not exist, or lacks that role.
+    Denied,
+    /// The member takes no user name from the connection: it serves plain text, or has no `--client-cert-auth`.
+    Anonymous,
+}
+
 impl Etcd {
+    /// Finds the agents' access with a request that only root may make while authentication is enabled.
+    ///
+    /// # Errors
+    /// No answer, or no quorum.
+    pub(crate) async fn access(&self, url: &str) -> Result<Access, Failure> {
+        let list = |mut client: Client| async move { client.user_list().await };
+        match self.ask(url, TIMEOUT, list).await {
+            Ok(_) => Ok(Access::Full),
+            Err(refusal) if refusal.to_string().contains("user name is empty") => Ok(Access::Anonymous),
+            Err(refusal) if refusal.is_of_user() => Ok(Access::Denied),
+            Err(failure) => Err(failure),
+        }
+    }
+
     /// Logs in as root.
     ///
     /// # Errors
@@ -114,6 +140,12 @@ impl Etcd {
         let change = |mut client: Client| async move { client.user_change_password(ROOT, password).await };
         self.ask(url, TIMEOUT, change).await.map(drop)
     }
+}
+
+/// Root's password in the pod; empty without one. Files often end with a line's end that is no part of it.
+pub(crate) fn read_password(file: &Path) -> String {
+    let text = std::fs::read_to_string(file).unwrap_or_default();
+    text.trim_end_matches(['\r', '\n']).to_owned()
 }
 
 /// Has etcd let in everybody, by the request of this client.

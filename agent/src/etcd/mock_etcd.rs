@@ -15,6 +15,8 @@ use tokio::net::TcpListener;
 pub(crate) enum Answer {
     /// Success, from a member of this cluster (an ID below 128).
     From(ClusterId),
+    /// Success, with this protobuf message of less than 256 bytes.
+    Message(&'static [u8]),
     /// An error with this text.
     Refusal(&'static str),
 }
@@ -79,17 +81,21 @@ fn response(answer: &Answer) -> Response<StreamBody<Frames>> {
             // Field 1 is the header, with the cluster ID in its field 1; field 2 is a member with the ID 7 where there
             // is a member, and a list of members elsewhere.
             let message = [0x0a, 2, 0x08, u8::try_from(cluster.0).unwrap(), 0x12, 2, 0x08, 7];
-            let mut body = vec![0, 0, 0, 0, u8::try_from(message.len()).unwrap()];
-            body.extend(message);
-            let trailers = [("grpc-status".parse().unwrap(), "0".parse().unwrap())];
-            let frames = vec![
-                Ok(Frame::data(Bytes::from(body))),
-                Ok(Frame::trailers(trailers.into_iter().collect())),
-            ];
-            (head, frames)
+            (head, success(&message))
         }
+        Answer::Message(message) => (head, success(message)),
         // The code 9 is "failed precondition".
         Answer::Refusal(text) => (head.header("grpc-status", "9").header("grpc-message", *text), vec![]),
     };
     head.body(StreamBody::new(futures::stream::iter(frames))).unwrap()
+}
+
+fn success(message: &[u8]) -> Vec<Result<Frame<Bytes>, Infallible>> {
+    let mut body = vec![0, 0, 0, 0, u8::try_from(message.len()).unwrap()];
+    body.extend(message);
+    let trailers = [("grpc-status".parse().unwrap(), "0".parse().unwrap())];
+    vec![
+        Ok(Frame::data(Bytes::from(body))),
+        Ok(Frame::trailers(trailers.into_iter().collect())),
+    ]
 }

@@ -17,7 +17,7 @@ use crate::deputy::is_deputy;
 use crate::housekeeping;
 use crate::ids::Time;
 use crate::observed::LimitGap;
-use crate::observed::{Birth, EtcdStatus, Freshness, MemberList, Observed, VersionGap};
+use crate::observed::{Birth, EtcdStatus, Freshness, MemberList, Observed, Unread, VersionGap};
 use crate::quorum;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 
@@ -36,8 +36,10 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
         wait_to_bootstrap(reason, &format!("waiting to join the cluster at {there}; {clause}")).reading(all)
     };
     let answer = |url: &String| observed.elsewhere.get(url)?.fresh(now);
-    if let Some(silent) = birth.joins.iter().find(|url| answer(url).is_none()) {
-        return Err(wait(Reason::NoMemberAnswers, no_answer(observed, silent, now)));
+    // A member that is down comes first: the agents seek access only once all respond.
+    let missing = birth.joins.iter().filter(|url| answer(url).is_none());
+    if let Some(url) = missing.min_by_key(|url| denial(observed, url, now).is_some()) {
+        return Err(wait(Reason::NoMemberAnswers, no_answer(observed, url, now)));
     }
     // etcd would add the seat all the same, and only then fail to start.
     if let Some(VersionGap { there, here, fitting }) = &observed.version_gap {
@@ -110,8 +112,19 @@ pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
     Err(Draft::wait(Phase::Refused, Reason::LimitTooLow, why, REST_INTERVAL).reading([Need::Birth, Need::Peers]))
 }
 
-/// The clause about a member that returned no Status. Later versions of etcd require authentication even for that.
+/// Why an external member denies the agents access, if it does.
+fn denial<'a>(observed: &'a Observed, url: &str, now: Time) -> Option<&'a str> {
+    match observed.elsewhere.get(url)?.check(now) {
+        Freshness::Failed(Unread::Refused(words)) => Some(words),
+        _ => None,
+    }
+}
+
+/// The clause about a member that returned no Status.
 fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
+    if let Some(words) = denial(observed, url, now) {
+        return format!("{url} denies access: {words}");
+    }
     let clause = format!("{url} is not responding");
     match observed.elsewhere.get(url).map(|status| status.check(now)) {
         Some(Freshness::Failed(cause)) => cause.of_etcd(&clause),

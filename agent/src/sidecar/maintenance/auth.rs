@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
-use crate::etcd::authentication::{Login, disable, let_agents_in};
+use crate::etcd::authentication::{Login, disable, let_agents_in, read_password};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
 use crate::sidecar::context::Context;
@@ -113,9 +113,14 @@ impl Auth {
         }
     }
 
-    /// Passes the requested state to the task.
+    /// Passes the requested state to the task. A migration can be rolled back, so it changes nothing while old members remain.
     pub(super) fn update(&self, view: &MemberView<'_>) {
-        self.task.set(view.leads.then(|| self.workload.auth()));
+        let wish = if view.migrates() {
+            AuthWish::Nothing
+        } else {
+            self.workload.auth()
+        };
+        self.task.set(view.leads.then_some(wish));
     }
 }
 
@@ -279,10 +284,8 @@ impl AuthReconciler {
         }
     }
 
-    /// Root's password in the pod; empty without one. Files often end with a line's end that is no part of it.
     fn password(&self) -> String {
-        let text = std::fs::read_to_string(&self.password).unwrap_or_default();
-        text.trim_end_matches(['\r', '\n']).to_owned()
+        read_password(&self.password)
     }
 
     fn locked_out(&self) -> AuthError {

@@ -65,6 +65,16 @@ pub(crate) struct MemberView<'a> {
     pub(crate) now: Time,
 }
 
+impl MemberView<'_> {
+    /// Whether the old members of a migration remain. An external member counts as one unless the birth record is known
+    /// to name none.
+    pub(crate) fn migrates(&self) -> bool {
+        let mut members = self.observed.local_list.iter().flat_map(|list| list.members.values());
+        let record = self.observed.known_record();
+        members.any(|member| member.seat.is_none()) && record.is_none_or(|record| !record.joins.is_empty())
+    }
+}
+
 impl LocalMember {
     /// Creates the state before the first observation.
     pub(crate) fn new(ctx: &Arc<Context>) -> Self {
@@ -188,4 +198,66 @@ pub(crate) fn last_reports(observed: &Observed) -> impl Iterator<Item = &AgentRe
 /// Returns the volume, or an error if it is not open.
 pub(crate) fn opened(volume: &mut Option<Volume>) -> anyhow::Result<&mut Volume> {
     volume.as_mut().ok_or_else(|| anyhow::anyhow!("the volume is not open"))
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_membership::{Birth, BirthPhase, ClusterId, Member, MemberId, MemberList};
+
+    use super::*;
+
+    /// Whether a member that lists one other, of `seat`, is migrating. `joins` are those of the record, if it is known.
+    fn migrates(seat: Option<Seat>, joins: Option<&[&str]>) -> bool {
+        let me = Me {
+            seat: Seat(0),
+            name: "c-0".into(),
+            peer_url: String::new(),
+            volume: String::new(),
+        };
+        let other = Member {
+            seat,
+            name: "other".into(),
+            peer_urls: Vec::new(),
+            learner: false,
+        };
+        let record = joins.map(|joins| Birth {
+            phase: BirthPhase::Formed,
+            no_older_volumes: true,
+            founder: None,
+            cluster: Some(ClusterId(1)),
+            abandoned: None,
+            of_here: true,
+            snapshot: None,
+            restore: None,
+            recover: None,
+            predecessors: Vec::new(),
+            begun: false,
+            joins: joins.iter().map(ToString::to_string).collect(),
+            adopts: false,
+        });
+        let mut observed = Observed::nothing_yet(me, String::new());
+        observed.birth = Reading::saw(Time(0), record);
+        observed.local_list = Some(MemberList {
+            cluster: ClusterId(1),
+            members: [(MemberId(2), other)].into(),
+        });
+        let view = MemberView {
+            observed: &observed,
+            volume: None,
+            release: &EtcdVersion::default(),
+            usage: DatabaseUsage::default(),
+            oldest_version: None,
+            leads: true,
+            now: Time(0),
+        };
+        view.migrates()
+    }
+
+    #[test]
+    fn a_migration_lasts_until_the_old_members_have_left_and_a_member_added_by_hand_is_none() {
+        let old: &[&str] = &["https://old:2379"];
+        assert!(migrates(None, Some(old)) && migrates(None, None));
+        assert!(!migrates(Some(Seat(1)), Some(old)));
+        assert!(!migrates(None, Some(&[])));
+    }
 }

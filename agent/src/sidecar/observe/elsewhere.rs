@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use muster_api::auth::AuthWish;
 use muster_api::version::{MINIMUM, MinorVersion, Version};
 use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
@@ -11,8 +12,10 @@ use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
 use super::Observer;
 use super::PEER_TIMEOUT;
 use super::old_limits::quota_gap;
+use super::old_users::Credentials;
 use super::unread::Cause;
 use crate::etcd::DatabaseUsage;
+use crate::etcd::authentication::read_password;
 use crate::sidecar::member::LocalMember;
 
 /// The responses of the external members.
@@ -24,6 +27,8 @@ pub(super) struct ElsewhereAnswers {
     releases: Vec<String>,
     /// The size and the quota of their databases.
     usages: Vec<DatabaseUsage>,
+    /// Whether a member gave no Status, for another cause than the agents' user.
+    incomplete: bool,
 }
 
 impl Observer {
@@ -52,6 +57,7 @@ impl Observer {
                     Reading::saw(self.ctx.time(sent), answer.status)
                 }
                 Err(failure) => {
+                    answers.incomplete |= !failure.is_of_user();
                     let mut status = Reading::default();
                     status.fail(at, failure.unread());
                     status
@@ -60,6 +66,30 @@ impl Observer {
             answers.statuses.insert(url, status);
         }
         answers
+    }
+
+    /// Ensures the agents' access before the first seat joins. A member that denies it counts as refusing its Status, so
+    /// no seat joins yet. A cluster that cannot be joined anyway is left alone.
+    pub(super) async fn seek_access(&mut self, member: &LocalMember, old: &mut ElsewhereAnswers) {
+        let record = member.observed.known_record();
+        let pending = record.is_some_and(|record| record.phase == BirthPhase::Unclaimed);
+        if !pending || old.incomplete || member.observed.version_gap.is_some() {
+            return;
+        }
+        let (ctx, urls) = (&self.ctx, self.ctx.etcd.elsewhere());
+        let manages_root = ctx.workload.auth() == AuthWish::On;
+        let credentials = Credentials {
+            user: ctx.names.member_common_name(&ctx.config.namespace),
+            secret: ctx.names.root_password(),
+            password: manages_root.then(|| read_password(&ctx.config.certificates.root_password())),
+        };
+        let Err((url, lockout)) = self.old_users.admit(&ctx.etcd, &urls, credentials).await else {
+            return;
+        };
+        tracing::debug!(%url, "no access to the old cluster: {lockout}");
+        let mut status = Reading::default();
+        status.fail(ctx.now(), lockout.unread());
+        old.statuses.insert(url, status);
     }
 
     /// Records a limit of the seats that is too low for the old cluster. Request limits are probed only before the

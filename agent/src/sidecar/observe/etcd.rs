@@ -66,6 +66,7 @@ impl Observer {
         );
         if !elsewhere.statuses.is_empty() {
             member.observed.version_gap = elsewhere.gap(&self.ctx.config.etcd_image);
+            self.seek_access(member, &mut elsewhere).await;
             self.compare_limits(member, &mut elsewhere).await;
         }
         member.observed.elsewhere.extend(elsewhere.statuses);

@@ -8,6 +8,7 @@ mod failed_starts;
 mod launcher;
 mod new_learner;
 mod old_limits;
+mod old_users;
 mod peers;
 mod read;
 mod snapshot;
@@ -24,6 +25,7 @@ use tokio::sync::watch;
 
 use self::failed_starts::forget_failed_starts;
 use self::old_limits::OldLimits;
+use self::old_users::OldUsers;
 pub(super) use self::peers::read_report;
 use self::read::{merge_reading, read_if};
 pub(super) use self::unread::refusal;
@@ -69,6 +71,8 @@ pub(crate) struct Observer {
     exits_seen: u64,
     /// The request limits of the cluster that is being migrated.
     old_limits: OldLimits,
+    /// The agents' access to that cluster.
+    old_users: OldUsers,
 }
 
 impl Observer {
@@ -82,6 +86,7 @@ impl Observer {
             pod_terminating: false,
             exits_seen: 0,
             old_limits: OldLimits::default(),
+            old_users: OldUsers::default(),
         }
     }
 

@@ -31,6 +31,7 @@ mod leaving;
 mod lifecycle;
 mod maintenance;
 mod manual;
+mod migration_auth;
 mod mistakes;
 mod moving;
 mod network;
@@ -83,6 +84,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     rescue::SCENARIOS,
     no_operator::SCENARIOS,
     cycles::SCENARIOS,
+    migration_auth::SCENARIOS,
     tls::MAIN,
     bad_input::SCENARIOS,
     gitops::SCENARIOS,

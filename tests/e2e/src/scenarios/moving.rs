@@ -75,11 +75,20 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
         cx.cluster(OLD).with_tls(),
         cx.cluster("new").with_clients("new-clients"),
     );
-    let authority = TestAuthority::new()?;
+    issue_certificates(&old, &new, "somebody").await?;
+    take_over(&old, &new).await?;
+    cx.step("kubectl delete pod new-1: from now on only the cluster's own members are let in");
+    cx.kubectl.run_line("delete pod new-1").await?;
+    new.converged(3, secs(120)).await.map(drop)
+}
+
+/// Creates the Secrets of both sides, from one CA. Certificates that are not the seats' own have the common name `user`.
+pub(super) async fn issue_certificates(old: &Cluster<'_>, new: &Cluster<'_>, user: &str) -> Result<()> {
+    let (cx, authority) = (old.cx, TestAuthority::new()?);
     let namespace = &cx.namespace;
     for (cluster, secrets) in [
-        (&old, &["client-tls"][..]),
-        (&new, &["clients", "my-server", "my-peer", "my-agent"]),
+        (old, &["client-tls"][..]),
+        (new, &["clients", "my-server", "my-peer", "my-agent"]),
     ] {
         let name = cluster.name();
         let hosts = vec![
@@ -93,7 +102,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
             let (common_name, hosts) = match *secret {
                 "my-peer" => (member.as_str(), hosts.clone()),
                 "my-agent" => (member.as_str(), vec![]),
-                _ => ("somebody", hosts.clone()),
+                _ => (user, hosts.clone()),
             };
             let signed = authority.sign(common_name, hosts)?;
             let data = json!({ "tls.crt": signed.certificate, "tls.key": signed.key, "ca.crt": authority.pem() });
@@ -102,10 +111,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
             cx.kubectl.apply(&secret).await?;
         }
     }
-    take_over(&old, &new).await?;
-    cx.step("kubectl delete pod new-1: from now on only the cluster's own members are let in");
-    cx.kubectl.run_line("delete pod new-1").await?;
-    new.converged(3, secs(120)).await.map(drop)
+    Ok(())
 }
 
 /// The whole way, as docs/guides/migration.md has it.
@@ -223,7 +229,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
     cx.kubectl
         .run_line(&format!("scale statefulset {OLD} --replicas=3"))
         .await?;
-    told(&new, "user name is empty").await?;
+    told(&new, "etcdctl auth disable").await?;
     etcdctl("--user=root:root auth disable").await?;
     told(&new, "never started").await?;
     let of_seat = format!("http://new-1.new-peer.{}.svc.cluster.local:2380", cx.namespace);
@@ -388,7 +394,7 @@ pub(super) async fn retire(new: &Cluster<'_>) -> Result<()> {
 }
 
 /// The seats alone, with everything that was there.
-async fn end(new: &Cluster<'_>, before: &Settled) -> Result<()> {
+pub(super) async fn end(new: &Cluster<'_>, before: &Settled) -> Result<()> {
     let after = new.converged(3, secs(180)).await?;
     ensure!(after.cluster_id == before.cluster_id, "it is another cluster");
     new.check_data("before").await?;
