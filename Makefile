@@ -235,6 +235,7 @@ e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux
 	@$(call built_for,backup-clouds,fake-gcs-server)
 	@$(call built_for,backup-clouds,azurite)
 	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
+	@$(if $(call needed_for,patroni),hack/patroni.sh install,:)
 	@$(if $(call needed_for,dashboards),hack/prometheus.sh prometheus >/dev/null,:)
 	@$(call program,kubectl-muster)
 	@hack/on-bed.sh $(e2e) run --suite $(SUITE) --jobs $(JOBS) $(if $(ETCD),--etcd $(ETCD)) $(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))

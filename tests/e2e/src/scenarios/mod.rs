@@ -10,6 +10,7 @@ mod backup_times;
 mod backups;
 mod bad_input;
 mod claims;
+mod clients;
 mod control_plane;
 mod copies;
 mod create;
@@ -118,6 +119,8 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     hostile::SCENARIOS,
     strangers::HARD,
     control_plane::SCENARIOS,
+    clients::api_servers::SCENARIOS,
+    clients::patroni::SCENARIOS,
     takeover::SCENARIOS,
     restored::SCENARIOS,
     rights::SCENARIOS,
