@@ -12,6 +12,7 @@
 # CHANGES=minutes        bench-operator: how long sizes are changed at the end
 # SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
 # LARGE=n                bench-operator: objects of 1 MiB that somebody gives the operator's label
+# PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: for machines with another processor than this one
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -41,6 +42,7 @@ SEED ?= 1
 STEPS ?= 30
 CLUSTERS ?= 1000
 PODS ?=
+PPROF ?=
 BASE ?=
 CHECKS ?=
 BED ?= as-found
@@ -170,6 +172,8 @@ unit: ## all unit tests, the golden scenarios, the short searches of the model
 	cargo test --locked --workspace
 	$(call say,unit: the checker of churn histories)
 	cd tests/churn-check && go test ./...
+	$(call say,unit: the load of bench-clients)
+	cd tests/client-load && go vet ./... && go test ./...
 	$(call say,unit: the Helm chart)
 	cd tests/chart && go test -count=1 ./...
 	$(call say,unit: the health checks for Argo CD and Flux)
@@ -234,6 +238,7 @@ e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux
 	@$(call built_for,namespace-restored,versitygw)
 	@$(call built_for,backup-clouds,fake-gcs-server)
 	@$(call built_for,backup-clouds,azurite)
+	@$(if $(call needed_for,client-),cd tests/client-load && go build -o ../../out/client-load .,:)
 	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
 	@$(if $(call needed_for,patroni),hack/patroni.sh install,:)
 	@$(if $(call needed_for,dashboards),hack/prometheus.sh prometheus >/dev/null,:)
@@ -282,6 +287,10 @@ bench-recovery: ## how long writes stop, and a cluster is not whole, after each 
 .PHONY: bench-backup
 bench-backup: ## a backup of 2 GB beside etcdctl snapshot save: time, memory, and what writers notice (ETCD=)
 	@$(MAKE) e2e SCENARIO=backup-times
+
+.PHONY: bench-clients
+bench-clients: ## etcd's Go client: throughput beside a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
+	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
 
 .PHONY: bench-operator
 bench-operator: ## the operator with many clusters: a restart, and at rest (CLUSTERS= PODS=1 LARGE= CHANGES= SNAPSHOT=)

@@ -35,6 +35,7 @@ const OPERATOR: &str = "muster-operator";
 pub(crate) struct Watch {
     samples: Cell<u64>,
     stale_status: Cell<bool>,
+    paused: Cell<bool>,
     clusters: RefCell<BTreeMap<String, BTreeMap<u64, String>>>,
     recovered: RefCell<BTreeSet<String>>,
     over: RefCell<BTreeMap<String, Excess>>,
@@ -100,6 +101,11 @@ impl Watch {
         self.stale_status.set(stale);
         self.over.borrow_mut().clear();
         self.untrue.borrow_mut().clear();
+    }
+
+    /// Stops, or starts again, to take samples: they cost the CPU that a benchmark measures.
+    pub(crate) fn pause(&self, paused: bool) {
+        self.paused.set(paused);
     }
 
     /// Notes that a person has given the cluster up: another one may take its place.
@@ -199,7 +205,9 @@ pub(crate) async fn run(client: kube::Client, namespace: String, watch: Rc<Watch
     loop {
         let start = Instant::now();
         // While the API server is away there is nothing to compare.
-        if let Ok(objects) = objects(&client, &namespace).await {
+        if !watch.paused.get()
+            && let Ok(objects) = objects(&client, &namespace).await
+        {
             check_ready(&watch, &objects);
             let views = check_etcd(&watch, &etcd, &client, &namespace, &objects.pods).await;
             check_claims(&watch, &objects.clusters, &views);

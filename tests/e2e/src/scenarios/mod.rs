@@ -11,6 +11,7 @@ mod backups;
 mod bad_input;
 mod claims;
 mod clients;
+mod client_load;
 mod control_plane;
 mod copies;
 mod create;
@@ -107,6 +108,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     partition::SCENARIOS,
     recovery::SCENARIOS,
     recovery_times::HARD,
+    client_load::HARD,
     storms::SCENARIOS,
     template::SCENARIOS,
     dns::SCENARIOS,
@@ -164,6 +166,7 @@ pub(crate) const APART: &[&[Scenario]] = &[
     upgrade_from::SCENARIOS,
     recovery_times::SCENARIOS,
     backup_times::SCENARIOS,
+    client_load::SCENARIOS,
 ];
 
 /// All scenarios, in the order in which they are run.

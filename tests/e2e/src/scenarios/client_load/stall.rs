@@ -1,0 +1,108 @@
+//! How long clients stall when a member's node dies without closing their connections, for each way to configure them.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result};
+
+use super::program::{manifest, member_urls, service_url};
+use super::steady::{Group, Keepalive, Load, RECOMMENDED};
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::kubectl::Kubectl;
+use crate::wait::secs;
+use crate::world::SYSTEM;
+
+/// The time for which the node is dead: Kubernetes takes its pod out of the Service after about 50 s.
+const DEAD: Duration = secs(70);
+/// A write's deadline in seconds.
+const TIMEOUT: u32 = 5;
+/// The keepalive of the kube-apiserver's client.
+const KUBE_APISERVER: Keepalive = Keepalive { time: 30, timeout: 10 };
+
+pub(super) async fn kill_nodes(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    cx.kubectl.apply(&manifest(&cluster, 3)).await?;
+    cluster.converged(3, secs(180)).await?;
+    let (seat, node) = victim(&cluster).await?;
+    cx.fault_at_end(&format!("start-node {node}"));
+    for (role, leader) in [("a follower", (seat + 1) % 3), ("the leader", seat)] {
+        cluster.lead_from(leader).await?;
+        // kube-proxy learns of a pod a moment after it is ready, and the clients are to spread over all three.
+        tokio::time::sleep(secs(2)).await;
+        let survivors = member_urls(&cluster, (0..3).filter(|other| *other != seat));
+        let mut load = Load::start(&cluster, &groups(&cluster), TIMEOUT, &survivors).await?;
+        cx.fault(&format!("kill-node {node}")).await?;
+        let unready = stay_dead(&cluster, seat).await?;
+        let report = load.report().await?;
+        cx.fault(&format!("start-node {node}")).await?;
+        cx.note(format!("the node of {role} dies: its pod is {unready}"));
+        for group in &report.groups {
+            cx.step(group.to_string());
+            cx.note(format!(
+                "{}, {} clients: stalled {}, silent watches {}",
+                group.name, group.clients, group.stalls, group.silences
+            ));
+        }
+        load.verify(cx).await?;
+        cluster.converged(3, secs(120)).await?;
+    }
+    Ok(())
+}
+
+/// A third of the Service's clients are at the member that dies, so these groups are larger.
+fn groups(cluster: &Cluster<'_>) -> Vec<Group> {
+    let ways = [
+        ("Service", vec![service_url(cluster)], 18, 2),
+        ("members", member_urls(cluster, 0..3), 9, 4),
+    ];
+    let mut groups = Vec::new();
+    for (way, endpoints, clients, rate) in ways {
+        for keepalive in [None, Some(KUBE_APISERVER), Some(RECOMMENDED)] {
+            let name = match keepalive {
+                Some(Keepalive { time, timeout }) => format!("{way} with keepalive {time} s/{timeout} s"),
+                None => format!("{way} without keepalive"),
+            };
+            groups.push(Group {
+                name,
+                clients,
+                endpoints: endpoints.clone(),
+                keepalive,
+                rate,
+            });
+        }
+    }
+    groups
+}
+
+/// A seat that has a node to itself, without the operator and, if possible, without a DNS server; and that node.
+async fn victim(cluster: &Cluster<'_>) -> Result<(u32, String)> {
+    let nodes = "get pods -o jsonpath={.items[*].spec.nodeName}";
+    let operator = Kubectl::new(SYSTEM).run_line(nodes).await?;
+    let dns = format!("{nodes} -l k8s-app=kube-dns");
+    let dns = Kubectl::new("kube-system").run_line(&dns).await?;
+    let pods = cluster.pods().await?.into_values();
+    let seats: Vec<_> = pods.filter_map(|pod| pod.seat().zip(pod.node)).collect();
+    let alone = |node: &String| seats.iter().filter(|(_, other)| other == node).count() == 1;
+    let fit = seats.iter().filter(|(_, node)| alone(node) && !operator.contains(node));
+    let (seat, node) = fit
+        .min_by_key(|(_, node)| dns.matches(node.as_str()).count())
+        .context("each member shares its node with the operator or another member")?;
+    if dns.contains(node) {
+        cluster.cx.note(format!(
+            "{node} also runs a DNS server, which may delay clients that reconnect (DNS runs on {dns})"
+        ));
+    }
+    Ok((*seat, node.clone()))
+}
+
+/// Waits for [`DEAD`]; says when Kubernetes marked the seat's pod as not ready.
+async fn stay_dead(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+    let (start, mut unready) = (Instant::now(), None);
+    while start.elapsed() < DEAD {
+        if unready.is_none() && !cluster.pod(seat).await?.ready {
+            unready = Some(format!("not ready after {:.0} s", start.elapsed().as_secs_f64()));
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    Ok(unready.unwrap_or_else(|| format!("still ready after {} s", DEAD.as_secs())))
+}
