@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -31,8 +32,9 @@ func TestARatioIsAboveOneForMoreRequestsAndForLessTime(t *testing.T) {
 func TestAMedianBelowTheAimIsMarked(t *testing.T) {
 	equal(t, quantile([]float64{4, 1, 3, 2}, 0.5), 2.5)
 	equal(t, verdict([]float64{0.1, 0.95, 1}), "")
-	equal(t, verdict([]float64{0.9, 0.9, 1.2}), "  below 0.95x, within the spread")
-	equal(t, verdict([]float64{0.5, 0.6, 0.7}), "  BELOW 0.95x")
+	equal(t, verdict(slices.Repeat([]float64{0.9, 0.9, 1.2}, 3)), "  below 0.95x, within the spread")
+	equal(t, verdict(slices.Repeat([]float64{0.5, 0.6, 0.7}, 3)), "  BELOW 0.95x")
+	equal(t, verdict([]float64{0.5, 0.6, 0.7}), "  below 0.95x, but too few rounds to tell")
 }
 
 func TestAWorkloadSendsEachRequestOnceAndReportsAnError(t *testing.T) {

@@ -13,6 +13,9 @@ import (
 // aim is the least ratio that Muster should reach in every row.
 const aim = 0.95
 
+// enoughRounds is the least number for a firm verdict. With 4 rounds on a busy machine, equal setups differed by a tenth.
+const enoughRounds = 8
+
 type measure string
 
 const (
@@ -78,6 +81,8 @@ func verdict(paired []float64) string {
 	switch {
 	case quantile(paired, 0.5) >= aim:
 		return ""
+	case len(paired) < enoughRounds:
+		return fmt.Sprintf("  below %.2fx, but too few rounds to tell", aim)
 	case quantile(paired, 0.75) >= aim:
 		return fmt.Sprintf("  below %.2fx, within the spread", aim)
 	}
