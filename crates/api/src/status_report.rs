@@ -8,7 +8,7 @@ use crate::status::{Quorum, SeatPhase};
 /// An agent's view of its own seat.
 ///
 /// Other agents decide by whose report it is, by `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`, `cut_off`,
-/// `learner_places`, `beyond_3_5`, `downgrades` and `settled_voters`. They compare `data_hashes`. Everything else is for people, and a report of another release counts without it.
+/// `learner_places`, `beyond_3_5`, `downgrades`, `uptime_seconds` and `settled_voters`. They compare `data_hashes`. Everything else is for people, and a report of another release counts without it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -88,6 +88,9 @@ pub struct StatusReport {
     /// True if the cluster is to go back to an earlier version of etcd.
     #[serde(default)]
     pub downgrades: bool,
+    /// Seconds since the agent started, which stand for the pod's age; absent with an agent of an earlier release.
+    #[serde(default)]
+    pub uptime_seconds: Option<u64>,
     /// The voters that the seat's etcd shows, if nobody can be about to evict one of them as a learner; else none.
     #[serde(default)]
     pub settled_voters: Vec<HexId>,
@@ -148,6 +151,7 @@ mod tests {
             learner_places: 8,
             beyond_3_5: true,
             downgrades: false,
+            uptime_seconds: Some(60),
             settled_voters: vec![HexId(1)],
             defragmentation: String::new(),
             data_hashes: vec![DataHash {
@@ -163,7 +167,7 @@ mod tests {
             "since": "2026-01-01T00:00:00Z", "quorum": "Ok", "voters": 2, "leader": null,
             "wantedSeats": 3, "terminating": false, "version": "3.6.16", "logVersion": "3.6",
             "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "downgrades": false, "settledVoters": ["0000000000000001"],
-            "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
+            "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
         });
         assert_eq!(serde_json::to_value(&report).unwrap(), expected);
         assert_eq!(

@@ -1,5 +1,6 @@
 //! Leaving: only when the seat is certainly not wanted, and only so that the rest stays whole.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -19,6 +20,9 @@ use crate::{quorum, resume};
 
 /// The steps of a seat whose member is removed.
 const GONE: [Action; 2] = [Action::Tombstone, Action::ReleaseHook { left: true }];
+
+/// Entries by which a member that has caught up may seem to be behind another: they are not read at the same instant.
+const MOST_LAG: u64 = 100;
 
 /// Decides while the hook waits, or while the seat seems not to be wanted. `None`: nothing of this
 /// kind is to be done.
@@ -296,7 +300,8 @@ fn go_first(observed: &Observed, list: &MemberList, live: &Live, wanted: Wanted,
         .collect()
 }
 
-/// The live voter of a wanted seat that is furthest in the log.
+/// The live voter of a wanted seat that is to lead: of those that have caught up, the one with the youngest pod. When nodes
+/// are drained one after another, that pod has moved already. If none has told its age, the one furthest in the log.
 fn successor(
     observed: &Observed,
     status: &EtcdStatus,
@@ -306,15 +311,23 @@ fn successor(
 ) -> Option<MemberId> {
     let Identity { member: me, cluster } = status.identity;
     let ours = Some(list).filter(|list| list.cluster == cluster);
-    ours.into_iter()
+    let candidates: Vec<(Seat, &EtcdStatus)> = (ours.into_iter())
         .flat_map(MemberList::voters)
         .filter(|(id, _)| **id != me)
-        .filter(|(_, member)| {
-            let seat = member.seat.filter(|seat| wanted.wants(*seat));
-            seat.is_some_and(|seat| !observed.pod_is_ending(seat, now))
+        .filter_map(|(id, member)| {
+            Some((
+                member.seat?,
+                observed.status_of(Identity { member: *id, cluster }, now)?,
+            ))
         })
-        .filter_map(|(id, _)| observed.status_of(Identity { member: *id, cluster }, now))
-        .filter(|answer| !answer.learner)
-        .max_by_key(|answer| (answer.applied, std::cmp::Reverse(answer.identity.member)))
-        .map(|answer| answer.identity.member)
+        .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_ending(*seat, now) && !answer.learner)
+        .collect();
+    let furthest = candidates.iter().map(|(_, answer)| answer.applied).max()?;
+    let age = |seat: &Seat| observed.peers.fresh(now)?.get(seat)?.agent.fresh(now)?.uptime_seconds;
+    let best = candidates.iter().max_by_key(|(seat, answer)| {
+        let caught_up = answer.leader == Some(me) && furthest - answer.applied <= MOST_LAG;
+        let youth = age(seat).filter(|_| caught_up).map(Reverse);
+        (youth, answer.applied, Reverse(answer.identity.member))
+    });
+    best.map(|(_, answer)| answer.identity.member)
 }

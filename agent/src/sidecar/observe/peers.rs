@@ -91,6 +91,7 @@ impl Observer {
             beyond_3_5: report.beyond_3_5,
             downgrades: report.downgrades,
             foreign_revision: report.adoptable_revision,
+            uptime_seconds: report.uptime_seconds,
         });
         merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
         OtherSeat {
@@ -260,6 +261,7 @@ mod tests {
             learner_places: 1,
             beyond_3_5: false,
             downgrades: false,
+            uptime_seconds: None,
             settled_voters: Vec::new(),
             defragmentation: String::new(),
             data_hashes: Vec::new(),

@@ -219,6 +219,7 @@ impl Reporter {
             // Of an etcd that does not answer, this may have changed.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
+            uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),
             defragmentation: facts.maintenance.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),

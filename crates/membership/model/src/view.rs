@@ -305,6 +305,7 @@ impl View {
                     join_attempts: 1,
                     cut_off: other.cut_off,
                     foreign_revision: None,
+                    uptime_seconds: None,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one whatever it was given.
                         Places::Mixed => core::LEARNER_PLACES,

@@ -197,6 +197,8 @@ pub struct AgentReport {
     pub downgrades: bool,
     /// The last revision in its data, if that came from another cluster and may be adopted.
     pub foreign_revision: Option<u64>,
+    /// Seconds since it started, which stand for the age of its pod. An agent of an earlier release does not say.
+    pub uptime_seconds: Option<u64>,
 }
 
 /// Another seat's pod.

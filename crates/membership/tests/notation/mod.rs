@@ -27,6 +27,7 @@
 //! volume: …, revision 5 / pod 0: foreign 5                      the last revision in such data, here and at another seat
 //! too low: quota | transactions | none                          a limit of the seats, beside the cluster that they join
 //! pod 0: …, agent cut off, learner number 2                    its agent has no API server; learners of the seat so far
+//! pod 0: …, up 60                                               seconds since its agent started
 //! pod 0: …, of 3.6                                              its etcd has places for several learners (else one)
 //! pod 0: …, goes back to 3.5                                    its cluster is being downgraded
 //! database: 1000000000                                          bytes of the largest database of the others

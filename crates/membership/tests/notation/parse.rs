@@ -204,6 +204,7 @@ fn report(has_data: bool) -> AgentReport {
         beyond_3_5: false,
         downgrades: false,
         foreign_revision: None,
+        uptime_seconds: None,
     }
 }
 
@@ -221,6 +222,9 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             "agent empty" | "agent data" => agent = Some(report(word == "agent data")),
             _ if word.starts_with("foreign ") => {
                 agent.get_or_insert_with(|| report(true)).foreign_revision = Some(number(&word["foreign ".len()..])?);
+            }
+            _ if word.starts_with("up ") => {
+                agent.get_or_insert_with(|| report(true)).uptime_seconds = Some(number(&word["up ".len()..])?);
             }
             "agent cut off" => {
                 agent = Some(AgentReport {

@@ -158,6 +158,7 @@ impl World {
                 join_attempts: 0,
                 cut_off: false,
                 foreign_revision: None,
+                uptime_seconds: None,
                 learner_places: 1,
                 beyond_3_5: false,
                 downgrades: false,

@@ -40,6 +40,7 @@ impl Choices<'_> {
                 join_attempts: c.up_to(9).into(),
                 cut_off: c.rarely(6),
                 foreign_revision: Some(0),
+                uptime_seconds: Some(seat.into()),
                 learner_places: if c.rarely(2) { LEARNER_PLACES } else { 1 },
                 beyond_3_5: !c.rarely(4),
                 downgrades: c.rarely(8),
