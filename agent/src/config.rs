@@ -35,6 +35,9 @@ pub(crate) struct Config {
     /// Additional etcd flags, as a JSON array of strings.
     #[arg(long, env = "MUSTER_ETCD_OPTIONS", default_value = "[]")]
     pub(crate) etcd_options: String,
+    /// Port for etcd's HTTP API. It shares the client port if unset.
+    #[arg(long, env = "MUSTER_HTTP_PORT")]
+    pub(crate) http_port: Option<u16>,
     /// The cluster's DNS domain; read from the pod's resolver configuration if empty.
     #[arg(long, env = "MUSTER_DOMAIN", default_value = "")]
     pub(crate) domain: String,

@@ -1,10 +1,12 @@
-//! etcd's start flags, all of them: from the pod's settings and the core's plan to arguments.
+//! etcd's start flags: from the pod's settings and the core's plan to arguments. The defaults that depend on etcd's version
+//! are in `launcher/defaults.rs`.
 //!
 //! | flag | value |
 //! |---|---|
 //! | `--name` | the pod's name, which is also the seat's |
 //! | `--data-dir` | `data` on the volume |
 //! | `--listen-peer-urls`, `--listen-client-urls`, `--listen-metrics-urls` | every address of the pod, at the usual ports |
+//! | `--listen-client-http-urls` | the same at the HTTP port, if the spec has one |
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
@@ -40,6 +42,8 @@ pub(crate) struct SeatFlags<'a> {
     pub(crate) data_dir: &'a Path,
     /// The seat's peer URL.
     pub(crate) peer_url: &'a str,
+    /// The port for etcd's HTTP API, if that is not the client port.
+    pub(crate) http_port: Option<u16>,
     /// True if the pod's first address is of IPv6. etcd listens in both families with either notation, where the kernel
     /// has both.
     pub(crate) ipv6: bool,
@@ -63,18 +67,18 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     let transport = seat.certificates.transport();
     let listeners = transport.listeners().iter();
     let for_peers = listeners.map(|listener| format!("{}://{any}:{}", listener.scheme(), listener.port()));
-    let schemes = transport.client_schemes().iter();
-    let for_clients = schemes.map(|scheme| format!("{scheme}://{any}:{CLIENT_PORT}"));
+    let (for_clients, for_http) = client_listeners(seat, any);
     let scheme = transport.client_schemes()[0];
     let mut flags = vec![
         format!("--name={name}"),
         format!("--data-dir={data_dir}"),
         format!("--listen-peer-urls={}", for_peers.collect::<Vec<_>>().join(",")),
-        format!("--listen-client-urls={}", for_clients.collect::<Vec<_>>().join(",")),
+        format!("--listen-client-urls={for_clients}"),
         format!("--listen-metrics-urls=http://{any}:{METRICS_PORT}"),
         format!("--advertise-client-urls={scheme}://{host}:{CLIENT_PORT}"),
         format!("--initial-advertise-peer-urls={peer_url}"),
     ];
+    flags.extend(for_http.map(|urls| format!("--listen-client-http-urls={urls}")));
     if seat.certificates.are_used() {
         flags.extend(tls_flags(seat));
     }
@@ -108,6 +112,25 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
         ]),
     }
     flags
+}
+
+/// The URLs at which etcd listens for clients, and those for HTTP alone, which leave the former to gRPC.
+///
+/// A port for gRPC alone cannot serve both plain text and TLS (`onlyGRPC` in etcd's `embed/serve.go`). A pod that accepts
+/// both therefore serves everything on both ports.
+fn client_listeners(seat: SeatFlags<'_>, any: &str) -> (String, Option<String>) {
+    let schemes = seat.certificates.transport().client_schemes();
+    let urls = |port: u16| {
+        let urls: Vec<_> = schemes
+            .iter()
+            .map(|scheme| format!("{scheme}://{any}:{port}"))
+            .collect();
+        urls.join(",")
+    };
+    match seat.http_port {
+        Some(port) if schemes.len() > 1 => (format!("{},{}", urls(CLIENT_PORT), urls(port)), None),
+        port => (urls(CLIENT_PORT), port.map(urls)),
+    }
 }
 
 /// The arguments of `etcdutl` that make a data directory from a snapshot. The member and the cluster in it have the IDs that
@@ -191,6 +214,7 @@ mod tests {
             name: "db-1",
             data_dir: Path::new("/var/lib/etcd/data"),
             peer_url: PEER_URL,
+            http_port: None,
             ipv6: false,
             migrating: false,
             options: &[],
@@ -325,6 +349,33 @@ mod tests {
                 "--advertise-client-urls=http://db-1.db-peer:2379",
                 "--initial-advertise-peer-urls=https://db-1.db-peer:2385",
             ]
+        );
+    }
+
+    #[test]
+    fn http_gets_a_port_of_its_own_unless_the_pod_accepts_plain_text_and_tls() {
+        let listeners = |certificates: &Certificates| {
+            let given = SeatFlags {
+                certificates,
+                http_port: Some(2378),
+                ..seat()
+            };
+            let mut flags = start_flags(given, &StartPlan::Resume);
+            flags.retain(|flag| flag.starts_with("--listen-client"));
+            flags.join(" ").replace("://0.0.0.0", "")
+        };
+        let tls = Certificates::of_folder("db.prod.svc", "/tls");
+        assert_eq!(
+            listeners(&PLAIN),
+            "--listen-client-urls=http:2379 --listen-client-http-urls=http:2378"
+        );
+        assert_eq!(
+            listeners(&tls),
+            "--listen-client-urls=https:2379 --listen-client-http-urls=https:2378"
+        );
+        assert_eq!(
+            listeners(&tls.optional()),
+            "--listen-client-urls=http:2379,https:2379,http:2378,https:2378"
         );
     }
 

@@ -6,6 +6,8 @@ metadata:
   name: etcd
 spec:
   size: 3
+  network:
+    httpPort: 2378
   storage:
     ephemeral:
       sizeLimit: 4Gi

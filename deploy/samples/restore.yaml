@@ -5,6 +5,8 @@ metadata:
   name: restored
 spec:
   size: 3
+  network:
+    httpPort: 2378
   bootstrap:
     restore:
       backupName: once

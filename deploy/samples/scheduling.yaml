@@ -5,6 +5,8 @@ metadata:
   name: etcd
 spec:
   size: 3
+  network:
+    httpPort: 2378
   podTemplate:
     metadata:
       annotations:

@@ -6,6 +6,9 @@ metadata:
 spec:
   size: 3
   version: 3.6.16
+  network:
+    # Moves the JSON gateway off port 2379, which makes gRPC faster.
+    httpPort: 2378
   resources:
     requests:
       cpu: 100m

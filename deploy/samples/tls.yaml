@@ -6,6 +6,8 @@ metadata:
   name: etcd
 spec:
   size: 3
+  network:
+    httpPort: 2378
   tls:
     # Additional DNS names for the server certificate. Default: none.
     dnsNames:

@@ -21,6 +21,7 @@ pub(crate) fn config() -> Config {
         pod_ips: String::new(),
         etcd_image: String::new(),
         etcd_options: "[]".into(),
+        http_port: None,
         domain: String::new(),
         volume: String::new().into(),
         socket: String::new().into(),

@@ -161,8 +161,8 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<DisruptionBudget>,
 
-    /// Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
-    /// effect only if the network plugin enforces NetworkPolicies.
+    /// The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
+    /// etcd pods if the network plugin enforces NetworkPolicies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<Network>,
 

@@ -1,20 +1,37 @@
-//! The sources that may reach a cluster's pods, as an EtcdCluster's spec has them.
+//! The port of etcd's HTTP API, and the sources that may reach a cluster's pods, as an EtcdCluster's spec has them.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
+
+use std::ops::RangeInclusive;
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::names::{CLIENT_PORT, SNAPSHOT_PORT};
 use crate::rules;
 
-/// Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
-/// effect only if the network plugin enforces NetworkPolicies.
+/// The range of `httpPort`. Lower ports need privileges, and Linux gives higher ones to outgoing connections, which could
+/// take the port before etcd starts.
+pub const HTTP_PORTS: RangeInclusive<u16> = 1024..=32767;
+/// The ports of etcd, the agent and the launcher.
+pub const OWN_PORTS: RangeInclusive<u16> = CLIENT_PORT..=SNAPSHOT_PORT;
+/// The name of `httpPort` in the etcd container and in the client Service.
+pub const HTTP_PORT_NAME: &str = "client-http";
+
+/// The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
+/// etcd pods if the network plugin enforces NetworkPolicies.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::sources(), validation = rules::a_source())]
 #[serde(rename_all = "camelCase")]
 pub struct Network {
+    /// Port for etcd's JSON gateway and other HTTP paths, such as 2378. Port 2379 then
+    /// serves only gRPC, which is faster with TLS. Changing it starts a rolling
+    /// restart. Default: HTTP shares port 2379.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[x_kube(validation = rules::http_port())]
+    pub http_port: Option<i32>,
     /// Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
     /// the cluster's own pods can reach the peer and agent ports, and clientsFrom and
     /// metricsFrom control access for clients and metrics. Ports that your own
@@ -32,6 +49,15 @@ pub struct Network {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub metrics_from: Vec<NetworkPolicyPeer>,
+}
+
+/// The ports that `httpPort` may have, in words.
+#[must_use]
+pub fn usable_http_ports() -> String {
+    let [(lowest, highest), (first, last)] = [HTTP_PORTS, OWN_PORTS].map(RangeInclusive::into_inner);
+    format!(
+        "between {lowest} and {highest}, and not one of Muster's own ports, {first} to {last}: use 2378, for example"
+    )
 }
 
 /// Whether the operator creates a NetworkPolicy for the cluster.

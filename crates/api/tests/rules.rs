@@ -56,10 +56,20 @@ fn manifests_that_make_sense_are_accepted() {
         json!({ "size": 3, "tls": { "mode": "CertManager", "issuerRef": { "name": "ca" } } }),
         json!({ "size": 3, "tls": { "mode": "Secrets", "secretNames": { "server": "a", "peer": "b", "agent": "c" } } }),
         json!({ "size": 3, "network": { "policy": "Disabled" } }),
+        json!({ "size": 3, "network": { "policy": "Disabled", "httpPort": 2378 } }),
+        json!({ "size": 3, "network": { "httpPort": 2387 } }),
         json!({ "size": 3, "network": { "clientsFrom": [{ "ipBlock": { "cidr": "192.0.2.0/24" } }] } }),
         json!({ "size": 3, "etcdOptions": ["--quota-backend-bytes=1", "--max-txn-ops=256", "--pre-vote"] }),
     ] {
         assert_eq!(new(spec.clone()), [""; 0], "{spec}");
+    }
+}
+
+#[test]
+fn an_http_port_that_etcd_cannot_use_is_refused() {
+    for port in [0, 1023, 2379, 2386, 32768] {
+        let said = new(json!({ "size": 3, "network": { "httpPort": port } })).concat();
+        assert!(said.contains("spec.network.httpPort must be"), "{port}: {said}");
     }
 }
 

@@ -24,6 +24,9 @@ pub(crate) const ETCD_IMAGE: &str = "MUSTER_ETCD_IMAGE";
 /// The agent's variable with etcd's options, as a JSON array.
 pub(crate) const ETCD_OPTIONS: &str = "MUSTER_ETCD_OPTIONS";
 
+/// The agent's variable with the port for etcd's HTTP API. Agents that do not know it leave that API on the client port.
+pub(crate) const HTTP_PORT: &str = "MUSTER_HTTP_PORT";
+
 /// The agent's variable with the digest of the trusted CAs.
 pub(crate) const TRUST: &str = "MUSTER_TLS_TRUST";
 

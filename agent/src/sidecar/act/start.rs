@@ -65,6 +65,7 @@ impl Executor {
             name: &self.ctx.config.pod,
             data_dir: &data_dir,
             peer_url: &member.observed.me.peer_url,
+            http_port: self.ctx.config.http_port,
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &options,
         };

@@ -1,7 +1,9 @@
 //! The Service that etcd's clients use.
 
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use muster_api::names::CLIENT_PORT;
+use muster_api::network::HTTP_PORT_NAME;
 use muster_api::template::{ServiceSettings, ServiceTemplate};
 
 use super::metadata_with;
@@ -9,22 +11,25 @@ use crate::cluster::desired::DesiredCluster;
 
 /// The protocol of all ports of both Services. Istio would route HTTP by the Host header, but agents address pods by IP,
 /// and a port can switch between plain text and TLS. Two Services must not give one port of a pod different protocols.
-pub(super) const APP_PROTOCOL: &str = "tcp";
+const APP_PROTOCOL: &str = "tcp";
 
 /// Builds the Service, with the settings of `spec.service`.
 pub(super) fn build(cluster: &DesiredCluster) -> Service {
     let ServiceTemplate { metadata, spec } = &cluster.spec.service;
+    let mut ports = vec![ServicePort {
+        node_port: spec.node_port,
+        ..port("client", CLIENT_PORT)
+    }];
+    ports.extend(cluster.spec.pods.http_port.map(|number| ServicePort {
+        // By name, so that during a rollout the port leads only to pods that have it, under whichever number.
+        target_port: Some(IntOrString::String(HTTP_PORT_NAME.into())),
+        ..port(HTTP_PORT_NAME, number)
+    }));
     Service {
         metadata: metadata_with(cluster, cluster.spec.names.client_service(), metadata),
         spec: Some(ServiceSpec {
             selector: Some(cluster.selector()),
-            ports: Some(vec![ServicePort {
-                name: Some("client".into()),
-                port: CLIENT_PORT.into(),
-                app_protocol: Some(APP_PROTOCOL.into()),
-                node_port: spec.node_port,
-                ..ServicePort::default()
-            }]),
+            ports: Some(ports),
             type_: spec.kind.map(|kind| kind.name().to_owned()),
             load_balancer_class: spec.load_balancer_class.clone(),
             load_balancer_source_ranges: (!spec.load_balancer_source_ranges.is_empty())
@@ -34,6 +39,16 @@ pub(super) fn build(cluster: &DesiredCluster) -> Service {
             ..families(spec)
         }),
         ..Service::default()
+    }
+}
+
+/// A port of either Service.
+pub(super) fn port(name: &str, number: u16) -> ServicePort {
+    ServicePort {
+        name: Some(name.to_owned()),
+        port: number.into(),
+        app_protocol: Some(APP_PROTOCOL.into()),
+        ..ServicePort::default()
     }
 }
 
@@ -53,6 +68,32 @@ mod tests {
 
     use crate::cluster::build::dependents;
     use crate::cluster::desired::tests::desired;
+
+    #[test]
+    fn the_http_port_is_in_the_pods_and_both_services_and_replaces_the_pods() {
+        let mut spec = EtcdClusterSpec::of_size(3);
+        let before = desired("db", &spec).unwrap().pod_fingerprint();
+        spec.network.get_or_insert_default().http_port = Some(2378);
+        let cluster = desired("db", &spec).unwrap();
+        assert_ne!(cluster.pod_fingerprint(), before);
+
+        let pod = crate::cluster::build::pod::template(&cluster, "agent:1");
+        assert_eq!(
+            crate::k8s::template::agent_variable(&pod, "MUSTER_HTTP_PORT"),
+            Some("2378")
+        );
+        let ports = pod.spec.unwrap().containers.remove(0).ports.unwrap();
+        let declared = ports.iter().find(|port| port.container_port == 2378).unwrap();
+        assert_eq!(declared.name.as_deref(), Some("client-http"));
+
+        let made = dependents(&cluster);
+        let added = [made.clients, made.peers].map(|service| service.spec.unwrap().ports.unwrap().pop());
+        let expected = serde_json::json!([
+            { "name": "client-http", "port": 2378, "targetPort": "client-http", "appProtocol": "tcp" },
+            { "name": "tcp-client-http", "port": 2378, "appProtocol": "tcp" },
+        ]);
+        assert_eq!(serde_json::json!(added), expected);
+    }
 
     #[test]
     fn settings_in_kubernetes_own_form_are_the_services() {

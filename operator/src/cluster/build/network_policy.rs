@@ -37,13 +37,14 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
         pod_selector: Some(selector(cluster)),
         ..NetworkPolicyPeer::default()
     };
+    let for_clients: Vec<u16> = [CLIENT_PORT].into_iter().chain(cluster.spec.pods.http_port).collect();
     let mut ingress = vec![
         // All ports, because a service mesh carries the members' traffic on a port of its own.
         NetworkPolicyIngressRule {
             from: Some(vec![members]),
             ports: None,
         },
-        rule(&network.clients_from, ports(&[CLIENT_PORT])),
+        rule(&network.clients_from, ports(&for_clients)),
         rule(&network.metrics_from, ports(&[METRICS_PORT, AGENT_PORT])),
         rule(&[backups(cluster)], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
     ];
@@ -135,6 +136,14 @@ mod tests {
             json!([rule["from"], ports])
         };
         rules.into_iter().map(said).collect()
+    }
+
+    #[test]
+    fn the_http_port_is_open_to_clients_and_to_nobody_else() {
+        let apps = json!([{ "namespaceSelector": { "matchLabels": { "name": "apps" } } }]);
+        let mut rules = allowed(&json!({ "network": { "httpPort": 2378, "clientsFrom": apps } }));
+        rules.retain(|rule| rule.to_string().contains("2378"));
+        assert_eq!(rules, [json!([apps, [2379, 2378]])]);
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! The headless Service through which members find each other.
 
-use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
+use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use muster_api::names::{AGENT_PORT, CLIENT_PORT, METRICS_PORT, PEER_PORT, REPORT_PORT, SNAPSHOT_PORT, TRANSIT_PORT};
 
-use super::client_service::{APP_PROTOCOL, families};
+use super::client_service::{families, port};
 use super::metadata;
 use crate::cluster::desired::DesiredCluster;
 
@@ -24,19 +24,15 @@ const PORTS: [(&str, u16); 7] = [
 
 /// Builds the Service. It publishes unready pods, because a member has to be reachable to become ready.
 pub(super) fn build(cluster: &DesiredCluster) -> Service {
-    let port = |(name, port): (&str, u16)| ServicePort {
-        name: Some(name.to_owned()),
-        port: port.into(),
-        app_protocol: Some(APP_PROTOCOL.into()),
-        ..ServicePort::default()
-    };
+    let http = cluster.spec.pods.http_port.map(|number| ("tcp-client-http", number));
+    let ports = PORTS.into_iter().chain(http).map(|(name, number)| port(name, number));
     Service {
         metadata: metadata(&cluster.spec, &cluster.spec.names.peer_service()),
         spec: Some(ServiceSpec {
             cluster_ip: Some("None".into()),
             publish_not_ready_addresses: Some(true),
             selector: Some(cluster.selector()),
-            ports: Some(PORTS.map(port).into()),
+            ports: Some(ports.collect()),
             ..families(&cluster.spec.service.spec)
         }),
         ..Service::default()

@@ -12,11 +12,12 @@ use muster_api::names::{
     AGENT_PORT, CLAIM_TEMPLATE, CLIENT_PORT, Certificate, DATA_DIR, LAUNCHER, METRICS_PORT, PEER_PORT, READINESS_PORT,
     RUN_DIR, TLS_DIR, TLS_VOLUME, TRANSIT_PORT,
 };
+use muster_api::network::HTTP_PORT_NAME;
 use muster_api::template::PodSettings;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};
-use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
+use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
 
 mod environment;
 mod spread;
@@ -135,6 +136,9 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
             &serde_json::json!(cluster.spec.pods.options).to_string(),
         ));
     }
+    if let Some(port) = cluster.spec.pods.http_port {
+        env.push(value(HTTP_PORT, &port.to_string()));
+    }
     if let Some(level) = cluster.spec.pods.agent_log {
         env.push(value("MUSTER_LOG", level.filter()));
     }
@@ -205,6 +209,7 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         port("metrics", METRICS_PORT),
         port("readiness", READINESS_PORT),
     ];
+    ports.extend(cluster.spec.pods.http_port.map(|number| port(HTTP_PORT_NAME, number)));
     let mut env = Vec::new();
     if cluster.trust.is_some() {
         mounts.push(mount(TLS_VOLUME, TLS_DIR, Some(true)));

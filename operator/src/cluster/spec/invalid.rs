@@ -104,6 +104,9 @@ pub(crate) enum Invalid {
     /// A NetworkPolicy peer is invalid. Holds its path under `spec.network`, and the problem.
     #[error("spec.network.{0}: {1}")]
     Source(String, String),
+    /// etcd cannot use the HTTP port. Holds the port, and the problem.
+    #[error("spec.network.httpPort is {0}, but {1}")]
+    HttpPort(i32, String),
     /// The transport does not match an endpoint of the cluster to migrate from. Holds the endpoint, and the remedy.
     #[error("spec.tls is incompatible with {0} in spec.bootstrap.join.endpoints: {1}")]
     MigrationTransport(String, &'static str),

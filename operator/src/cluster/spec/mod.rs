@@ -28,6 +28,7 @@ use crate::pki::settings::TlsPlan;
 pub(crate) use invalid::Invalid;
 
 mod additions;
+mod http_port;
 mod init_containers;
 pub(crate) mod invalid;
 mod network;
@@ -117,6 +118,9 @@ pub(crate) struct PodOptions {
     /// Setting the default changes the digest too, which gives an older pod template the present rules.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) spread: Option<Spread>,
+    /// The port for etcd's HTTP API, if that is not the client port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) http_port: Option<u16>,
 }
 
 /// The size and StorageClass of each seat's PVC.
@@ -179,6 +183,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
             metadata: template.metadata,
             ephemeral: spec.storage.ephemeral.clone(),
             spread: template.spread,
+            http_port: http_port::check(spec)?,
         },
         agent_update: agent.update,
         pvc: pvc(&spec.storage)?,
