@@ -14,6 +14,7 @@ pub mod defragmentation;
 pub mod deprecated;
 mod digest;
 pub mod duration;
+pub mod endpoints;
 pub mod environment;
 mod event_note;
 pub mod flags;

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::auth::AuthStatus;
+use crate::endpoints::Endpoints;
 use crate::id::HexId;
 use crate::snapshot_source::SnapshotSource;
 
@@ -57,6 +58,10 @@ pub struct EtcdClusterStatus {
     /// Label selector of the cluster's pods, for the scale subresource.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<String>,
+    /// Where clients connect. After a change of the spec, all members serve these URLs
+    /// once the cluster is Ready again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub endpoints: Option<Endpoints>,
     /// etcd version that the members are running. During a rolling update, this is the
     /// lowest version. While there are no pods, it is the version of the data. Absent
     /// until a member has started.

@@ -3,6 +3,7 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
+use muster_api::endpoints::Endpoints;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_api::status::LastBackup;
 use muster_api::{HexId, workload};
@@ -35,6 +36,9 @@ pub(crate) struct ClusterLine {
     /// The snapshot that the cluster was restored from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) restored_from: Option<SnapshotSource>,
+    /// Where clients connect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) endpoints: Option<Endpoints>,
 }
 
 impl ClusterLine {
@@ -56,6 +60,7 @@ impl ClusterLine {
             certificates_end: set.and_then(workload::certificates_end),
             last_backup: status.last_backup,
             restored_from: status.restored_from,
+            endpoints: status.endpoints,
         }
     }
 

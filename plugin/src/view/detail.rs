@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::endpoints::Endpoints;
 use muster_api::status::LastBackup;
 use serde::Serialize;
 
@@ -82,7 +83,23 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
     if let Some(source) = &cluster.restored_from {
         let _ = writeln!(text, "Restored from {}", source.describe());
     }
+    text.extend(cluster.endpoints.as_ref().map(endpoints));
     text
+}
+
+/// Where clients connect. The members are one value, as clients take them.
+fn endpoints(endpoints: &Endpoints) -> String {
+    let lines = [
+        ("Client URL", endpoints.client.clone()),
+        ("HTTP URL", endpoints.http.clone()),
+        ("Member URLs", endpoints.members.join(",")),
+        ("Client Secret", endpoints.secret_name.clone().unwrap_or_default()),
+    ];
+    let known = lines.iter().filter(|(_, value)| !value.is_empty());
+    known
+        .map(|(label, value)| format!("{label}: {value}\n"))
+        .collect::<Vec<_>>()
+        .concat()
 }
 
 fn seat_table(seats: &[SeatLine], wide: bool) -> String {
@@ -186,6 +203,19 @@ mod tests {
         let shown = detail_of(&healthy());
         golden("status", &detail(&shown, false, NOW));
         golden("status-wide", &detail(&shown, true, NOW));
+    }
+
+    #[test]
+    fn the_endpoints_of_the_status_are_shown() {
+        let mut example = healthy();
+        let endpoints = serde_json::json!({
+            "client": "http://db.apps.svc:2379", "http": "http://db.apps.svc:2378", "members": ["http://a", "http://b"],
+        });
+        example.cluster.status.as_mut().unwrap().endpoints = serde_json::from_value(endpoints.clone()).unwrap();
+        let shown = detail_of(&example);
+        let lines = "Client URL: http://db.apps.svc:2379\nHTTP URL: http://db.apps.svc:2378\nMember URLs: http://a,http://b\n\n";
+        assert!(detail(&shown, false, NOW).contains(lines));
+        assert_eq!(serde_json::json!(shown)["endpoints"], endpoints);
     }
 
     #[test]

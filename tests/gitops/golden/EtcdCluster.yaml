@@ -48,6 +48,9 @@ creating:
       reason: Creating
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
     observedGeneration: 1
     phase: Creating
     readyReplicas: 0
@@ -105,6 +108,9 @@ creating-unschedulable:
       reason: Creating
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
     observedGeneration: 1
     phase: Creating
     readyReplicas: 2
@@ -166,6 +172,13 @@ deleting:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: Ready
     readyReplicas: 3
@@ -225,6 +238,15 @@ growing:
       reason: Growing
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
+      - http://db-3.db-peer.ns.svc.cluster.local:2379
+      - http://db-4.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Growing
     readyReplicas: 3
@@ -284,6 +306,9 @@ hibernated:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
     observedGeneration: 2
     phase: Hibernated
     readyReplicas: 0
@@ -343,6 +368,9 @@ hibernating:
       reason: Hibernating
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
     observedGeneration: 2
     phase: Hibernating
     readyReplicas: 0
@@ -402,6 +430,15 @@ joining:
       reason: Joining
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
+      - http://db-3.db-peer.ns.svc.cluster.local:2379
+      - http://db-4.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Joining
     readyReplicas: 5
@@ -467,6 +504,13 @@ member-unschedulable:
       reason: SeatsSilent
       status: "True"
       type: SeatsSilent
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: Degraded
     readyReplicas: 2
@@ -549,6 +593,13 @@ paused:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Paused
     readyReplicas: 3
@@ -617,6 +668,13 @@ paused-with-change:
       reason: Paused
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 3
     phase: Paused
     readyReplicas: 3
@@ -682,6 +740,13 @@ quorum-lost:
       reason: SeatsSilent
       status: "True"
       type: SeatsSilent
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: QuorumLost
     readyReplicas: 0
@@ -757,6 +822,13 @@ quorum-lost-paused:
       reason: SeatsSilent
       status: "True"
       type: SeatsSilent
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: QuorumLost
     readyReplicas: 0
@@ -817,6 +889,13 @@ ready:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: Ready
     readyReplicas: 3
@@ -876,6 +955,13 @@ ready-stale:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: Ready
     readyReplicas: 3
@@ -935,6 +1021,13 @@ shrinking:
       reason: Shrinking
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 3
     phase: Shrinking
     readyReplicas: 5
@@ -1000,6 +1093,13 @@ stalled-invalid:
       reason: InvalidSpec
       status: "True"
       type: Stalled
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Invalid
     readyReplicas: 3
@@ -1072,6 +1172,13 @@ stalled-lost:
       reason: ClusterLost
       status: "True"
       type: Stalled
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 3
     phase: Lost
     readyReplicas: 0
@@ -1185,6 +1292,13 @@ stalled-retaining:
       reason: RefusedByKubernetes
       status: "True"
       type: Stalled
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 1
     phase: Refused
     readyReplicas: 3
@@ -1251,6 +1365,13 @@ stalled-stale:
       reason: InvalidSpec
       status: "True"
       type: Stalled
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Invalid
     readyReplicas: 3
@@ -1313,6 +1434,13 @@ updating:
       reason: Updating
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Updating
     readyReplicas: 3
@@ -1380,6 +1508,13 @@ updating-last-pod:
       reason: SeatsSilent
       status: "True"
       type: SeatsSilent
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Degraded
     readyReplicas: 2
@@ -1448,6 +1583,13 @@ updating-without-image:
       reason: SeatsSilent
       status: "True"
       type: SeatsSilent
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Updating
     readyReplicas: 2
@@ -1508,6 +1650,13 @@ upgrading:
       reason: Updating
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 2
     phase: Updating
     readyReplicas: 3
@@ -1568,6 +1717,13 @@ waking:
       reason: Waking
       status: "True"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 3
     phase: Waking
     readyReplicas: 0
@@ -1627,6 +1783,13 @@ waking-pods-starting:
       reason: Steady
       status: "False"
       type: Reconciling
+    endpoints:
+      client: http://db.ns.svc:2379
+      http: http://db.ns.svc:2379
+      members:
+      - http://db-0.db-peer.ns.svc.cluster.local:2379
+      - http://db-1.db-peer.ns.svc.cluster.local:2379
+      - http://db-2.db-peer.ns.svc.cluster.local:2379
     observedGeneration: 3
     phase: Degraded
     readyReplicas: 0

@@ -30,6 +30,7 @@ use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
 
 mod ca_rotation;
+mod endpoints;
 pub(crate) mod events;
 pub(crate) mod health;
 mod origin;
@@ -140,6 +141,7 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
         replicas: stored.replicas,
         ready_replicas: stored.ready_replicas,
         selector: stored.selector,
+        endpoints: stored.endpoints,
         version: stored.version,
         target_version: stored.target_version,
         when_deleted: stored.when_deleted,
@@ -227,6 +229,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         replicas: Some(observed.pods.len() as i32),
         ready_replicas: Some(ready as i32),
         selector: Some(selector_text(&selector)),
+        endpoints: endpoints::after(observed, outcome),
         target_version: target.filter(|target| Some(target) != version.as_ref()),
         version,
         when_deleted,
@@ -381,6 +384,7 @@ pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> b
         && stored.replicas == status.replicas
         && stored.ready_replicas == status.ready_replicas
         && stored.selector == status.selector
+        && stored.endpoints == status.endpoints
         && stored.version == status.version
         && stored.target_version == status.target_version
         && stored.when_deleted == status.when_deleted

@@ -52,6 +52,20 @@ fn invalid() -> Outcome<'static> {
 }
 
 #[test]
+fn a_spec_that_was_not_applied_keeps_the_endpoints() {
+    let mut observed = observed();
+    let endpoints = Some(muster_api::endpoints::Endpoints::default());
+    observed.cluster.status.get_or_insert_default().endpoints = endpoints.clone();
+    let status = render(&observed, &invalid(), &at(0));
+    assert_eq!(status.endpoints, endpoints);
+    observed.cluster.status = Some(EtcdClusterStatus {
+        endpoints: None,
+        ..status.clone()
+    });
+    assert!(!is_current(&observed.cluster, &status));
+}
+
+#[test]
 fn ready_pods_never_outnumber_pods() {
     let mut observed = observed();
     observed.pods[2].terminating = true;
