@@ -37,6 +37,14 @@ pub(crate) struct SpecPart {
     pub(crate) storage: StoragePart,
     pub(crate) bootstrap: Option<BootstrapPart>,
     pub(crate) pod_template: Option<PodTemplatePart>,
+    pub(crate) network: Option<NetworkPart>,
+}
+
+/// The part of `spec.network` that commands use.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct NetworkPart {
+    pub(crate) http_port: Option<i32>,
 }
 
 /// The part of `spec.podTemplate` that commands use.

@@ -1,6 +1,7 @@
 //! `doctor`: the known bad states, looked for one by one. The exit code says how bad it is.
 
 mod checks;
+mod suggestions;
 mod zones;
 
 use std::collections::BTreeSet;
@@ -56,7 +57,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         kubectl: &look.kubectl,
         now: Timestamp::now(),
     });
-    print(&for_programs(arguments.output, &found)?.unwrap_or_else(|| text(&look.detail, &found)))?;
+    let for_people = || text(&look.detail, &found) + &suggestions::text(&look.cluster, &look.detail);
+    print(&for_programs(arguments.output, &found)?.unwrap_or_else(for_people))?;
     Ok(exit_code(&found))
 }
 
