@@ -1,6 +1,7 @@
 //! The launcher, process 1 of etcd's container: `muster-launcher launch`.
 //!
-//! - The launcher decides nothing: it runs etcd as the agent orders, and reports its end.
+//! - The launcher decides nothing: it runs etcd as the agent orders, and reports its end. It adds only the tuning
+//!   `defaults` that depend on etcd's container.
 //! - etcd outlives the agent: a lost connection changes nothing for etcd.
 //! - The holder of the volume's lock is the only one that runs etcd on it.
 //!
@@ -8,6 +9,7 @@
 //! clients or of the agent: each pod has a copy of its executable, which is to be small.
 
 pub(crate) mod config;
+mod defaults;
 mod etcdctl;
 pub(crate) mod launch;
 mod link;

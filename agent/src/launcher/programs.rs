@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 
 use muster_api::image::{ETCDCTL, ETCDUTL};
 
+use super::defaults;
 use crate::environment::Reader;
 use crate::etcd_image;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
@@ -42,6 +43,9 @@ pub(super) fn spawn(etcd: &Path, order: &StartOrder) -> io::Result<Child> {
     if order.learner_places > 1 && order.restore.is_none() {
         // etcd 3.5 has one place, and would refuse the flag; this it only mentions.
         command.env("ETCD_MAX_LEARNERS", order.learner_places.to_string());
+    }
+    if order.restore.is_none() {
+        defaults::add(&mut command, etcd, args);
     }
     let cannot = |error: io::Error| io::Error::new(error.kind(), format!("cannot run {}: {error}", program.display()));
     command.spawn().map_err(cannot)

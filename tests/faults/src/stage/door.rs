@@ -29,7 +29,10 @@ pub(crate) fn knock(program: &str) -> ExitCode {
         BufReader::new(stream).read_line(&mut String::new())?;
         Ok(())
     };
-    if let Err(error) = allowed() {
+    // The launcher asks for etcd's version before each start.
+    if arguments != ["--version"]
+        && let Err(error) = allowed()
+    {
         eprintln!("the door does not open: {error}");
         return ExitCode::FAILURE;
     }
