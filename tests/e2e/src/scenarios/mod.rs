@@ -26,6 +26,7 @@ mod gitops;
 mod growth;
 mod helm;
 mod hostile;
+mod http_port;
 mod injected;
 mod job_limits;
 mod joining;
@@ -88,6 +89,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     cycles::SCENARIOS,
     migration_auth::SCENARIOS,
     tls::MAIN,
+    http_port::SCENARIOS,
     bad_input::SCENARIOS,
     gitops::SCENARIOS,
     injected::SCENARIOS,
