@@ -27,6 +27,7 @@ pub mod network;
 pub mod options;
 pub mod quantities;
 mod quantity;
+pub mod replacement;
 mod rules;
 pub mod sha256;
 pub mod snapshot_hash;

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::auth::AuthStatus;
 use crate::endpoints::Endpoints;
 use crate::id::HexId;
+use crate::replacement::Answer;
 use crate::snapshot_source::SnapshotSource;
 
 /// The observed state of an etcd cluster.
@@ -106,6 +107,9 @@ pub struct EtcdClusterStatus {
     /// members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members_confirmed: Option<String>,
+    /// Answer to the latest order to replace a member. Reported by the leader's agent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<Answer>,
     /// State of etcd authentication at the last check. Reported by the leader's agent
     /// if spec.auth is set, or if etcd denies the agents access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -254,6 +258,10 @@ pub struct SeatStatus {
     /// both. Absent if none is missing, or if the agent does not report this.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_programs: Vec<String>,
+    /// True if the agent that last reported for this seat follows orders to replace a
+    /// member. The value stays while that agent is down.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub follows_orders: bool,
 }
 
 impl SeatStatus {

@@ -164,6 +164,7 @@ impl Reporter {
             differs_at: facts.maintenance.data_differs_at(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
+            follows_orders: true,
             outage: member.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
         }
     }

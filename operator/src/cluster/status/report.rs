@@ -93,6 +93,7 @@ pub(crate) async fn report_released(context: &Context, observed: &ObservedCluste
         leader: None,
         members: Vec::new(),
         members_confirmed: None,
+        replacement: None,
         auth: None,
         seats: Vec::new(),
         ..stored
