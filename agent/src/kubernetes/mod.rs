@@ -10,6 +10,7 @@ pub(crate) mod events;
 pub(crate) mod mock_api;
 mod peers;
 mod publish;
+mod replacement;
 mod stateful_set;
 mod workload;
 

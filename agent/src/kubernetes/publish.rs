@@ -6,14 +6,14 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use kube::api::{Patch, PatchParams};
 use muster_api::auth::AuthStatus;
-use muster_api::names::{AUTH_MANAGER, LEADER_MANAGER, agent_manager};
+use muster_api::names::{AUTH_MANAGER, LEADER_MANAGER, REPLACEMENT_MANAGER, agent_manager};
 use muster_api::status::{MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::{HexId, Reason};
-use muster_membership::{MemberList, Published, timing};
+use muster_membership::{Answer, MemberList, Published, timing};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::Kubernetes;
+use super::{Kubernetes, replacement};
 use crate::backoff::Backoff;
 
 /// Time that a write gets; the operator waits for what is published.
@@ -130,6 +130,8 @@ pub(crate) struct Publisher {
     /// The state of etcd's authentication, while this agent keeps it. It has a manager of its own: the next leader's agent
     /// has yet to look when it publishes the members.
     pub(crate) auth: watch::Sender<Option<AuthStatus>>,
+    /// The answer to an order to replace a member, while this agent attends to one.
+    pub(crate) answer: watch::Sender<Option<Answer>>,
 }
 
 impl Publisher {
@@ -145,6 +147,15 @@ impl Publisher {
             manager,
             Manner { again: None, pause },
             |seat: &SeatStatus| serde_json::json!({ "seats": [seat] }),
+        ));
+        let (answer, answers) = watch::channel(None);
+        tokio::spawn(publish(
+            api.clone(),
+            cluster.clone(),
+            answers,
+            REPLACEMENT_MANAGER.into(),
+            Manner::TWICE,
+            replacement::fields,
         ));
         let (auth, states) = watch::channel(None);
         tokio::spawn(publish(
@@ -163,7 +174,12 @@ impl Publisher {
             Manner::TWICE,
             LeaderView::fields,
         ));
-        Self { seat, leader, auth }
+        Self {
+            seat,
+            leader,
+            auth,
+            answer,
+        }
     }
 }
 

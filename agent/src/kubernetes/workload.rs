@@ -15,11 +15,11 @@ use muster_api::defragmentation::Defragmentation;
 use muster_api::transport::PeerListener;
 use muster_api::version::MinorVersion;
 use muster_api::workload::{self, wanted_seats};
-use muster_membership::{ClusterId, Published, Wanted, Workload};
+use muster_membership::{ClusterId, Order, Published, Wanted, Workload};
 use tokio::sync::watch;
 
 use super::stateful_set::SeatSet;
-use super::{Kubernetes, cluster};
+use super::{Kubernetes, cluster, replacement};
 use crate::backoff::Backoff;
 
 /// First and longest pause before a broken watch is begun again; up to twice as long by chance.
@@ -47,6 +47,8 @@ pub(crate) struct WorkloadReader {
     downgrade: watch::Sender<Option<MinorVersion>>,
     /// True if members that belong to no seat are to be removed, as seen last.
     retires: watch::Sender<bool>,
+    /// True if there is an order to replace a member, as seen last.
+    has_order: watch::Sender<bool>,
     /// The settings for defragmentation, as seen last.
     defragmentation: watch::Sender<Defragmentation>,
     /// True if pods are of an earlier template, as seen last.
@@ -67,6 +69,7 @@ impl WorkloadReader {
             auth: watch::Sender::new(AuthWish::Nothing),
             downgrade: watch::Sender::new(None),
             retires: watch::Sender::new(false),
+            has_order: watch::Sender::new(false),
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             rolls: watch::Sender::new(false),
         }
@@ -107,6 +110,11 @@ impl WorkloadReader {
         *self.retires.borrow()
     }
 
+    /// True if there is an order to replace a member, as seen last.
+    pub(crate) fn has_order(&self) -> bool {
+        *self.has_order.borrow()
+    }
+
     /// The settings for defragmentation, as seen last.
     pub(crate) fn defragmentation(&self) -> Defragmentation {
         self.defragmentation.borrow().clone()
@@ -127,9 +135,17 @@ impl WorkloadReader {
     /// # Errors
     /// The API server does not answer, or refuses.
     pub(crate) async fn read(&self) -> Result<Workload, kube::Error> {
+        Ok(self.read_with_order().await?.0)
+    }
+
+    /// The same, with the order to replace a member that came in the same response.
+    ///
+    /// # Errors
+    /// The API server does not answer, or refuses.
+    pub(crate) async fn read_with_order(&self) -> Result<(Workload, Option<Order>), kube::Error> {
         let name = self.api.config.names().stateful_set().to_owned();
         let Some(set) = self.api.stateful_sets.get_opt(&name).await? else {
-            return Ok(Workload::Missing);
+            return Ok((Workload::Missing, None));
         };
         self.note(&set);
         let uid = set.uid().unwrap_or_default();
@@ -145,9 +161,9 @@ impl WorkloadReader {
             }
         }
         Ok(if self.owner_uid().as_deref() == Some(uid.as_str()) {
-            wants(&set)
+            (wants(&set), replacement::order(&set))
         } else {
-            Workload::NotMine
+            (Workload::NotMine, None)
         })
     }
 
@@ -210,6 +226,7 @@ impl WorkloadReader {
         self.auth.send_replace(workload::auth(set));
         self.downgrade.send_replace(workload::downgrade(set));
         self.retires.send_replace(workload::retires(set));
+        self.has_order.send_replace(replacement::order(set).is_some());
         self.defragmentation.send_replace(workload::defragmentation(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));

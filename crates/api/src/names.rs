@@ -15,6 +15,8 @@ pub const OPERATOR_MANAGER: &str = "muster-operator";
 pub const LEADER_MANAGER: &str = "muster-leader";
 /// The field manager with which the leader's agent publishes the state of authentication.
 pub const AUTH_MANAGER: &str = "muster-auth";
+/// Field manager of the answer to an order to replace a member, whichever agent gives it.
+pub const REPLACEMENT_MANAGER: &str = "muster-replacement";
 /// The field manager with which the operator publishes the last backup.
 pub const BACKUP_MANAGER: &str = "muster-backup";
 

@@ -7,7 +7,9 @@ use crate::ids::Time;
 use crate::memory::Memory;
 use crate::observed::{Launcher, Observed};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
-use crate::{adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, refused_removals, resume, running};
+use crate::{
+    adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, refused_removals, replacement, resume, running,
+};
 
 /// Decides what this seat's agent does next.
 ///
@@ -70,6 +72,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             }
         }
     };
+    replacement::forget_if_unchecked(&draft, &mut memory);
     failed_starts::tell(&mut draft, observed, now);
     backoff::tell_setback(&mut draft, observed, &memory);
     backoff::pace(&mut draft, observed, &mut memory, now);

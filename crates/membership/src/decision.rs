@@ -198,6 +198,30 @@ pub enum Phase {
     Lost,
 }
 
+/// The state of an order to replace a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OrderState {
+    /// The member is not known to be removed yet.
+    Waiting,
+    /// The member or its agent responds.
+    MemberAnswers,
+    /// The order does not name the seat's member.
+    Obsolete,
+    /// The member is removed, and the seat has no other: its PVC may be deleted.
+    Removed,
+}
+
+/// The answer to an order to replace a member.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Answer {
+    /// The order's text.
+    pub order: String,
+    /// Its state.
+    pub state: OrderState,
+    /// The cause in one sentence.
+    pub why: String,
+}
+
 /// The next actions, the next reads, and why, in one sentence for people.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Decision {
@@ -216,6 +240,8 @@ pub struct Decision {
     /// True if Services shall send no new clients to this pod, so that it has to say that it is not ready. Says nothing
     /// without a phase.
     pub drains: bool,
+    /// The answer to publish, if this agent attends to an order.
+    pub answer: Option<Answer>,
     /// Fed back into the next decision.
     pub memory: Memory,
 }
@@ -230,6 +256,7 @@ pub(crate) struct Draft {
     pub(crate) reason: Option<Reason>,
     pub(crate) why: String,
     pub(crate) drains: bool,
+    pub(crate) answer: Option<Answer>,
 }
 
 impl Draft {
@@ -243,6 +270,7 @@ impl Draft {
             reason: None,
             why: String::new(),
             drains: false,
+            answer: None,
         }
     }
 
@@ -256,6 +284,7 @@ impl Draft {
             reason: Some(reason),
             why: why.into(),
             drains: false,
+            answer: None,
         }
     }
 
@@ -293,6 +322,7 @@ impl Draft {
             reason: self.reason,
             why: self.why,
             drains: self.drains,
+            answer: self.answer,
             memory,
         }
     }

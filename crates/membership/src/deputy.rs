@@ -24,6 +24,12 @@ pub(crate) fn is_deputy(observed: &Observed, list: &MemberList, local: &EtcdStat
     deputy.is_some_and(|(_, id)| id == local.identity.member)
 }
 
+/// True if this is the deputy, and the leader has no agent that responds and reaches the API server.
+pub(crate) fn stands_in(observed: &Observed, list: &MemberList, local: &EtcdStatus, now: Time) -> bool {
+    let leader = local.leader.and_then(|id| list.members.get(&id)?.seat);
+    leader.is_none_or(|seat| !agent_can_act(observed, seat, now)) && is_deputy(observed, list, local, now)
+}
+
 /// The time that the leader's agent gets for due work: none if it leads from elsewhere, where there is no agent.
 pub(crate) fn patience(observed: &Observed, local: &EtcdStatus) -> Duration {
     match observed.is_led_from_elsewhere(local) {

@@ -9,7 +9,7 @@ use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
 use crate::observed::{Endpoint, Freshness, Identity, Member, MemberList, Observed, Unread, Wanted};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
-use crate::{advice, join_order, quorum};
+use crate::{advice, join_order, quorum, replacement};
 
 /// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
 ///
@@ -128,6 +128,7 @@ fn step(
         memory.line = None;
         return remove_old(observed, list, wanted, old, now);
     }
+    replacement::may_join(observed).inspect_err(|_| memory.line = None)?;
     // The leader is asked, and the other members know who that is, and how many may join at a time.
     if observed.peers.is_stale(now) {
         return Err(Draft::look([Need::Birth, Need::Workload, Need::Peers, again]));
@@ -159,6 +160,10 @@ fn step(
     // The old cluster's database may have grown since the first seat joined.
     crate::migration::limits_fit(observed)?;
     join_order::wait_in_line(observed, list, wanted, memory, now)?;
+    Ok(add_learner(observed, again))
+}
+
+fn add_learner(observed: &Observed, list: Need) -> Draft {
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (
             Reason::RefusedByEtcd,
@@ -166,11 +171,12 @@ fn step(
         ),
         None => (Reason::Joining, "requesting to join as a learner".into()),
     };
-    Ok(Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
+    Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
         .within(pause(observed))
         // While etcd refuses, the pod of a lower seat may come.
         .reading(observed.refusal.as_ref().map(|_| Need::Peers))
-        .reading([again]))
+        // etcd starts only by a read that is newer than the learner: an order may have come meanwhile.
+        .reading([Need::Workload, list])
 }
 
 /// The pause after a step: none, unless the last one was refused.

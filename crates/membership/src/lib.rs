@@ -18,6 +18,7 @@
 //!           └─ etcd runs ─▶ running ─┬─ leave                     the seat is not wanted
 //!                                    ├─ learner_restart, promote  a learner
 //!                                    ├─ address                   its own URL in the member list
+//!                                    ├─ replacement               an order to replace a lost member
 //!                                    ├─ birth_record, publication,
 //!                                    │  housekeeping (due, deputy)          for the other members
 //!                                    └─ outage                    no leader
@@ -38,10 +39,12 @@
 //! 4. **A healthy member of a wanted seat is never removed** ([`quorum`], [`leave`],
 //!    [`housekeeping`]).
 //! 5. **A live voter of a wanted seat remains** after every removal ([`quorum`]).
-//! 6. **Uncertainty never acts.** What could not be read, or was read too long ago, moves nothing.
+//! 6. **Uncertainty never acts.** What could not be read, or was read too long ago, moves nothing. Silence removes a
+//!    voter of a wanted seat only together with an order ([`replacement`]).
 //! 7. **The data plane stands alone.** Nothing here stops a serving etcd.
 //! 8. **Nothing is deleted to make room**: data that must give way is archived ([`resume`]). Only older archives go, and
-//!    never the newest copy of a member's data before the seat votes again.
+//!    never the newest copy of a member's data before the seat votes again. The operator deletes a PVC only on the answer to
+//!    an order ([`replacement`]).
 
 mod address;
 mod adoption;
@@ -73,19 +76,20 @@ mod publication;
 pub mod quorum;
 mod recovery;
 mod refused_removals;
+mod replacement;
 mod resume;
 mod running;
 pub mod timing;
 
 pub use address::founding_urls;
 pub use decide::decide;
-pub use decision::{Action, ArchiveReason, Decision, Need, Phase, StartPlan};
+pub use decision::{Action, Answer, ArchiveReason, Decision, Need, OrderState, Phase, StartPlan};
 pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id};
 pub use join_order::LEARNER_PLACES;
-pub use memory::{Attempts, LearnerWatch, Line, Memory, Wait};
+pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{
     AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
-    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Peer, Published, Reading, Unread, VersionGap, Wanted,
-    Workload,
+    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Published, Reading, Unread, VersionGap,
+    Wanted, Workload,
 };

@@ -76,6 +76,19 @@ pub struct Line {
     pub since: Time,
 }
 
+/// The notes of the agent that attends to an order to replace a member.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct OrderWatch {
+    /// The order's text.
+    pub order: String,
+    /// The time at which the agent first saw it.
+    pub seen: Time,
+    /// The time of the last check.
+    pub checked: Time,
+    /// The time since which every check has found the member silent and all other voters live.
+    pub silent_since: Option<Time>,
+}
+
 /// Fed back into the next decision, unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
@@ -120,4 +133,6 @@ pub struct Memory {
     pub due_since: Option<Time>,
     /// The time since which the leader has refused removals although every voter follows it.
     pub refused_since: Option<Time>,
+    /// The order that this agent attends to.
+    pub order: Option<OrderWatch>,
 }

@@ -11,7 +11,7 @@ use crate::observed::{Demand, EtcdStatus, Observed, Workload};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::{
     address, birth_record, etcdutl, housekeeping, learner_restart, leave, migration, outage, promote, publication,
-    recovery,
+    recovery, replacement,
 };
 
 /// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
@@ -150,6 +150,7 @@ fn leaving(observed: &Observed, status: &EtcdStatus, mut leave: Draft, memory: &
         }
         Some(draft) => {
             leave.needs.extend(draft.needs);
+            leave.answer = draft.answer;
             leave
         }
         None => leave,
@@ -157,10 +158,12 @@ fn leaving(observed: &Observed, status: &EtcdStatus, mut leave: Draft, memory: &
 }
 
 fn for_others(observed: &Observed, status: &EtcdStatus, leads: bool, memory: &mut Memory, now: Time) -> Option<Draft> {
-    birth_record::birth_record(observed, status, leads, memory, now)
-        .or_else(|| publication::publication(observed, status, leads, memory, now))
-        .or_else(|| housekeeping::housekeeping(observed, status, leads, memory, now))
-        .or_else(|| migration::retirement(observed, status, leads, now))
+    replacement::beside(observed, status, memory, now, |memory| {
+        birth_record::birth_record(observed, status, leads, memory, now)
+            .or_else(|| publication::publication(observed, status, leads, memory, now))
+            .or_else(|| housekeeping::housekeeping(observed, status, leads, memory, now))
+            .or_else(|| migration::retirement(observed, status, leads, now))
+    })
 }
 
 fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {

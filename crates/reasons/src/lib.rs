@@ -63,6 +63,7 @@ reasons! {
     AsExpected: Condition, "There is no problem to report.";
     AuthenticationUnsettled: Condition OperatorEvent, "etcd authentication is not in the requested state and needs manual intervention.";
     AwaitingMembers: Seat, "The agent is waiting for other members to join or leave on their own.";
+    AwaitingNewVolume: Seat, "The seat does not join while an order to replace its member and PVC stands.";
     AwaitingTurn: Seat, "The seat is waiting for a seat with a higher ordinal to leave first.";
     BackedUp: Condition, "The cluster's last backup succeeded.";
     BackupAmbiguous: Backup, "latestOf cannot choose a snapshot, because an earlier one may be better than the latest.";
@@ -124,6 +125,7 @@ reasons! {
     Leaving: Seat AgentEvent Condition, "The member of a seat that is no longer wanted is being removed.";
     Left: Seat AgentEvent, "The seat is no longer wanted, and its member has been removed.";
     LimitTooLow: Seat, "A limit in spec.etcdOptions is lower than in the external cluster being joined.";
+    LostMemberRemoved: AgentEvent, "A member that did not respond was removed, because its replacement was ordered.";
     MemberRemoved: Seat AgentEvent, "A member was removed from the cluster.";
     MemberReplaced: AgentEvent, "A member that lost its volume was removed so that its seat can rejoin.";
     MembersDiffer: Condition OperatorEvent Backup, "Two members have different data at the same revision.";
@@ -160,6 +162,7 @@ reasons! {
     RefusedByEtcd: Seat, "etcd rejected the last membership change.";
     RefusedByKubernetes: Condition OperatorEvent Backup, "The API server rejected an object because of its content.";
     RemovingMember: Seat, "The agent is removing the member of another seat that is no longer wanted.";
+    ReplacementOrdered: Seat, "The agent is serving, and attends to an order to replace a member.";
     ReplacingMember: Seat, "A member that lost its volume is being removed so that its seat can rejoin.";
     Rescuing: Condition OperatorEvent, "Quorum is lost, and the StatefulSet is being scaled up to restore it.";
     RestoreHeldUp: Condition OperatorEvent, "The snapshot to bootstrap the cluster from has not arrived; the message gives the cause.";

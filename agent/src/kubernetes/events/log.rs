@@ -174,6 +174,9 @@ fn event_of_removal(member: MemberId, observed: &Observed) -> Option<SeatEvent> 
     } else if wanted && learner {
         let note = format!("learner {member} stalled and was removed; it can join again");
         (true, Reason::LearnerEvicted, note)
+    } else if wanted && observed.order.as_ref().is_some_and(|order| order.member == member) {
+        let note = format!("member {member} did not respond and was removed, as ordered; its PVC can now be replaced");
+        (true, Reason::LostMemberRemoved, note)
     } else {
         let note = format!("member {member} was removed because its seat is not wanted and it did not leave");
         (false, Reason::MemberRemoved, note)

@@ -23,7 +23,7 @@ pub(crate) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) 
         Action::Remove { member } if own == Some(*member) => "leave",
         Action::Remove { .. } => match event {
             Some(Reason::LearnerEvicted) => "evict",
-            Some(Reason::MemberReplaced) => "replace",
+            Some(Reason::MemberReplaced | Reason::LostMemberRemoved) => "replace",
             _ => "remove",
         },
         _ => return None,

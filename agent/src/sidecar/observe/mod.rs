@@ -114,6 +114,7 @@ impl Observer {
             self.look_at_volume(member);
         }
         member.observed.retires = self.ctx.workload.retires();
+        member.observed.order_hinted = self.ctx.workload.has_order();
         self.look_at_etcd(member, at, peers, list).await;
         self.check_new_learner(member).await;
         forget_failed_starts(member);
@@ -145,7 +146,7 @@ impl Observer {
                 wants(Need::Workload),
                 "StatefulSet",
                 API_TIMEOUT,
-                self.ctx.workload.read()
+                self.ctx.workload.read_with_order()
             ),
             read_if(birth, "birth record", API_TIMEOUT, self.ctx.birth.read()),
             // The StatefulSet says whether there is an EtcdCluster at all.
@@ -159,6 +160,11 @@ impl Observer {
             }),
             read_if(addresses, "EndpointSlices", API_TIMEOUT, self.ctx.api.read_slices()),
         );
+        let workload = workload.map(|read| {
+            let (workload, order) = read?;
+            member.observed.order = order;
+            Ok(workload)
+        });
         merge_reading(&mut member.observed.workload, at, workload);
         merge_reading(&mut member.observed.birth, at, birth);
         if let Some(record) = member.observed.known_record() {

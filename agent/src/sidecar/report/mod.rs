@@ -119,6 +119,10 @@ impl Reporter {
         let view = self.leader_view(member, &facts);
         metrics.note_members(member.observed.hint, list, view.is_some(), now);
         self.publisher.leader.send_if_modified(|entry| replace(entry, view));
+        if decision.phase.is_some() || decision.answer.is_some() {
+            let answer = decision.answer.clone();
+            self.publisher.answer.send_if_modified(|entry| replace(entry, answer));
+        }
         self.report.send_replace(Some(self.status_report(member, &facts)));
         if let Some(phase) = decision.phase {
             for event in self

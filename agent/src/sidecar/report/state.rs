@@ -60,6 +60,7 @@ mod tests {
             phase,
             reason,
             drains: false,
+            answer: None,
             why: why.into(),
             memory: Memory::default(),
         }

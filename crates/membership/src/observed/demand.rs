@@ -2,7 +2,7 @@
 
 use super::{Observed, Unread};
 use crate::decision::{Draft, Need};
-use crate::ids::{Seat, Time};
+use crate::ids::{MemberId, Seat, Time};
 
 /// The seats that the StatefulSet wants: `[0, n)`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -32,6 +32,17 @@ pub enum Workload {
     Deleting,
     /// It wants these seats.
     Wants(Wanted),
+}
+
+/// The order on the StatefulSet to replace a seat's member and its PVC.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Order {
+    /// The seat.
+    pub seat: Seat,
+    /// The member to remove.
+    pub member: MemberId,
+    /// The whole order, which differs from every earlier one.
+    pub text: String,
 }
 
 /// The meaning of a read of the StatefulSet for one seat.

@@ -8,7 +8,7 @@ mod reading;
 use std::collections::BTreeMap;
 
 pub(crate) use demand::Demand;
-pub use demand::{Wanted, Workload};
+pub use demand::{Order, Wanted, Workload};
 pub use live::Live;
 pub use members::{Member, MemberList};
 pub use reading::{Freshness, Reading, Unread};
@@ -302,6 +302,10 @@ pub struct Observed {
     pub workload: Reading<Workload>,
     /// The StatefulSet, as the watch last told. Only ever a reason to look, never to act.
     pub hint: Option<Workload>,
+    /// The order that came with the last answer in `workload`, and is as fresh as that. An unreadable order is none.
+    pub order: Option<Order>,
+    /// True if the StatefulSet had an order when it was last seen. Only ever a reason to look, never to act.
+    pub order_hinted: bool,
     /// The StatefulSet's replicas, as the watch last told. Only for what people read.
     pub replicas: Option<u32>,
     /// The birth record; `None` if the API server says that there is none.
@@ -374,6 +378,8 @@ impl Observed {
             first_start: None,
             workload: Reading::default(),
             hint: None,
+            order: None,
+            order_hinted: false,
             replicas: None,
             birth: Reading::default(),
             status_cluster: Reading::default(),

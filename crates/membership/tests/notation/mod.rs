@@ -15,6 +15,8 @@
 //! volume: …, claims c2                                           it has claimed to found that cluster
 //! statefulset: wants 3 | missing | not mine | deleting          as read from the API server
 //! watch: wants 3 | missing | not mine | deleting | unknown      as the watch told
+//! order: 2 a2 first | none                                      to replace that seat's member; read, and told by the watch
+//! order read: none                                              the read alone
 //! replicas: 3                                                   the StatefulSet's, for sentences only
 //! record: none | unclaimed | claimed c1 | formed c1, and: attested, by 0/v0, by 0/none, abandoned c1, from elsewhere,
 //!         joins old-0 (the URL of a member elsewhere), from some words (a snapshot), recover o1 (by order), after c1 (by such an order)
@@ -136,13 +138,9 @@ impl Scene {
             }
             "volume" => o.disk = disk(value)?,
             "statefulset" => o.workload = reading(value, workload)?,
-            "watch" => {
-                o.hint = if value == "unknown" {
-                    None
-                } else {
-                    Some(workload(value)?)
-                };
-            }
+            "watch" => o.hint = (value != "unknown").then(|| workload(value)).transpose()?,
+            "order" => (o.order, o.order_hinted) = (parse::order(value)?, value != "none"),
+            "order read" => o.order = parse::order(value)?,
             "replicas" => o.replicas = Some(number(value)?),
             "leaderless" => o.leaderless_since = Some(since(value, self.now)?),
             "outage" => o.outage = (value != "none").then(|| value.to_owned()),

@@ -110,6 +110,18 @@ pub(super) fn workload(value: &str) -> Result<Workload, String> {
     })
 }
 
+pub(super) fn order(value: &str) -> Result<Option<Order>, String> {
+    match value.split(' ').collect::<Vec<_>>()[..] {
+        ["none"] => Ok(None),
+        [seat, member, text] => Ok(Some(Order {
+            seat: Seat(number(seat)?),
+            member: MemberId(id(member)?),
+            text: text.into(),
+        })),
+        _ => Err("order: seat member text".into()),
+    }
+}
+
 pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
     if value == "none" {
         return Ok(None);

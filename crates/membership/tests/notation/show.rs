@@ -17,6 +17,12 @@ pub(crate) fn show(decision: &Decision, now: Time) -> String {
     for action in &decision.actions {
         text.push_str(&format!("  do    {}\n", self::action(action)));
     }
+    if let Some(answer) = &decision.answer {
+        text.push_str(&format!(
+            "  answer {:?} to the order \"{}\"\n",
+            answer.state, answer.order
+        ));
+    }
     if !decision.needs.is_empty() {
         let needs: Vec<_> = decision.needs.iter().map(need).collect();
         text.push_str(&format!("  read  {}\n", needs.join(", ")));

@@ -4,6 +4,7 @@
 
 mod blinded;
 mod memory;
+mod orders;
 mod peers;
 
 use std::collections::BTreeMap;
@@ -296,11 +297,12 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         ..Observed::nothing_yet(me(seat), "t".into())
     };
     defects(c, &mut o);
-    if bytes[0] % 16 == 4 {
-        leaving(c, &mut o);
-    }
-    if bytes[0] % 16 == 12 {
-        recovering(c, &mut o);
+    c.order(&mut o);
+    match bytes[0] % 16 {
+        4 => leaving(c, &mut o),
+        9 => c.healing(&mut o),
+        12 => recovering(c, &mut o),
+        _ => {}
     }
     o
 }

@@ -36,6 +36,7 @@ proptest! {
     #[test]
     fn what_is_not_known_moves_nothing(o in observed(), m in arbitrary::memory(), how in 0..3u8, at in 0..4_000u64) {
         let decision = decide(&arbitrary::blinded(&o, how, at), &m, NOW);
+        prop_assert_eq!(&decision.answer, &None);
         for action in &decision.actions {
             let harmless = matches!(
                 action,
@@ -224,11 +225,24 @@ fn the_observations_reach_every_action() {
     let mut seen: BTreeMap<&'static str, usize> = BTreeMap::new();
     for _ in 0..30_000 {
         let (o, m) = strategy.new_tree(&mut runner).unwrap().current();
-        for action in decide(&o, &m, NOW).actions {
-            *seen.entry(rules::name(&action)).or_default() += 1;
+        let decision = decide(&o, &m, NOW);
+        for action in &decision.actions {
+            *seen.entry(rules::name(action)).or_default() += 1;
         }
+        let of_order = match (decision.reason, decision.answer.map(|answer| answer.state)) {
+            (Some(Reason::AwaitingNewVolume), _) => "held by an order",
+            (_, Some(OrderState::Removed)) => "answer: removed",
+            (Some(Reason::ReplacementOrdered), _) if matches!(decision.actions[..], [Action::Remove { .. }, ..]) => {
+                "remove by order"
+            }
+            _ => continue,
+        };
+        *seen.entry(of_order).or_default() += 1;
     }
     println!("{seen:#?}");
-    let missing: Vec<_> = rules::NAMES.iter().filter(|name| !seen.contains_key(*name)).collect();
+    let names = rules::NAMES
+        .iter()
+        .chain(&["held by an order", "answer: removed", "remove by order"]);
+    let missing: Vec<_> = names.filter(|name| !seen.contains_key(*name)).collect();
     assert!(missing.is_empty(), "never decided: {missing:?}; decided: {seen:?}");
 }

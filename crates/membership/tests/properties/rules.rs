@@ -4,6 +4,7 @@ mod claims;
 mod leadership;
 mod moving;
 mod names;
+mod orders;
 mod recovery;
 
 use std::collections::BTreeSet;
@@ -33,7 +34,7 @@ pub(crate) fn check(o: &Observed, m: &Memory, decision: &Decision) -> Result<(),
         seen.action(action, before)
             .map_err(|why| format!("{}: {why}", name(action)))?;
     }
-    Ok(())
+    seen.keeps_to_the_order(decision)
 }
 
 struct Seen<'a> {
@@ -189,7 +190,9 @@ impl Seen<'_> {
                 && self.o.launcher == Launcher::Running
                 && self.m.learners.contains_key(&target)
                 && (!answers || others_wait);
-            ensure(replaced || stuck, "a member of a wanted seat that may be healthy")?;
+            if !replaced && !stuck {
+                self.removes_by_order(target)?;
+            }
         }
         if member.learner {
             return Ok(());

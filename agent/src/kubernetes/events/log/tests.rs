@@ -63,6 +63,23 @@ fn look(log: &mut EventLog, at: u64, phase: Phase, quorum: Quorum) -> Vec<&'stat
 }
 
 #[test]
+fn a_removal_by_order_is_told_of_the_lost_seat() {
+    let (seat, member) = (Seat(1), MemberId(11));
+    let text = String::new();
+    let observed = Observed {
+        order: Some(muster_membership::Order { seat, member, text }),
+        ..seen()
+    };
+    let event = |member| event_of_step(&Action::Remove { member }, &observed, "why").unwrap();
+    let lost = event(member);
+    assert_eq!(
+        (lost.reason, lost.seat, lost.warning),
+        (Reason::LostMemberRemoved, seat, true)
+    );
+    assert_eq!(event(MemberId(13)).reason, Reason::MemberRemoved);
+}
+
+#[test]
 fn at_rest_there_is_no_news() {
     let mut log = EventLog::default();
     for at in 0..10 {

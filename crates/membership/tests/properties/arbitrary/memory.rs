@@ -86,6 +86,7 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
             }),
             held_since: c.rarely(2).then(|| c.since()),
             refused_since: (!c.rarely(3)).then(|| c.since()),
+            order: (!c.rarely(4)).then(|| c.order_watch()),
         }
     })
 }

@@ -26,6 +26,20 @@ impl Choices<'_> {
         }
     }
 
+    pub(super) fn report(&mut self) -> AgentReport {
+        AgentReport {
+            has_data: !self.young && self.rarely(3),
+            snapshot_bytes: self.up_to(3).into(),
+            join_attempts: self.up_to(9).into(),
+            cut_off: self.rarely(6),
+            foreign_revision: Some(0),
+            uptime_seconds: Some(self.up_to(4).into()),
+            learner_places: if self.rarely(2) { LEARNER_PLACES } else { 1 },
+            beyond_3_5: !self.rarely(4),
+            downgrades: self.rarely(8),
+        }
+    }
+
     fn peer(&mut self, seat: u32, leader: MemberId) -> Peer {
         Peer {
             terminating: self.rarely(10),
@@ -34,17 +48,7 @@ impl Choices<'_> {
             } else {
                 self.reading(|c| c.status(seat, leader))
             },
-            agent: self.reading(|c| AgentReport {
-                has_data: !c.young && c.rarely(3),
-                snapshot_bytes: c.up_to(3).into(),
-                join_attempts: c.up_to(9).into(),
-                cut_off: c.rarely(6),
-                foreign_revision: Some(0),
-                uptime_seconds: Some(seat.into()),
-                learner_places: if c.rarely(2) { LEARNER_PLACES } else { 1 },
-                beyond_3_5: !c.rarely(4),
-                downgrades: c.rarely(8),
-            }),
+            agent: self.reading(Self::report),
         }
     }
 
