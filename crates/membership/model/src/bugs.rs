@@ -42,6 +42,18 @@ pub enum Bug {
     HasPlacesOfItsOwn,
     /// A volume that is empty waits until somebody has removed the old member of its seat.
     WaitsForItsOldMember,
+    /// The member that an order names is taken to be silent.
+    RemovesOnTheOrderAlone,
+    /// A seat joins although an order names it.
+    JoinsDespiteTheOrder,
+    /// The answer to an order overlooks another member of the seat.
+    AnswersForTheMemberAlone,
+    /// The operator deletes the PVC without waiting for the answer.
+    DeletesWithoutAnAnswer,
+    /// The operator takes the answer to a withdrawn order for that to the next one.
+    TakesAnEarlierAnswer,
+    /// The operator ends the order while the PVC is still terminating.
+    EndsTheOrderEarly,
 }
 
 impl Bug {
@@ -49,7 +61,7 @@ impl Bug {
     #[must_use]
     pub fn breaks(self) -> &'static str {
         match self {
-            Self::LeavesOnAnyTermination => "its seat is wanted",
+            Self::LeavesOnAnyTermination | Self::RemovesOnTheOrderAlone => "its seat is wanted",
             Self::FoundsWhenPeersAreUnreachable | Self::KeepsTheClaimItGaveBack => "one cluster",
             Self::StartsEmptyUnderOldId | Self::ForgetsItsWal => "amnesia",
             Self::TakesListedForAlive
@@ -59,6 +71,11 @@ impl Bug {
             Self::TakesSilenceForUnwanted => "could not be read",
             Self::StartsOnlyWithTheApi => "data plane",
             Self::TakesPlacesForEven | Self::HasPlacesOfItsOwn => "places",
+            Self::JoinsDespiteTheOrder
+            | Self::AnswersForTheMemberAlone
+            | Self::DeletesWithoutAnAnswer
+            | Self::TakesAnEarlierAnswer
+            | Self::EndsTheOrderEarly => "the PVC of a member",
             Self::WaitsForItsOldMember => "does not become what is wanted",
         }
     }
@@ -119,18 +136,37 @@ impl Bug {
             Self::TakesPlacesForEven => take_places_for_even(&mut seen),
             Self::HasPlacesOfItsOwn => return with_places_of_its_own(decide(o, memory, NOW)),
             Self::EndsBesideOthersThatLeave => return end_first(o, decide(o, memory, NOW)),
-            // These are in what the shell does.
-            Self::AsksAnybodyToRemove | Self::KeepsTheClaimItGaveBack => {}
-            Self::TakesListedForAlive => take_listed_for_alive(&mut seen),
-            Self::TakesAnsweringForQuorum => {
-                let leader = o.local.fresh(NOW).and_then(|s| s.leader);
-                if let (Some(_), Some((_, peers))) = (leader, &mut seen.peers.seen) {
-                    let answers = peers.values_mut().filter_map(|peer| peer.etcd.seen.as_mut());
-                    answers.for_each(|(_, status)| status.leader = leader);
-                }
+            Self::RemovesOnTheOrderAlone | Self::JoinsDespiteTheOrder | Self::AnswersForTheMemberAlone => {
+                self.misread_order(&mut seen)
             }
+            // These are in what the shell or the operator does.
+            Self::AsksAnybodyToRemove | Self::KeepsTheClaimItGaveBack => {}
+            Self::DeletesWithoutAnAnswer | Self::TakesAnEarlierAnswer | Self::EndsTheOrderEarly => {}
+            Self::TakesListedForAlive => take_listed_for_alive(&mut seen),
+            Self::TakesAnsweringForQuorum => take_answering_for_quorum(&mut seen),
         }
         decide(&seen, memory, NOW)
+    }
+
+    fn misread_order(self, o: &mut Observed) {
+        let Some(order) = o.order.clone() else { return };
+        match (self, &mut o.peers.seen, &mut o.list.seen) {
+            (Self::JoinsDespiteTheOrder, ..) if order.seat == o.me.seat => o.order = None,
+            (Self::RemovesOnTheOrderAlone, Some((_, peers)), _) => _ = peers.remove(&order.seat),
+            (Self::AnswersForTheMemberAlone, _, Some((_, list))) if order.seat != o.me.seat => {
+                list.members
+                    .retain(|id, member| *id == order.member || member.seat != Some(order.seat));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn take_answering_for_quorum(o: &mut Observed) {
+    let leader = o.local.fresh(NOW).and_then(|s| s.leader);
+    if let (Some(_), Some((_, peers))) = (leader, &mut o.peers.seen) {
+        let answers = peers.values_mut().filter_map(|peer| peer.etcd.seen.as_mut());
+        answers.for_each(|(_, status)| status.leader = leader);
     }
 }
 
@@ -183,6 +219,7 @@ fn found_alone(o: &Observed, memory: &Memory) -> Option<Decision> {
         reason: Some(Reason::Founding),
         why: "nobody answers: this seat founds".into(),
         drains: false,
+        answer: None,
         memory: memory.clone(),
     })
 }
@@ -200,6 +237,7 @@ fn wait(memory: &Memory, need: Need, why: &str) -> Decision {
         reason: Some(Reason::OlderDataPossible),
         why: why.into(),
         drains: false,
+        answer: None,
         memory: memory.clone(),
     }
 }

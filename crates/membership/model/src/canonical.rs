@@ -5,7 +5,7 @@ use muster_membership::Action;
 
 use crate::etcd;
 use crate::intern::Pools;
-use crate::state::{Grounds, Id, Pending, SEATS, State};
+use crate::state::{Grounds, Id, Order, Pending, SEATS, State};
 
 impl State {
     /// The members that something still refers to.
@@ -39,6 +39,9 @@ impl State {
             if pools.memories.mentions(memory) & !members != 0 {
                 self.seats[i].memory = pools.memories.keep(memory, members);
             }
+        }
+        for order in self.orders() {
+            order.member = order.member.filter(|id| members & id.bit() != 0);
         }
         let used = self.mentioned(pools);
         self.caught_up &= members;
@@ -100,6 +103,15 @@ impl State {
         }
     }
 
+    /// The order, and the copies of orders that agents have read.
+    fn orders(&mut self) -> impl Iterator<Item = &mut Order> {
+        let read = self
+            .seats
+            .iter_mut()
+            .filter_map(|seat| seat.read.as_mut()?.order.as_mut());
+        read.chain(&mut self.healing.order)
+    }
+
     fn rename(&mut self, pools: &mut Pools, names: &[(Id, Id)]) {
         let new = |id: Id| names.iter().find(|(old, _)| *old == id).map_or(id, |(_, new)| *new);
         let set = |set: u64| {
@@ -114,6 +126,7 @@ impl State {
             seat.memory = pools.memories.rename(seat.memory, &new, &set);
             seat.plan = pools.plans.rename(seat.plan, &new, &set);
         }
+        self.orders().for_each(|order| order.member = order.member.map(new));
         self.config = pools.configs.rename(self.config, &new, &set);
         self.leader = self.leader.map(new);
         self.caught_up = set(self.caught_up);

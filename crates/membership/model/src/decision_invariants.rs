@@ -11,6 +11,7 @@ use crate::view::View;
 /// The invariant that `decision` breaks, if any.
 pub fn broken(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
     acts_on_nothing(view, decision)
+        .or_else(|| removes_without_order(view, pools, decision))
         .or_else(|| rises_while_it_ends(view, decision))
         .or_else(|| stands_still(view, pools, decision))
         .or_else(|| stops_halfway(view, pools, decision))
@@ -66,6 +67,25 @@ fn acts_on_nothing(view: &View, decision: &Decision) -> Option<String> {
         }
     }
     None
+}
+
+/// The exception to invariant 6: the voter of another wanted seat is removed only by an order that names it, while its
+/// agent is silent too, and as the only one of three or more that is down.
+fn removes_without_order(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
+    let id = decision.actions.iter().find_map(|action| match action {
+        Action::Remove { member } => Id::from_number(member.0),
+        _ => None,
+    })?;
+    let (api, config) = (view.api?, pools.configs.get(view.list?));
+    if etcd::entry(config, id)?.learner || id.seat() == view.seat || id.seat() >= usize::from(api.wanted) {
+        return None;
+    }
+    let ordered = api.order.is_some_and(|order| order.member == Some(id));
+    let silent = view.others[id.seat()].is_none_or(|other| other.has_data.is_none());
+    let others: Vec<_> = config.iter().filter(|e| !e.learner && e.id != id).collect();
+    let alone = others.len() >= 2 && others.iter().all(|e| healthy(view, e.id));
+    (!(ordered && silent && alone))
+        .then(|| format!("{id} is removed, its seat is wanted, and no order allows that now"))
 }
 
 /// Invariant 4: healthy is what answers, and votes or could.

@@ -68,6 +68,12 @@ pub fn state(model: &Model, s: &State) -> String {
             parts.push(format!("volume {i} has data of {id}, which is no member"));
         }
     }
+    if s.healing.node_down {
+        parts.push(format!("the node of seat {} is down", s.healing.seat));
+    }
+    if let Some(order) = s.healing.order {
+        parts.push(format!("an order stands for seat {}", order.seat));
+    }
     if s.cut != 0 {
         parts.push("some do not reach each other".into());
     }
@@ -113,6 +119,7 @@ fn sentence(model: &mut Model, s: &State, m: Move) -> String {
         Move::StepDown => "the leader notices that it has no quorum".into(),
         Move::Commit => "what the leader had proposed commits after all".into(),
         Move::Responds(i) => format!("seat {i}'s learner begins to respond"),
+        Move::Healing(step) => step.sentence(s.healing.seat),
         Move::CatchUp(id) => format!("learner {id} has caught up"),
     }
 }

@@ -7,10 +7,12 @@ pub mod canonical;
 pub mod decision_invariants;
 pub mod etcd;
 pub mod explain;
+pub mod healing;
 pub mod intern;
 pub mod kubernetes;
 pub mod liveness;
 pub mod look;
+pub mod losses;
 pub mod model;
 pub mod moves;
 pub mod phrases;
@@ -24,6 +26,7 @@ pub mod walk;
 
 use bugs::Bug;
 use etcd::HealthRule;
+use losses::Loss;
 use model::Model;
 use moves::Settings;
 use search::{Bounds, Found, search};
@@ -87,6 +90,13 @@ pub fn hunt(bug: Bug) -> (Model, Found) {
             faults: 2,
             ..model.unborn(1, true)
         }],
+        Bug::RemovesOnTheOrderAlone | Bug::DeletesWithoutAnAnswer => {
+            vec![losses::start(&mut model, Loss::ApiCutOff, 2, 0, 1)]
+        }
+        Bug::JoinsDespiteTheOrder | Bug::AnswersForTheMemberAlone | Bug::EndsTheOrderEarly => {
+            vec![losses::start(&mut model, Loss::Joining, 2, 0, 1)]
+        }
+        Bug::TakesAnEarlierAnswer => vec![losses::start(&mut model, Loss::Joining, 2, 0, 2)],
         _ => starts(&mut model, From::All, 2, 1),
     };
     let bounds = Bounds {

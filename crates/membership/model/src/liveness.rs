@@ -8,6 +8,7 @@ use std::collections::{HashMap, HashSet};
 
 use crate::etcd;
 use crate::explain;
+use crate::healing::{self, Step};
 use crate::model::Model;
 use crate::moves::{Move, Outcome};
 use crate::state::{Id, Pod, Record, Seat, State, fingerprint};
@@ -106,6 +107,9 @@ impl FairRuns {
                 known.good.extend(way);
                 return (Ending::Converged, s);
             }
+            if healing::give_up(&model.pools, &mut s) {
+                continue;
+            }
             // What the operator does, or the sentence in the status tells a person to do: scale up to where the
             // members are, and then shrink properly.
             if !rescued && let Some(up) = rescue(model, &s) {
@@ -147,6 +151,9 @@ fn round(model: &mut Model, s: &mut State, order: Order) -> Result<(), String> {
         Move::Commit,
         Move::StepDown,
         Move::Shrunk,
+        Move::Healing(Step::DeletePvc),
+        Move::Healing(Step::ForcePod),
+        Move::Healing(Step::End),
     ] {
         turn(model, s, m)?;
     }

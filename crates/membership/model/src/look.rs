@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use muster_membership::{Action, Decision, Memory, Observed};
+use muster_membership::{Action, Decision, Memory, Observed, OrderState};
 
 use crate::bugs::Bug;
 use crate::decision_invariants;
@@ -17,6 +17,8 @@ pub struct Looked {
     pub why: String,
     /// The actions that it wants.
     pub actions: Vec<Action>,
+    /// True if it answers that the member of the order is removed.
+    pub removed: bool,
     /// The number of its new memory.
     pub memory: u32,
     /// The invariant that the decision itself breaks, if any.
@@ -44,6 +46,7 @@ pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) 
             break Looked {
                 why: "(looks)".into(),
                 actions: vec![],
+                removed: false,
                 memory: view.memory,
                 broken: Some(format!("asks for {:?} without end", decision.needs)),
             };
@@ -54,6 +57,9 @@ pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) 
             break Looked {
                 broken: decision_invariants::broken(&view, pools, &decision),
                 memory: pools.memories.number(&without_time(&decision.memory)),
+                removed: decision
+                    .answer
+                    .is_some_and(|answer| answer.state == OrderState::Removed),
                 why: decision.why,
                 actions: decision.actions,
             };

@@ -66,7 +66,11 @@ enum Command {
     /// Shows that each deliberate bug is found.
     Bugs,
     /// Runs the long searches and walks, and prints a table.
-    Table,
+    Table {
+        /// Only the searches with orders to replace a member.
+        #[arg(long)]
+        orders: bool,
+    },
     /// Searches every state around a recovery from a lost quorum, in a model of its own.
     Recovery {
         /// The most faults on one way.
@@ -165,7 +169,7 @@ fn main() -> ExitCode {
             show(&mut model, walked.trace)
         }
         Command::Bugs => bugs(),
-        Command::Table => table::print(),
+        Command::Table { orders } => table::print(orders),
         Command::Recovery { faults, orders } => match recovery::search(recovery::World::serving(faults, orders)) {
             Ok(states) => {
                 println!(

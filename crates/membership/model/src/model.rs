@@ -6,11 +6,12 @@ use std::mem::{Discriminant, discriminant};
 use muster_membership::Action;
 
 use crate::etcd;
+use crate::healing;
 use crate::intern::{Plan, Pools};
 use crate::kubernetes;
 use crate::look::{self, Looks};
 use crate::moves::{Move, Outcome, Settings, is_fault};
-use crate::state::{Grounds, Id, Places, Pod, Record, Seat, State, link, voter};
+use crate::state::{Grounds, Healing, Id, Order, Places, Pod, Record, Seat, State, link, voter};
 use crate::steps;
 use crate::time;
 use crate::view::View;
@@ -135,6 +136,9 @@ impl Model {
             moves.push(Move::Returned);
         }
         moves.extend([Move::RecordMade, Move::Publish, Move::Shrunk]);
+        if s.healing != Healing::default() {
+            moves.extend(healing::Step::ALL.map(Move::Healing));
+        }
         if s.scalings > 0 && !s.deleting {
             let most = u8::try_from(n).unwrap_or(u8::MAX);
             moves.extend((0..=most).filter(|to| *to != s.replicas).map(Move::Scale));
@@ -247,6 +251,7 @@ impl Model {
         if !matches!(self.step_of(s, m), Some(Action::End | Action::RestartLearner)) {
             next.state.excuse_faults(s, &mut self.pools);
         }
+        next.broken = next.broken.or_else(|| healing::broken(&self.pools, &next.state));
         next.state.canonical(&mut self.pools);
         (next.state != *s || next.broken.is_some()).then_some(next)
     }
@@ -285,6 +290,8 @@ impl Model {
         let looked = look::look(view, &mut self.looks, &mut self.pools, self.settings.bug);
         let read = s.seats[i].read.take().or(s.api(i));
         s.seats[i].memory = looked.memory;
+        let token = |order: Option<Order>| order.map(|order| order.token);
+        s.healing.removed |= looked.removed && token(read.and_then(|read| read.order)) == token(s.healing.order);
         // Pruning touches archives only.
         let wanted = |action: &&Action| !matches!(action, Action::PruneArchives);
         let actions: Vec<_> = looked.actions.iter().filter(wanted).cloned().collect();
@@ -392,7 +399,7 @@ impl Model {
             Move::Scale(_) | Move::Shrink(_) | Move::Shrunk => kubernetes::scale(&self.pools, s, m)?,
             Move::PodMade(i) => {
                 let free = s.seats[i].pod == Pod::Gone && !s.deleting && i < usize::from(s.replicas);
-                free.then(|| s.seats[i].pod = Pod::Up)?;
+                (free && !s.healing.blocks(i)).then(|| s.seats[i].pod = Pod::Up)?;
             }
             Move::Elect(id, keeps) => self.elect(s, id, keeps)?,
             Move::StepDown => {
@@ -407,6 +414,7 @@ impl Model {
                 let catches = entry.learner && s.runs(id) && s.linked(id.seat(), working.seat());
                 catches.then(|| s.caught_up |= id.bit())?;
             }
+            Move::Healing(step) => healing::step(self.settings.bug, &self.pools, s, step)?,
             Move::Look(_) | Move::Step(..) | Move::Commit | Move::Returned | Move::Wait => return None,
         }
         Some(())

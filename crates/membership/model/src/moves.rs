@@ -2,6 +2,7 @@
 
 use crate::bugs::Bug;
 use crate::etcd::HealthRule;
+use crate::healing;
 use crate::state::{Id, Places, State};
 
 /// The settings of one exploration.
@@ -92,6 +93,8 @@ pub enum Move {
     Responds(usize),
     /// A learner has caught up.
     CatchUp(Id),
+    /// A step in the replacement of a member.
+    Healing(healing::Step),
 }
 
 /// The outcome of a step.

@@ -160,6 +160,56 @@ pub struct ApiRead {
     pub record: Record,
     /// Its version.
     pub record_rev: u8,
+    /// The order to replace a member.
+    pub order: Option<Order>,
+}
+
+/// An order to replace a seat's member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Order {
+    /// The seat.
+    pub seat: u8,
+    /// The member, unless it is gone.
+    pub member: Option<Id>,
+    /// Tells it from other orders.
+    pub token: u8,
+}
+
+/// The PVC that an order names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
+pub enum Pvc {
+    /// It is not deleted.
+    #[default]
+    Kept,
+    /// It is deleted, and stays as long as the pod does.
+    Terminating,
+    /// It is gone.
+    Replaced,
+}
+
+/// The replacement of one seat's member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
+pub struct Healing {
+    /// The seat.
+    pub seat: u8,
+    /// True if its node is down: the pod is listed, and nothing of it runs.
+    pub node_down: bool,
+    /// Orders that may still be given.
+    pub orders: u8,
+    /// The order on the StatefulSet.
+    pub order: Option<Order>,
+    /// True if an agent has answered that its member is removed. The operator may learn of that at any later time.
+    pub removed: bool,
+    /// The seat's PVC.
+    pub pvc: Pvc,
+}
+
+impl Healing {
+    /// True if no pod of seat `i` can start.
+    #[must_use]
+    pub fn blocks(self, i: usize) -> bool {
+        i == usize::from(self.seat) && (self.node_down || self.pvc == Pvc::Terminating)
+    }
 }
 
 impl Seat {
@@ -345,6 +395,8 @@ pub struct State {
     pub old_learner: bool,
     /// True if such a learner was promoted a moment ago.
     pub new_voter: bool,
+    /// The replacement of a member.
+    pub healing: Healing,
     /// Faults that may still happen.
     pub faults: u8,
     /// Scalings that may still happen.
@@ -382,6 +434,7 @@ impl State {
             deleting: self.deleting,
             record: self.record,
             record_rev: self.record_rev,
+            order: self.healing.order,
         })
     }
 

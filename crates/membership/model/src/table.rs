@@ -3,10 +3,11 @@
 use std::time::Instant;
 
 use muster_membership_model::etcd::HealthRule;
+use muster_membership_model::losses::{self, Loss};
 use muster_membership_model::model::Model;
 use muster_membership_model::moves::Settings;
 use muster_membership_model::search::{Bounds, search};
-use muster_membership_model::state::Places;
+use muster_membership_model::state::{Places, State};
 use muster_membership_model::{From, explain, starts, walk};
 
 const PLAIN: Settings = Settings {
@@ -28,6 +29,13 @@ enum Search {
         scalings: u8,
         fair_run_every: usize,
     },
+    /// Every state after one seat's loss, with orders to replace its member.
+    Orders {
+        loss: Loss,
+        seat: u8,
+        faults: u8,
+        orders: u8,
+    },
     /// Moves at random.
     Walk { steps: usize, seed: u64 },
 }
@@ -44,6 +52,16 @@ impl Line {
             faults,
             scalings,
             fair_run_every,
+        };
+        Self { settings, search }
+    }
+
+    fn orders(settings: Settings, loss: Loss, seat: u8, faults: u8, orders: u8) -> Self {
+        let search = Search::Orders {
+            loss,
+            seat,
+            faults,
+            orders,
         };
         Self { settings, search }
     }
@@ -74,6 +92,12 @@ impl Line {
                 };
                 format!("seats {seats}, faults {faults}, scalings {scalings}{from}")
             }
+            Search::Orders {
+                loss,
+                seat,
+                faults,
+                orders,
+            } => format!("seats {seats}, faults {faults}, orders {orders}, seat {seat}: {loss:?}"),
             Search::Walk { seed, .. } => format!("seats {seats}, at random, seed {seed}"),
         };
         if health == HealthRule::Every {
@@ -156,13 +180,31 @@ fn lines() -> Vec<Line> {
     lines
 }
 
-/// Searches everything, and prints a line as each is done. True if something is wrong.
-pub(crate) fn print() -> bool {
+fn lines_with_orders() -> Vec<Line> {
+    let three = Settings { seats: 3, ..PLAIN };
+    let stale = Settings {
+        stale_reads: true,
+        ..three
+    };
+    vec![
+        Line::orders(stale, Loss::NodeDown, 2, 0, 1),
+        Line::orders(three, Loss::NodeDown, 0, 1, 1),
+        Line::orders(three, Loss::NodeDown, 2, 1, 2),
+        Line::orders(three, Loss::NodeCutOff, 0, 1, 1),
+        Line::orders(three, Loss::ApiCutOff, 2, 1, 1),
+        Line::orders(three, Loss::Joining, 2, 1, 1),
+    ]
+}
+
+/// Searches everything, or `only_orders`, and prints a line as each is done. True if something is wrong.
+pub(crate) fn print(only_orders: bool) -> bool {
+    let mut lines = if only_orders { vec![] } else { lines() };
+    lines.extend(lines_with_orders());
     println!("| what is searched | states | moves | fair runs | of these excused | time | result |");
     println!("|---|--:|--:|--:|--:|--:|---|");
     let began = Instant::now();
     let mut wrong = false;
-    for line in lines() {
+    for line in lines {
         wrong |= search_line(&line);
     }
     println!("\n{:.0} s in all", began.elapsed().as_secs_f64());
@@ -172,8 +214,24 @@ pub(crate) fn print() -> bool {
 fn search_line(line: &Line) -> bool {
     let began = Instant::now();
     let mut model = Model::new(line.settings);
-    let (states, moves, runs, excused, result, trace);
-    match line.search {
+    let exhaust = |model: &mut Model, starts: &[State], fair_run_every| {
+        let bounds = Bounds {
+            states: 200_000_000,
+            fair_run_every,
+        };
+        let found = search(model, starts, bounds);
+        let excused = found.excused.values().sum::<usize>();
+        let result = if found.complete { "complete" } else { "cut off" };
+        (
+            found.states.to_string(),
+            found.moves,
+            found.fair_runs,
+            excused,
+            result,
+            found.trace,
+        )
+    };
+    let (states, moves, runs, excused, result, trace) = match line.search {
         Search::Exhaustive {
             from,
             faults,
@@ -181,25 +239,23 @@ fn search_line(line: &Line) -> bool {
             fair_run_every,
         } => {
             let starts = starts(&mut model, from, faults, scalings);
-            let bounds = Bounds {
-                states: 200_000_000,
-                fair_run_every,
-            };
-            let found = search(&mut model, &starts, bounds);
-            states = found.states.to_string();
-            (moves, runs) = (found.moves, found.fair_runs);
-            excused = found.excused.values().sum::<usize>();
-            result = if found.complete { "complete" } else { "cut off" };
-            trace = found.trace;
+            exhaust(&mut model, &starts, fair_run_every)
+        }
+        Search::Orders {
+            loss,
+            seat,
+            faults,
+            orders,
+        } => {
+            let start = losses::start(&mut model, loss, seat, faults, orders);
+            exhaust(&mut model, &[start], 10)
         }
         Search::Walk { steps, seed } => {
             let walked = walk::walk(&mut model, steps, seed);
-            states = "-".to_owned();
-            (moves, runs, excused) = (walked.moves, walked.converged + walked.excused, walked.excused);
-            result = "done";
-            trace = walked.trace;
+            let runs = walked.converged + walked.excused;
+            ("-".to_owned(), walked.moves, runs, walked.excused, "done", walked.trace)
         }
-    }
+    };
     println!(
         "| {} | {states} | {moves} | {runs} | {excused} | {:.0} s | {} |",
         line.name(),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_membership::{LearnerWatch, Line, MemberId, Memory, Time};
+use muster_membership::{LearnerWatch, Line, MemberId, Memory, OrderWatch, Time};
 
 /// The moment of every decision.
 pub const NOW: Time = Time(1 << 40);
@@ -56,6 +56,10 @@ pub fn long_after(memory: &Memory) -> Memory {
             ..line
         }),
         refused_since: age(&memory.refused_since),
+        order: memory.order.clone().map(|watch| OrderWatch {
+            silent_since: age(&watch.silent_since),
+            ..watch
+        }),
         held_since: age(&memory.held_since),
         ..memory.clone()
     }

@@ -10,7 +10,7 @@ use muster_membership::{
 
 use crate::etcd;
 use crate::intern::Pools;
-use crate::state::{ApiRead, Config, Id, Places, Pod, Record, SEATS, State};
+use crate::state::{ApiRead, Config, Id, Order, Places, Pod, Record, SEATS, State};
 use crate::time::NOW;
 
 /// An etcd's answer to Status.
@@ -56,6 +56,7 @@ pub struct View {
     pub(crate) api: Option<ApiRead>,
     /// The wanted seats, and whether the StatefulSet is being deleted, as the watch tells.
     pub(crate) hint: Option<(u8, bool)>,
+    pub(crate) order_hinted: bool,
     pub(crate) status_cluster: u8,
     pub(crate) claims: u8,
     pub(crate) cluster: u8,
@@ -90,10 +91,11 @@ impl View {
         let mut others = [None; SEATS];
         for (j, other) in others.iter_mut().enumerate() {
             let seat = &s.seats[j];
-            if j == i || seat.pod == Pod::Gone || !s.api_answers(i) {
+            let down = s.healing.node_down && j == usize::from(s.healing.seat);
+            if j == i || (seat.pod == Pod::Gone && !down) || !s.api_answers(i) {
                 continue;
             }
-            let reached = s.linked(i, j);
+            let reached = s.linked(i, j) && !down;
             *other = Some(Other {
                 ending: seat.pod == Pod::Ending,
                 etcd: status(s, pools, working, j).filter(|_| reached),
@@ -124,6 +126,7 @@ impl View {
             memory: me.memory,
             api,
             hint: s.api(i).map(|api| (api.wanted, api.deleting)),
+            order_hinted: s.api_answers(i) && s.healing.order.is_some(),
             status_cluster: if s.published { s.cluster } else { 0 },
             claims: s.claims,
             cluster: s.cluster,
@@ -167,6 +170,8 @@ impl View {
             },
             workload: Reading::default(),
             hint: self.hint.map(|(wanted, deleting)| workload(wanted, deleting)),
+            order: None,
+            order_hinted: self.order_hinted,
             replicas: None,
             leaderless_since: None,
             outage: None,
@@ -201,7 +206,10 @@ impl View {
     pub(crate) fn answer(&self, o: &mut Observed, need: Need, pools: &Pools) {
         match need {
             Need::Workload => match self.api {
-                Some(api) => o.workload = Reading::saw(NOW, workload(api.wanted, api.deleting)),
+                Some(api) => {
+                    o.workload = Reading::saw(NOW, workload(api.wanted, api.deleting));
+                    o.order = api.order.map(order);
+                }
                 None => o.workload.fail(NOW, Unread::Silent),
             },
             Need::Birth => match self.api {
@@ -348,6 +356,14 @@ fn workload(wanted: u8, deleting: bool) -> Workload {
         Workload::Deleting
     } else {
         Workload::Wants(Wanted(wanted.into()))
+    }
+}
+
+fn order(order: Order) -> core::Order {
+    core::Order {
+        seat: core::Seat(order.seat.into()),
+        member: MemberId(order.member.map_or(u64::MAX, Id::number)),
+        text: order.token.to_string(),
     }
 }
 
