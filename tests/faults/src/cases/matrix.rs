@@ -102,7 +102,7 @@ pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
         (Story::Recover, Fault::Wipe | Fault::StaleVolume) => Some(LAST_COPY),
         (Story::Found | Story::Restore | Story::MoveIn, Fault::StaleVolume) => Some(NO_OLDER_VOLUME),
         (Story::Hook, Fault::Wipe | Fault::StaleVolume | Fault::StaleDns) => Some(NO_POD_AFTER),
-        (Story::Tidy, Fault::Wipe | Fault::StaleVolume) => Some(QUORUM_GONE),
+        (Story::Tidy | Story::Heal, Fault::Wipe | Fault::StaleVolume) => Some(QUORUM_GONE),
         (Story::Rejoin, Fault::StaleVolume) => Some(ALREADY),
         (Story::Large, Fault::KillAgent | Fault::KillEtcd | Fault::KillBoth) => None,
         (Story::Large, _) => Some(MINUTES),
@@ -123,7 +123,7 @@ pub(crate) fn find(name: &str) -> Option<Case> {
     cases().find(|case| case.name() == name)
 }
 
-/// The cases that are quick enough for every change: each fault, and each story but two, which take
+/// The cases that are quick enough for every change: each fault, and each story but four, which take
 /// minutes.
 pub(crate) const QUICK: &[&str] = &[
     "found-claimed.kill-agent",

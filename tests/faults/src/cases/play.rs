@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use super::fault::Fault;
 use super::matrix::Case;
 use super::story::Story;
-use super::{large, restore};
+use super::{heal, large, restore};
 use crate::cluster::judge::{self, Settled};
 use crate::cluster::sampler::Sampler;
 use crate::cluster::templates::Templates;
@@ -123,6 +123,12 @@ async fn strike_and_heal(
         })
         .await?;
     }
+    if story == Story::Return {
+        heal::is_held(cluster).await?;
+    }
+    if matches!(story, Story::Heal | Story::Return) {
+        heal::replace_volume(cluster).await?;
+    }
     story.end(cluster);
     let after = until(&format!("{wanted} members at rest"), story.heals_within(), async || {
         judge::look(cluster, wanted).await
@@ -207,7 +213,10 @@ fn replaced(case: Case, before: &Settled, after: &Settled) -> Vec<String> {
     if story == Story::Recover {
         return vec![];
     }
-    let may_be = |seat: u32| seat == story.subject() && (story == Story::Replace || case.fault.replaces());
+    let may_be = |seat: u32| match story {
+        Story::Heal | Story::Return => seat == heal::SEAT,
+        _ => seat == story.subject() && (story == Story::Replace || case.fault.replaces()),
+    };
     let changed = before.members.iter().filter(|(seat, id)| {
         let now = after.members.get(seat);
         now.is_some_and(|now| now != *id) && !may_be(**seat)

@@ -9,7 +9,7 @@ use muster_api::birth::BirthRecord;
 use muster_api::transport::{PeerListener, Transport};
 use rustix::process::Signal;
 
-use super::{large, recover, restore};
+use super::{heal, large, recover, restore};
 use crate::cluster::templates::Templates;
 use crate::cluster::{Cluster, elsewhere};
 use crate::run::Kit;
@@ -31,6 +31,10 @@ pub(crate) enum Story {
     Grow,
     /// Seat 2, one of three, has lost its volume and is replaced.
     Replace,
+    /// Seat 2's node is lost, and the operator orders its replacement: the leader's agent, of seat 0, removes the member.
+    Heal,
+    /// The same, and the node returns after the removal, before its PVC is deleted.
+    Return,
     /// Seat 2, which leads, is scaled away by the StatefulSet: it leaves by its hook.
     Hook,
     /// Seat 2 is scaled away by the operator: it leaves while its pod lives.
@@ -63,7 +67,7 @@ impl Story {
     pub(crate) fn subject(self) -> u32 {
         match self {
             Self::Found | Self::Restore | Self::MoveIn => 0,
-            Self::Tidy | Self::Promote | Self::Evict | Self::Republish => 0,
+            Self::Tidy | Self::Promote | Self::Evict | Self::Republish | Self::Heal => 0,
             _ => 2,
         }
     }
@@ -82,7 +86,7 @@ impl Story {
         match self {
             Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Target | Self::Tidy => 2,
             Self::Join | Self::Recover | Self::Replace | Self::Resume | Self::Rejoin | Self::Large => 3,
-            Self::NextKind(..) | Self::Move(..) => 3,
+            Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return => 3,
             Self::Grow | Self::Promote | Self::Evict | Self::Republish => 4,
         }
     }
@@ -92,6 +96,7 @@ impl Story {
         match self {
             // Patience with a learner is two minutes.
             Self::Evict => secs(180),
+            Self::Heal => heal::LASTS,
             Self::Large => large::LASTS,
             Self::MoveIn => secs(90),
             _ => secs(45),
@@ -183,6 +188,11 @@ impl Story {
             Self::Recover => {
                 recover::keep_ordering(cluster, self.subject());
                 cluster.start_pod(0)
+            }
+            Self::Heal => heal::lose_node(cluster).await,
+            Self::Return => {
+                heal::lose_node(cluster).await?;
+                heal::bring_node_back(cluster).await
             }
             Self::Join => cluster.scale(3),
             Self::Grow => cluster.scale(4),

@@ -94,6 +94,7 @@ impl Server {
             (method, _, "configmaps") if method != Method::GET => {
                 format!("{method} {kind} {}", body["data"]["phase"].as_str().unwrap_or_default())
             }
+            (method, ..) if body["status"]["replacement"]["state"] == "Removed" => format!("{method} {kind} Removed"),
             (method, ..) => format!("{method} {kind}"),
         };
         self.pass(&what, Moment::Asked).await;

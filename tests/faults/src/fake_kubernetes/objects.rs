@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use muster_api::birth::BirthRecord;
 use muster_api::names::Names;
+use muster_api::replacement::{Order, REPLACE};
 use muster_api::transport::PeerListener;
 use muster_api::workload::{PEER_LISTENER, RETIRE, SHRINK};
 use serde_json::{Value, json};
@@ -39,6 +40,8 @@ pub(crate) struct Objects {
     scale_version: Cell<u64>,
     /// The operator's wish for a switch between plain text and TLS.
     listener: Cell<Option<PeerListener>>,
+    /// The operator's order to replace a member.
+    order: RefCell<Option<Order>>,
     birth: RefCell<Option<Value>>,
     status: RefCell<Value>,
     /// The pods by seat.
@@ -59,6 +62,7 @@ impl Objects {
             scale: RefCell::new((replicas, None)),
             scale_version: Cell::new(1),
             listener: Cell::new(None),
+            order: RefCell::new(None),
             birth: RefCell::new(None),
             status: RefCell::new(json!({})),
             pods: RefCell::default(),
@@ -90,6 +94,16 @@ impl Objects {
         self.listener.get()
     }
 
+    /// Gives the order to replace a member, or ends it.
+    pub(crate) fn set_order(&self, order: Option<Order>) {
+        self.order.replace(order);
+        self.set_changes();
+    }
+
+    pub(crate) fn order(&self) -> Option<Order> {
+        self.order.borrow().clone()
+    }
+
     fn set_changes(&self) {
         self.next_version();
         self.scale_version.set(self.version.get());
@@ -104,6 +118,7 @@ impl Objects {
         let (replicas, shrink) = &*self.scale.borrow();
         let annotations = [
             (SHRINK, shrink.clone()),
+            (REPLACE, self.order().map(|order| order.to_string())),
             (PEER_LISTENER, self.listener().map(|listener| listener.to_string())),
             // Agents have a use for it only if there are members elsewhere, which go when the seats vote.
             (RETIRE, Some("true".into())),
