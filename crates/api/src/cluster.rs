@@ -17,6 +17,7 @@ use crate::backup::rules::{one_origin, same_bootstrap};
 use crate::bounds::MAX_SIZE;
 use crate::defragmentation::Defragmentation;
 use crate::deprecated::{Scheduling, one_placement, one_retention};
+use crate::healing::Healing;
 use crate::network::Network;
 use crate::rules;
 use crate::status::EtcdClusterStatus;
@@ -187,6 +188,10 @@ pub struct EtcdClusterSpec {
     /// system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defragmentation: Option<Defragmentation>,
+
+    /// Replacement of a member whose node is gone for good. See docs/guides/healing.md.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub healing: Option<Healing>,
 
     /// Source of a new cluster's initial data. Immutable, except for join.retire and
     /// restore.job. You can remove it once status.bootstrapped is true. Default: the
@@ -398,6 +403,7 @@ impl EtcdClusterSpec {
             tls: None,
             auth: None,
             defragmentation: None,
+            healing: None,
             bootstrap: None,
         }
     }

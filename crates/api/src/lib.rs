@@ -18,6 +18,7 @@ pub mod endpoints;
 pub mod environment;
 mod event_note;
 pub mod flags;
+pub mod healing;
 pub mod id;
 pub mod image;
 pub mod limits;

@@ -112,6 +112,11 @@ reasons! {
     Formed: AgentEvent, "Bootstrap is complete: the cluster's first member is serving.";
     Founding: Seat AgentEvent, "The seat is bootstrapping the cluster as its first member.";
     Growing: Condition OperatorEvent, "The StatefulSet is being scaled up to spec.size.";
+    HealingCompleted: OperatorEvent, "A lost member was removed and its PVC and pod are gone, so its seat joins as a new member.";
+    HealingHeld: Condition OperatorEvent, "A lost member is not replaced yet; the message gives the cause.";
+    HealingScheduled: Condition OperatorEvent, "A member's node is down or gone, and the member is replaced at the time in the message unless it returns.";
+    HealingStarted: Condition OperatorEvent, "The replacement of a lost member was ordered, and the agents are checking that it does not respond.";
+    HealingWithdrawn: OperatorEvent, "The order to replace a member was withdrawn before the member was removed.";
     Hibernated: Condition OperatorEvent Backup, "spec.size is 0 and there are no pods. PVCs keep the data; ephemeral storage does not.";
     Hibernating: Condition OperatorEvent, "spec.size is 0 and the pods are terminating. No member is removed.";
     ImagePullBackOff: Condition OperatorEvent Backup, "A container image cannot be pulled.";
@@ -126,6 +131,7 @@ reasons! {
     Left: Seat AgentEvent, "The seat is no longer wanted, and its member has been removed.";
     LimitTooLow: Seat, "A limit in spec.etcdOptions is lower than in the external cluster being joined.";
     LostMemberRemoved: AgentEvent, "A member that did not respond was removed, because its replacement was ordered.";
+    MemberProbablyLost: Condition OperatorEvent, "A member's node is probably gone for good; the message has the command that replaces the member.";
     MemberRemoved: Seat AgentEvent, "A member was removed from the cluster.";
     MemberReplaced: AgentEvent, "A member that lost its volume was removed so that its seat can rejoin.";
     MembersDiffer: Condition OperatorEvent Backup, "Two members have different data at the same revision.";
@@ -164,6 +170,7 @@ reasons! {
     RemovingMember: Seat, "The agent is removing the member of another seat that is no longer wanted.";
     ReplacementOrdered: Seat, "The agent is serving, and attends to an order to replace a member.";
     ReplacingMember: Seat, "A member that lost its volume is being removed so that its seat can rejoin.";
+    ReplacingVolume: Condition OperatorEvent, "A lost member was removed, and its PVC and pod are being deleted.";
     Rescuing: Condition OperatorEvent, "Quorum is lost, and the StatefulSet is being scaled up to restore it.";
     RestoreHeldUp: Condition OperatorEvent, "The snapshot to bootstrap the cluster from has not arrived; the message gives the cause.";
     Restored: OperatorEvent, "The cluster started from a snapshot or from the data on a volume; the message names the source.";
