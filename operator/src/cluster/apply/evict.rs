@@ -2,8 +2,9 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
-use kube::api::EvictParams;
+use kube::api::{DeleteParams, PostParams};
 use kube::core::Status;
+use serde_json::{Value, json};
 
 use super::Target;
 use crate::cluster::observe::PodView;
@@ -33,12 +34,21 @@ impl Target<'_> {
     /// # Errors
     /// The request failed.
     pub(crate) async fn evict(&self, pod: &PodView) -> Result<Eviction, ReconcileError> {
+        self.evict_with(pod, &delete_preconditions(&pod.uid, None)).await
+    }
+
+    /// Sends the request itself: kube's `Api::evict` names the options `delete_options`, which the API server ignores.
+    pub(super) async fn evict_with(&self, pod: &PodView, options: &DeleteParams) -> Result<Eviction, ReconcileError> {
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), self.namespace);
-        let parameters = EvictParams {
-            delete_options: Some(delete_preconditions(&pod.uid, None)),
-            ..EvictParams::default()
-        };
-        let error = match pods.evict(&pod.name, &parameters).await {
+        let eviction = json!({
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": { "name": pod.name },
+            "deleteOptions": options,
+        });
+        let parameters = PostParams::default();
+        let sent = pods.create_subresource::<_, Value>("eviction", &pod.name, &parameters, &eviction);
+        let error = match sent.await {
             Ok(_) => return Ok(Eviction::Done),
             Err(error) => error,
         };

@@ -1,6 +1,8 @@
 //! Tests with a real API server's responses to evictions.
 
-use serde_json::json;
+use hyper::{Request, Response};
+use kube::client::Body;
+use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
 use super::*;
 
@@ -42,4 +44,28 @@ fn a_policy_that_denies_evictions_is_a_refusal() {
     let words = "admission webhook \"no.evictions\" denied the request: not on Fridays";
     let status = json!({ "status": "Failure", "reason": "Forbidden", "message": words, "code": 403 });
     assert_eq!(answer_to(status), Some(Eviction::Refused(words.into())));
+}
+
+#[tokio::test]
+async fn the_uid_is_sent_in_the_field_that_the_api_server_reads() {
+    let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
+    let client = kube::Client::new(service, "ns");
+    let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));
+    cluster.metadata.namespace = Some("ns".into());
+    let pod = PodView {
+        name: "db-0".into(),
+        uid: "u".into(),
+        ..PodView::default()
+    };
+    let answering = async {
+        let (request, send) = server.next_request().await.unwrap();
+        assert_eq!(request.uri().path(), "/api/v1/namespaces/ns/pods/db-0/eviction");
+        let body = request.into_body().collect_bytes().await.unwrap();
+        send.send_response(Response::new(Body::from(b"{}".to_vec())));
+        serde_json::from_slice::<Value>(&body).unwrap()
+    };
+    let target = Target::new(&client, &cluster);
+    let (sent, answer) = tokio::join!(answering, target.evict(&pod));
+    assert_eq!(answer.unwrap(), Eviction::Done);
+    assert_eq!(sent["deleteOptions"], json!({ "preconditions": { "uid": "u" } }));
 }
