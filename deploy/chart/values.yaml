@@ -80,6 +80,10 @@ log:
 # of the operator's pod.
 clusterDomain: ""
 
+# Automatic healing starts only while at most this many nodes with etcd members are down or gone.
+# Defaults to 2.
+healingMaxNodes: null
+
 # Additional command-line arguments for the operator.
 extraArgs: []
 

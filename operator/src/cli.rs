@@ -81,6 +81,9 @@ pub struct Settings {
     /// DNS domain of the Kubernetes cluster, used in certificates. Default: detected from /etc/resolv.conf.
     #[arg(long, env = "MUSTER_CLUSTER_DOMAIN", default_value = "")]
     cluster_domain: String,
+    /// Start no automatic healing while more than this many nodes with etcd members are down or gone.
+    #[arg(long, env = "MUSTER_HEALING_MAX_NODES", default_value_t = 2)]
+    pub healing_max_nodes: usize,
     /// Listen address for /livez, /readyz and /metrics.
     #[arg(long, env = "MUSTER_LISTEN", default_value = "[::]:8080")]
     pub listen: SocketAddr,

@@ -17,6 +17,7 @@ use tokio::task::JoinSet;
 
 use crate::backup;
 use crate::cli::Settings;
+use crate::cluster::cache::brake::Brake;
 use crate::cluster::controller;
 use crate::cluster::state::ControllerState;
 use crate::k8s::error::error_message;
@@ -165,9 +166,10 @@ async fn lead(
         [] => vec![None],
         named => named.iter().map(|name| Some(name.as_str())).collect(),
     };
+    let brake = Arc::new(Brake::new(settings.healing_max_nodes));
     // Each namespace has watches and a memory of its own: a watch that begins anew replaces all that is known.
     let states = scopes.iter().map(|_| {
-        Arc::new(ControllerState::new(Arc::new(Context {
+        let context = Context {
             events: EventRecorder::new(clients.requests.clone(), &settings.identity),
             client: clients.requests.clone(),
             agent_image: settings.agent_image.clone(),
@@ -175,7 +177,8 @@ async fn lead(
             users,
             domain: settings.cluster_domain(),
             vitals: vitals.clone(),
-        })))
+        };
+        Arc::new(ControllerState::new(Arc::new(context), brake.clone()))
     });
     let states: Vec<Arc<ControllerState>> = states.collect();
     vitals.begin_term(states.iter().map(|state| &state.cache));

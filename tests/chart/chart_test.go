@@ -217,3 +217,8 @@ func TestThePodMonitorSelectsTheWatchedNamespaces(t *testing.T) {
 	selector := get(found["PodMonitor muster-system/muster-clusters"], "spec.namespaceSelector")
 	equal(t, "namespaceSelector", selector, tree{"matchNames": []any{"shop"}})
 }
+
+func TestAHealingLimitOfZeroIsPassedOn(t *testing.T) {
+	found, _ := withoutCRDs(t, older, tree{"healingMaxNodes": 0})
+	equal(t, "args", get(found[deployment], container+"args"), []any{"run", "--healing-max-nodes=0"})
+}

@@ -43,7 +43,7 @@ pub struct EtcdClusterStatus {
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded and
     /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
     /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
-    /// ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
+    /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
     /// SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
     /// VersionAdvisory, VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
     /// deprecated alias of Reconciling.

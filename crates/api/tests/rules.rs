@@ -252,3 +252,22 @@ fn an_init_container_needs_an_image_and_a_name_of_its_own() {
         assert!(said(wrong.clone()).concat().contains("initContainers"), "{wrong}");
     }
 }
+
+#[test]
+fn the_durations_of_healing_are_checked() {
+    let healing = |healing: Value| new(json!({ "size": 3, "healing": healing }));
+    assert_eq!(
+        healing(json!({ "mode": "Automatic", "after": "2m", "interval": "1d" })),
+        [""; 0]
+    );
+    assert_eq!(
+        healing(json!({ "after": "90s" })),
+        ["spec.healing.after must be at least 2m"]
+    );
+    assert_eq!(
+        healing(json!({ "interval": "59s" })),
+        ["spec.healing.interval must be at least 1m"]
+    );
+    let said = healing(json!({ "after": "15" }));
+    assert!(said.len() == 1 && said[0].contains("must be a duration"), "{said:?}");
+}

@@ -140,6 +140,9 @@ spec:
             {{- with .Values.clusterDomain }}
             - "--cluster-domain={{ . }}"
             {{- end }}
+            {{- if not (kindIs "invalid" .Values.healingMaxNodes) }}
+            - "--healing-max-nodes={{ int .Values.healingMaxNodes }}"
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -9,7 +9,7 @@
 //!   desired                none     DesiredCluster
 //!   plan                   none     Plan
 //!   build                  none     Prepared
-//!   writes                 writes   the objects, an eviction, the status, the clean-up
+//!   writes                 writes   the objects, healing, an eviction, the status, the clean-up
 //! ```
 //!
 //! A reconciliation that stops early, and that of a paused cluster, ends in [`stop`] instead.
@@ -36,6 +36,7 @@ use super::steady::is_steady;
 use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
 
+mod healing;
 mod stop;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -137,7 +138,8 @@ async fn converge(
     desired: &DesiredCluster,
 ) -> Result<Action, ReconcileError> {
     let (context, cluster) = (&state.context, &observed.cluster);
-    let plan = plan(observed, published, desired)?;
+    let mut plan = plan(observed, published, desired)?;
+    plan.healing.unless_braked(|| state.hold_healing(cluster));
     if desired.spec.paused {
         let health = HealthInput::new(desired, observed, published, &plan, observed.set.as_ref());
         stop::with_outcome(context, observed, Outcome::Paused(health)).await?;

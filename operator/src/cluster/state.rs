@@ -1,11 +1,14 @@
 //! What the EtcdCluster controller keeps in memory. Nothing here is needed for safety: it starts empty with each term of the Lease.
 
 use std::sync::Arc;
+use std::time::Instant;
 
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 
 pub(crate) use self::timers::Timers;
 use super::cache::Cache;
+use super::cache::brake::Brake;
 use super::desired::PodDefaults;
 use crate::k8s::error::named;
 use crate::runtime::concurrency::ConcurrencyLimits;
@@ -19,16 +22,21 @@ pub(crate) struct ControllerState {
     pub(crate) context: Arc<Context>,
     pub(crate) cache: Arc<Cache>,
     pub(crate) limits: ConcurrencyLimits,
+    /// Shared by the controllers of all namespaces.
+    brake: Arc<Brake>,
     /// By `namespace/name` of the EtcdCluster.
     timers: PerObject<Timers>,
 }
 
 impl ControllerState {
     /// The state at the start of a term.
-    pub(crate) fn new(context: Arc<Context>) -> Self {
+    pub(crate) fn new(context: Arc<Context>, brake: Arc<Brake>) -> Self {
+        let cache = Arc::default();
+        brake.include(&cache);
         Self {
             context,
-            cache: Arc::default(),
+            cache,
+            brake,
             limits: ConcurrencyLimits::default(),
             timers: PerObject::default(),
         }
@@ -42,6 +50,12 @@ impl ControllerState {
     /// Drops the timers of a deleted cluster, so that the next one of its name starts without them.
     pub(crate) fn remove(&self, namespace: &str, name: &str) {
         self.timers.reset(&format!("{namespace}/{name}"));
+    }
+
+    /// Admits an order to replace a member of the cluster, or returns the clause about what holds it.
+    pub(crate) fn hold_healing(&self, cluster: &impl ResourceExt) -> Option<String> {
+        self.brake
+            .hold(&named(cluster), &self.cache, Timestamp::now(), Instant::now())
     }
 
     /// The operator's settings for new pods.

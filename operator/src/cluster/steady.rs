@@ -94,7 +94,7 @@ fn changes_nothing(plan: &Plan) -> bool {
     let cleanup = &plan.cleanup;
     let removes = !cleanup.pvcs.is_empty() || !cleanup.seats.is_empty();
     let marks = !plan.pvcs.is_empty() || !plan.pods.is_empty();
-    plan.size.adopt.is_none() && plan.rollout.evict.is_none() && !marks && !removes
+    plan.size.adopt.is_none() && plan.rollout.evict.is_none() && plan.healing.is_idle() && !marks && !removes
 }
 
 /// Whether the PVC of every ready pod is cached. The watch misses a PVC that lacks the cluster label.

@@ -23,6 +23,8 @@ pub(crate) const STALLED: &str = "Stalled";
 pub(crate) const PAUSED: &str = "Paused";
 /// The last backup succeeded. Only clusters with backups have this condition, which `backup::report` writes.
 pub(crate) const BACKED_UP: &str = "BackedUp";
+/// A member's node seems to be gone. The reason says whether the member is going to be replaced.
+pub(crate) const HEALING: &str = muster_api::healing::CONDITION;
 /// Warning: some agents are from an older release than the operator.
 pub(crate) const AGENTS_OUTDATED: &str = "AgentsOutdated";
 /// Warning: the CA is being rotated, and clients must reload their certificate files.
@@ -72,6 +74,7 @@ const TYPES: &[&str] = &[
     STALLED,
     PAUSED,
     BACKED_UP,
+    HEALING,
     AGENTS_OUTDATED,
     CA_ROTATION,
     CERTIFICATES_EXPIRING,

@@ -27,6 +27,8 @@ pub(crate) struct Objects {
     applied: BTreeMap<String, Value>,
     /// The messages with which writes to some objects are rejected.
     pub(crate) rejected: BTreeMap<&'static str, &'static str>,
+    /// The objects that were deleted or evicted, with the requests' delete options. They stay, as with a finalizer.
+    pub(crate) removals: Vec<(String, Value)>,
 }
 
 #[derive(Clone, Default)]
@@ -97,7 +99,10 @@ impl Objects {
             _ if resource == "events" || uri.query().is_some_and(|query| query.contains("dryRun")) => {
                 return (200, body);
             }
-            _ if parts.next() == Some("eviction") => return (201, json!({ "kind": "Status", "status": "Success" })),
+            _ if parts.next() == Some("eviction") => {
+                self.removals.push((key, body["deleteOptions"].clone()));
+                return (201, json!({ "kind": "Status", "status": "Success" }));
+            }
             Method::POST if exists => return failure(409, "AlreadyExists", "already exists"),
             Method::POST => self.patch(&key, &body),
             _ if is_apply => {
@@ -106,6 +111,7 @@ impl Objects {
             }
             _ if !exists => return failure(404, "NotFound", "not found"),
             Method::GET => {}
+            Method::DELETE => self.removals.push((key.clone(), body)),
             Method::PATCH => self.patch(&key, &body),
             _ => panic!("{method} {uri} is not implemented"),
         }

@@ -30,6 +30,8 @@ pub(crate) struct Metrics {
     backups: Family<ResultLabel, Counter>,
     last_backups: Family<ClusterLabels, Gauge>,
     ca_rotations: Family<ClusterLabels, Gauge>,
+    healing: Family<HealingLabels, Gauge>,
+    orders: Family<ResultLabel, Counter>,
 }
 
 /// The per-cluster values that are collected from the caches at each scrape. Clusters are named `namespace/name`.
@@ -43,6 +45,8 @@ pub(crate) struct ClusterNumbers {
     pub(crate) ca_rotations: Vec<(String, i64)>,
     /// The time of each cluster's last good backup, in Unix seconds.
     pub(crate) backups: Vec<(String, i64)>,
+    /// The reason of each `Healing` condition.
+    pub(crate) healing: Vec<(String, &'static str)>,
     /// The number of watched namespaces whose watches are failing.
     pub(crate) unwatched: i64,
 }
@@ -58,6 +62,13 @@ struct ConditionLabels {
 struct ClusterLabels {
     namespace: String,
     cluster: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct HealingLabels {
+    namespace: String,
+    cluster: String,
+    reason: Label,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -83,25 +94,16 @@ impl Default for Metrics {
     fn default() -> Self {
         let mut registry = Registry::with_prefix("muster_operator");
         let reconciliations = Family::default();
-        let duration = Histogram::new([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0]);
         let (queue, last_success) = (Gauge::default(), Gauge::default());
         let (steps, evictions) = (Family::default(), Counter::default());
-        let leading = Gauge::default();
-        let conditions = Family::default();
-
-        let unwatched = Gauge::default();
+        let (leading, unwatched, conditions) = (Gauge::default(), Gauge::default(), Family::default());
         registry.register(
             "reconciliations",
             "Reconciliations by result: ok, or the error category (blocked, certificate, conflict, deadline, refused, \
              read, unreadable, write)",
             reconciliations.clone(),
         );
-        registry.register_with_unit(
-            "reconciliation_duration",
-            "Duration of reconciliations",
-            Unit::Seconds,
-            duration.clone(),
-        );
+        let duration = duration(&mut registry);
         registry.register(
             "queued_reconciliations",
             "EtcdClusters that are being reconciled or are queued",
@@ -132,7 +134,10 @@ impl Default for Metrics {
             unwatched.clone(),
         );
         let (backups, last_backups) = backups(&mut registry);
+        let (healing, orders) = healing(&mut registry);
         Self {
+            healing,
+            orders,
             registry,
             backups,
             last_backups,
@@ -149,6 +154,34 @@ impl Default for Metrics {
             unwatched,
         }
     }
+}
+
+/// Registers the histogram of the reconciliations' durations.
+fn duration(registry: &mut Registry) -> Histogram {
+    let duration = Histogram::new([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0]);
+    registry.register_with_unit(
+        "reconciliation_duration",
+        "Duration of reconciliations",
+        Unit::Seconds,
+        duration.clone(),
+    );
+    duration
+}
+
+/// Registers the gauge of the clusters that have lost a node, and the counter of the orders to replace a member.
+fn healing(registry: &mut Registry) -> (Family<HealingLabels, Gauge>, Family<ResultLabel, Counter>) {
+    let (states, orders) = (Family::default(), Family::default());
+    registry.register(
+        "healing",
+        "1 for an EtcdCluster with the Healing condition, by its reason",
+        states.clone(),
+    );
+    registry.register(
+        "healing_orders",
+        "Ended orders to replace a member, by result: completed or withdrawn",
+        orders.clone(),
+    );
+    (states, orders)
 }
 
 /// Registers the certificate expiry and CA rotation gauges.
@@ -218,6 +251,11 @@ impl Metrics {
         self.evictions.inc();
     }
 
+    /// Counts the end of an order to replace a member. `result` is `completed` or `withdrawn`.
+    pub(crate) fn order_ended(&self, result: &'static str) {
+        self.orders.get_or_create(&ResultLabel { result: Label(result) }).inc();
+    }
+
     /// Counts a finished backup. `result` is `ok` or `failed`.
     pub(crate) fn backed_up(&self, result: &'static str) {
         self.backups.get_or_create(&ResultLabel { result: Label(result) }).inc();
@@ -234,6 +272,16 @@ impl Metrics {
         fill(&self.ca_rotations, numbers.ca_rotations);
         fill(&self.last_backups, numbers.backups);
         self.unwatched.set(numbers.unwatched);
+        self.healing.clear();
+        for (name, reason) in numbers.healing {
+            let (namespace, cluster) = name.split_once('/').unwrap_or_default();
+            let labels = HealingLabels {
+                namespace: namespace.to_owned(),
+                cluster: cluster.to_owned(),
+                reason: Label(reason),
+            };
+            self.healing.get_or_create(&labels).set(1);
+        }
         self.conditions.clear();
         for (told, clusters) in numbers.conditions {
             let labels = ConditionLabels {
@@ -281,11 +329,13 @@ mod tests {
             reason: "MembersReady",
         };
         metrics.backed_up("ok");
+        metrics.order_ended("completed");
         let text = metrics.text(ClusterNumbers {
             conditions: [(told, 9)].into(),
             certificates: vec![("ns/db".into(), 1)],
             backups: vec![("ns/db".into(), 1)],
             unwatched: 0,
+            healing: vec![("ns/db".into(), "HealingHeld")],
             ca_rotations: vec![("ns/db".into(), 1)],
         });
         let samples = text.lines().filter(|line| !line.starts_with('#'));
@@ -341,6 +391,7 @@ mod tests {
             certificates: vec![(name.into(), 1_800_000_000)],
             backups: vec![(name.into(), 1_700_000_000)],
             unwatched: 1,
+            healing: vec![(name.into(), "HealingHeld")],
             ca_rotations: vec![],
         };
         metrics.text(numbers(9, "ns/gone"));
@@ -350,6 +401,7 @@ mod tests {
             "muster_operator_reconciliations_total{result=\"ok\"} 1",
             "muster_operator_sizing_steps_total{step=\"Growing\"} 1",
             "muster_operator_leading 1",
+            "muster_operator_healing{namespace=\"ns\",cluster=\"db\",reason=\"HealingHeld\"} 1",
             "muster_operator_certificates_end_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1800000000",
             "muster_operator_last_backup_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1700000000",
             "muster_operator_unwatched_namespaces 1",

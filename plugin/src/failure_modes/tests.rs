@@ -29,6 +29,8 @@ const WITHOUT_MODE: &[Reason] = &[
     R::Formed,
     R::Founding,
     R::Growing,
+    R::HealingCompleted,
+    R::HealingWithdrawn,
     R::Hibernated,
     R::Hibernating,
     R::InvalidBackup,

@@ -35,6 +35,7 @@ mod certificates;
 mod cleanup;
 pub(crate) mod evict;
 mod external_certificates;
+mod healing;
 mod network_policy;
 mod pods;
 pub(crate) mod prerequisites;

@@ -210,6 +210,7 @@ mod tests {
             template: None,
             revert: None,
             rollout: RolloutPlan::default(),
+            healing: Default::default(),
             pods: Vec::new(),
             pvcs: Vec::new(),
             expansion: ExpansionPlan::default(),

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
-//! apply of the dependents, prioritize changed specs, warn of a shared CA or zone, and export metrics.
+//! apply of the dependents, prioritize changed specs, warn of a shared CA or zone, hold back healing, and export metrics.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -25,11 +25,12 @@ use self::part::CachedKind;
 use self::zones::NodeZones;
 use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::observe::{PodView, PvcView};
-use crate::k8s::conditions::ConditionKey;
+use crate::k8s::conditions::{ConditionKey, HEALING};
 use crate::k8s::watch_health::WatchHealth;
 use crate::runtime::http::ClusterSource;
 use crate::runtime::metrics::ClusterNumbers;
 
+pub(crate) mod brake;
 pub(crate) mod feed;
 mod packed;
 pub(crate) mod part;
@@ -69,6 +70,10 @@ pub(crate) struct ClusterEntry {
     trust: Option<String>,
     record: Option<Packed<ConfigMap>>,
     pods: Vec<PodView>,
+    /// The nodes of deleted pods by seat, until the seat's pod is scheduled again.
+    left: Vec<(u32, String)>,
+    /// Whether the StatefulSet has an order to replace a member.
+    ordered: bool,
     pvcs: Vec<PvcView>,
     dependents: DependentVersions,
 }
@@ -201,6 +206,9 @@ impl ClusterSource for Cache {
         for (name, entry) in self.lock().iter() {
             for condition in &entry.conditions {
                 *numbers.conditions.entry(*condition).or_default() += 1;
+                if condition.condition == HEALING {
+                    numbers.healing.push((name.clone(), condition.reason));
+                }
             }
             let named = |time: Option<i64>| time.map(|time| (name.clone(), time));
             numbers.certificates.extend(named(entry.certificate_expiry));

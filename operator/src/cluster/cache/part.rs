@@ -9,6 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{DynamicObject, PartialObjectMeta};
 use muster_api::names::{CLUSTER_LABEL, Names};
+use muster_api::replacement::REPLACE;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -73,6 +74,9 @@ impl CachedKind for DynamicObject {
             object.metadata.managed_fields = owners.filter(|owners| managed_fields::given_up(owners).is_some());
             object
         });
+        if object.is_none() {
+            entry.left.clear();
+        }
         let status = object.as_ref().map(|object| &object.data["status"]);
         entry.changed = object.as_ref().is_some_and(has_new_spec);
         entry.conditions = status.map(condition_keys).unwrap_or_default();
@@ -101,6 +105,9 @@ impl CachedKind for StatefulSet {
         entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
         entry.trust = noted.as_ref().map(|noted| noted.trust.clone());
         entry.certificate_expiry = noted.map(|noted| noted.end.at.as_second());
+        entry.ordered = object
+            .as_ref()
+            .is_some_and(|set| set.annotations().contains_key(REPLACE));
         replace(&mut entry.set, object.and_then(pack))
     }
 
@@ -123,10 +130,17 @@ impl CachedKind for ConfigMap {
 impl CachedKind for Pod {
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         let Some(view) = object.and_then(|pod| PodView::of(names, &pod)) else {
-            let before = entry.pods.len();
-            entry.pods.retain(|pod| pod.name != name);
-            return entry.pods.len() != before;
+            let Some(index) = entry.pods.iter().position(|pod| pod.name == name) else {
+                return false;
+            };
+            let gone = entry.pods.remove(index);
+            let node = gone.node.filter(|_| entry.cluster.is_some());
+            entry.left.extend(node.map(|node| (gone.seat, node)));
+            return true;
         };
+        if view.node.is_some() {
+            entry.left.retain(|(seat, _)| *seat != view.seat);
+        }
         // Any event of an unready pod counts: its obstacle is in its status, which is not cached.
         let waits = !view.ready;
         insert(&mut entry.pods, view, |pod| pod.seat) || waits

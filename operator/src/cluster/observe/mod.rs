@@ -15,6 +15,7 @@ use muster_api::status::EtcdClusterStatus;
 
 pub(crate) use self::pvcs::PvcView;
 pub(crate) use self::pvcs::VolumeView;
+use crate::k8s::diagnose::absence::Absence;
 use crate::k8s::diagnose::silence::{Silence, silence};
 use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
@@ -67,6 +68,8 @@ pub(crate) struct PodView {
     pub(crate) unready_since: Option<Timestamp>,
     /// Since when the pod's agent has been unable to report, and why.
     pub(crate) silence: Option<Silence>,
+    /// The sign that the pod has lost its node.
+    pub(crate) absence: Option<Absence>,
     pub(crate) terminating: bool,
     /// Whether the pod has no controller.
     pub(crate) orphaned: bool,
@@ -214,6 +217,7 @@ impl PodView {
             ready: diagnose::pod::is_ready(pod),
             unready_since: diagnose::pod::unready_since(pod),
             silence: silence(pod),
+            absence: Absence::of(pod),
             terminating: pod.meta().deletion_timestamp.is_some(),
             orphaned: ownership::controller(&pod.metadata).is_none(),
             revision: pod.labels().get("controller-revision-hash").cloned(),

@@ -21,6 +21,8 @@ use crate::k8s::response_limits;
 
 /// The annotation that the PersistentVolume controller sets once a PVC is bound.
 const BOUND: &str = "pv.kubernetes.io/bind-completed";
+/// The annotation with which the scheduler names the node for a new volume.
+const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 
 /// The metadata of a PVC that has the name of a seat's PVC.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -37,6 +39,8 @@ pub(crate) struct PvcView {
     pub(crate) legacy: bool,
     /// Whether the PVC is bound, after which the scheduler no longer writes to it.
     pub(crate) bound: bool,
+    /// The node that the volume was provisioned for.
+    pub(crate) node: Option<String>,
     /// Whether the PVC has a deletion timestamp.
     pub(crate) deleted: bool,
     /// The ID of the etcd cluster that last used the PVC, from the operator's annotation.
@@ -61,6 +65,7 @@ impl PvcView {
             labelled: ownership::is_labelled(metadata, names.cluster()),
             legacy: false,
             bound: annotation(BOUND).is_some(),
+            node: annotation(SELECTED_NODE).cloned(),
             deleted: metadata.deletion_timestamp.is_some(),
             used_by: annotation(CLAIM_CLUSTER).and_then(|text| text.parse().ok()),
             noted_size: annotation(CLAIM_SIZE).and_then(|text| quantity(text)),

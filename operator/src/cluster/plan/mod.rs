@@ -8,6 +8,7 @@
 //!      ├─ size_input ─▶ size   the next scaling step
 //!      ├─ pod_template         the pod template to keep or revert to, if any
 //!      ├─ rollout              the outdated pods, and the next one to evict
+//!      ├─ healing              the next step in replacing a member whose node is gone
 //!      ├─ pod_annotations      the annotations that running pods lack
 //!      ├─ pvcs                 the annotations, labels and owner references of the PVCs
 //!      ├─ pvc_expansion        the next PVC to expand
@@ -20,10 +21,12 @@
 //! Four modules are not part of [`Plan`]: [`missing_pods`] and [`requeue`] run after the writes, [`other_volumes`]
 //! gives a status message, and [`retain`] serves reconciliations that stop early.
 
+use k8s_openapi::jiff::Timestamp;
 use muster_api::status::EtcdClusterStatus;
 
 use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;
+use self::healing::HealingPlan;
 use self::origin::RecordNotes;
 use self::pod_annotations::PodUpdate;
 use self::pod_template::Template;
@@ -37,6 +40,7 @@ use crate::k8s::ownership::Blocked;
 
 pub(crate) mod birth_record;
 pub(crate) mod cleanup;
+pub(crate) mod healing;
 pub(crate) mod missing_pods;
 pub(crate) mod origin;
 pub(crate) mod other_volumes;
@@ -64,6 +68,7 @@ pub(crate) struct Plan {
     /// The message for the Event, if others have edited the pod template and it is reverted.
     pub(crate) revert: Option<String>,
     pub(crate) rollout: RolloutPlan,
+    pub(crate) healing: HealingPlan,
     /// The annotations to add to running pods.
     pub(crate) pods: Vec<PodUpdate>,
     /// The changes to the PVCs' metadata.
@@ -99,6 +104,7 @@ pub(crate) fn plan(
     let size = size::plan(&size_input);
     let template = pod_template::kept(observed, cluster, &size);
     let rollout = rollout::plan(&RolloutInput::new(observed, published, cluster, &size), &size);
+    let healing = healing::plan(cluster, observed, published, &size, Timestamp::now());
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);
     let mut cleanup = cleanup::plan(cluster, observed, published, &size);
@@ -112,6 +118,7 @@ pub(crate) fn plan(
         template,
         revert: pod_template::revert(observed),
         rollout,
+        healing,
         pods: pod_annotations::plan(cluster, &observed.pods),
         pvcs,
         expansion,

@@ -48,6 +48,7 @@ pub(crate) fn when_settled(
     let delays = [
         while_unready(observed, plan.size.size, now),
         renewal.map(|at| until(at, now)),
+        plan.healing.due.map(|at| until(at, now)),
         awaits_certificates.then_some(SLOW),
         (awaits_auth || awaits_backup).then_some(UNWATCHED),
         (plan.expansion.small.is_some() && !spec.paused).then_some(STUCK),

@@ -8,6 +8,7 @@ use kube::client::Body;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::cluster::cache::brake::Brake;
 use crate::k8s::events::EventRecorder;
 use crate::runtime::context::Context;
 
@@ -53,7 +54,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
         domain: None,
         vitals: Default::default(),
     };
-    let state = ControllerState::new(context.into());
+    let state = ControllerState::new(context.into(), Brake::new(2).into());
     state.cache.begin();
     state
 }

@@ -10,6 +10,7 @@ use muster_api::Reason;
 use muster_api::cluster::EtcdCluster;
 use muster_api::status::EtcdClusterStatus;
 
+use super::healing;
 use crate::backup::revive;
 use crate::cluster::apply::evict::Eviction;
 use crate::cluster::apply::{Applied, Target, restore};
@@ -76,7 +77,11 @@ impl<'a> Writes<'a> {
         // After the StatefulSet, which may still own PVCs, and before the status reports the retention policy.
         self.target.mark_pvcs(&self.plan.pvcs).await?;
         let small_volumes = self.expand_pvc().await?;
-        let replacement = self.evict_pod(&applied).await;
+        let refusal = healing::advance(&self.state.context, self.cluster, &applied, &self.plan.healing).await?;
+        let replacement = match refusal {
+            None => self.evict_pod(&applied).await,
+            Some(refusal) => Ok(Replacement::Refused(refusal)),
+        };
         self.repair_backups().await;
         let restore = restore::advance(
             &self.state.context,
@@ -137,7 +142,8 @@ impl<'a> Writes<'a> {
             self.state.timers(self.cluster, Timers::eviction_ended);
             return Ok(Replacement::Done);
         };
-        if applied.written() {
+        // Healing may just have evicted the same pod.
+        if applied.written() || self.plan.healing.step.is_some() {
             return Ok(Replacement::Done);
         }
         let answer = self.target.evict(pod).await?;

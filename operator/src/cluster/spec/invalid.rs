@@ -4,6 +4,7 @@ use std::fmt;
 
 use muster_api::bounds::MAX_SIZE;
 use muster_api::flags::FlagError;
+use muster_api::healing::HealingError;
 use muster_api::names::MAX_NAME_LENGTH;
 use muster_api::options::OptionError;
 use muster_api::tls::TlsError;
@@ -83,6 +84,9 @@ pub(crate) enum Invalid {
     /// The defragmentation window is invalid.
     #[error("the field spec.defragmentation.window.{0}")]
     Window(WindowError),
+    /// A duration of `spec.healing` is invalid.
+    #[error(transparent)]
+    Healing(#[from] HealingError),
     /// Both `image` and `repository` are set.
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,

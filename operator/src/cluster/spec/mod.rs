@@ -10,6 +10,7 @@ use muster_api::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
 use muster_api::defragmentation::Defragmentation;
+use muster_api::healing::HealingSettings;
 use muster_api::migration::Migration;
 use muster_api::names::{MAX_NAME_LENGTH, Names};
 use muster_api::network::Network;
@@ -79,6 +80,7 @@ pub(crate) struct ValidSpec {
     /// The transport that the pods use once any switch to or from TLS is complete.
     pub(crate) transport: Transport,
     pub(crate) defragmentation: Defragmentation,
+    pub(crate) healing: HealingSettings,
     /// The retention of PVCs when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
     /// The retention of a PVC when its seat is scaled away.
@@ -196,6 +198,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         auth: tls::auth(spec, transport)?,
         transport,
         defragmentation: defragmentation(spec)?,
+        healing: spec.healing.clone().unwrap_or_default().settings()?,
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,
         suspect_quantities: quantities::check(cluster, spec)?,

@@ -11,7 +11,7 @@ use crate::k8s::conditions::{
     NOT_RESTORED, PAUSED, QUORUM_LOST, READY, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
 use crate::k8s::events::{event, named_event};
 
 /// The conditions that cause an Event when they become true.
@@ -21,6 +21,7 @@ const NOTED: &[(&str, EventType)] = &[
     (QUORUM_LOST, EventType::Warning),
     (STALLED, EventType::Warning),
     (PAUSED, EventType::Normal),
+    (HEALING, EventType::Warning),
     (AGENTS_OUTDATED, EventType::Normal),
     (CA_ROTATION, EventType::Warning),
     (CLOCK_SKEW, EventType::Warning),

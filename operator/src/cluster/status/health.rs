@@ -59,6 +59,8 @@ pub(crate) struct HealthInput<'a> {
     pub(crate) mismatch: Option<String>,
     /// Why outdated pods are not evicted.
     pub(crate) hold: Option<RolloutHold>,
+    /// The reason and the message of the `Healing` condition.
+    pub(crate) healing: Option<&'a (Reason, String)>,
     /// The namespace from which the cluster's objects were copied.
     pub(crate) copied_from: Option<&'a str>,
     /// Whether the founder has yet to record the snapshot that it started from.
@@ -197,6 +199,7 @@ impl<'a> HealthInput<'a> {
             other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: version::mismatch(observed, published),
             hold: plan.rollout.hold,
+            healing: plan.healing.report.as_ref(),
             copied_from: origin::copied_from(cluster, observed.record.as_ref()),
             unrecorded: super::origin::is_unrecorded(observed.record.as_ref()),
         }

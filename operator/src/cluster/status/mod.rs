@@ -24,7 +24,7 @@ use crate::k8s::conditions::{
     READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
@@ -155,6 +155,7 @@ const KEPT: &[&str] = &[
     AVAILABLE,
     DEGRADED,
     QUORUM_LOST,
+    HEALING,
     AGENTS_OUTDATED,
     CA_ROTATION,
     CERTIFICATES_EXPIRING,

@@ -247,3 +247,17 @@ fn no_annotation_of_the_operators_passes_for_another() {
         Ok(())
     });
 }
+
+#[test]
+fn what_healing_has_left_on_the_stateful_set_is_cleared() {
+    let order = "seat=0,member=0000000000000007,pvc=c,token=t";
+    let down = (muster_api::healing::DOWN_SINCE, "0=2027-01-01T00:00:00Z");
+    for (key, value) in [(muster_api::replacement::REPLACE, order), down] {
+        let mut seen = settled(|_| ());
+        seen.set.annotations_mut().insert(key.into(), value.into());
+        assert!(
+            !is_steady(seen, defaults(crate::cli::AGENT_IMAGE), Timestamp::now()),
+            "{key}"
+        );
+    }
+}

@@ -5,6 +5,7 @@
 //! ```text
 //!   pod status ─▶ pod       unschedulable, image not pulled, a container that cannot start or crashes
 //!              ─▶ silence   the agent is not running, or its node is unreachable
+//!              ─▶ absence   its node, or the node of its volume, seems to be gone
 //!   Events     ─▶ event     what the status lacks: pod not created, volume not provisioned or not mounted
 //! ```
 //!
@@ -13,6 +14,7 @@
 
 use muster_api::Reason;
 
+pub(crate) mod absence;
 pub(crate) mod event;
 mod message;
 pub(crate) mod pod;

@@ -36,7 +36,7 @@ const BACK_OFF: &str = "Back-off pulling image ";
 /// How long a pod may be unscheduled before that is reported. The scheduler waits while volumes are provisioned.
 const SCHEDULING: SignedDuration = SignedDuration::from_secs(4);
 /// How long after a pod's grace period its node may take to confirm the termination.
-const ENDING: SignedDuration = SignedDuration::from_secs(60);
+pub(super) const ENDING: SignedDuration = SignedDuration::from_secs(60);
 /// How long a container must run before its last termination is ignored. The kubelet resets its backoff after the same
 /// time.
 const RELAPSE: SignedDuration = SignedDuration::from_mins(10);

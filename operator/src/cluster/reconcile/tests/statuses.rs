@@ -10,6 +10,8 @@ use muster_api::transport::PeerListener;
 use super::*;
 use crate::k8s::tests::{ApiServer, Golden, TIME};
 
+mod healing;
+
 const DB: &str = "etcdclusters/db";
 const SET: &str = "statefulsets/db";
 

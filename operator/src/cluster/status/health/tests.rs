@@ -88,31 +88,24 @@ impl Case {
     }
 
     fn input(&self, outdated: usize, record_missing: bool) -> HealthInput<'_> {
-        let Self {
-            cluster,
-            plan,
-            pods,
-            status,
-            obstacles,
-            refusal,
-        } = self;
         HealthInput {
-            cluster,
-            plan,
-            pods,
-            status,
+            cluster: &self.cluster,
+            plan: &self.plan,
+            pods: &self.pods,
+            status: &self.status,
             outdated,
             unseen: false,
             record_missing,
             record_damage: None,
-            obstacles,
-            refusal: *refusal,
+            obstacles: &self.obstacles,
+            refusal: self.refusal,
             awaited_snapshot: None,
             small_volumes: None,
             other_volumes: None,
             mismatch: None,
             copied_from: None,
             hold: None,
+            healing: None,
             unrecorded: false,
         }
     }

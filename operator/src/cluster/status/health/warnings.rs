@@ -4,8 +4,8 @@ use muster_api::Reason;
 
 use super::HealthInput;
 use crate::k8s::conditions::{
-    AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, EVEN_SIZE, Finding, SEATS_SILENT, SHARED_NODE, SHARED_ZONE,
-    VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
+    AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, EVEN_SIZE, Finding, HEALING, SEATS_SILENT, SHARED_NODE,
+    SHARED_ZONE, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
 };
 
 impl HealthInput<'_> {
@@ -35,7 +35,10 @@ impl HealthInput<'_> {
             .small_volumes
             .clone()
             .map(|small| (VOLUMES_TOO_SMALL, small.reason, Some(small.message)));
-        let all = all.into_iter().chain(small);
+        let healing = self
+            .healing
+            .map(|(reason, message)| (HEALING, *reason, Some(message.clone())));
+        let all = all.into_iter().chain(small).chain(healing);
         all.filter_map(|(kind, reason, message)| Some(Finding::new(kind, true, reason, message?)))
             .chain(self.incomplete_image())
             .collect()

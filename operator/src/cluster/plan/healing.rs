@@ -1,0 +1,274 @@
+//! Plans the replacement of a member whose node is gone. See docs/guides/healing.md.
+//!
+//! ```text
+//!   suspect ─▶ guards ─▶ Order ─▶ the agents remove the member ─▶ Replace PVC and pod ─▶ Complete
+//!                          └─▶ Withdraw, unless the agents have answered Removed
+//! ```
+//!
+//! The order is an annotation of the StatefulSet, and the answer is in the status. Each step follows from those and from
+//! the pods and PVCs, so an operator that starts at any point continues. An administrator may write the order too.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use kube::ResourceExt;
+use muster_api::Reason;
+use muster_api::healing::{DOWN_SINCE, HEALED, HealingMode};
+use muster_api::replacement::{self, Order, REPLACE};
+use muster_api::status::{EtcdClusterStatus, MemberStatus, SeatStatus};
+
+use self::suspects::Suspect;
+use super::size::SizePlan;
+use crate::cluster::desired::DesiredCluster;
+use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+
+mod guards;
+mod standing;
+mod suspects;
+#[cfg(test)]
+mod tests;
+
+/// The prefix of the token of the operator's own orders.
+const AUTOMATIC: &str = "automatic-";
+
+/// The next step of healing, and what the status says.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct HealingPlan {
+    pub(crate) step: Option<HealingStep>,
+    /// The new value of [`DOWN_SINCE`] if it changes; empty to remove the annotation.
+    pub(crate) down_since: Option<String>,
+    /// The reason and the message of the `Healing` condition.
+    pub(crate) report: Option<(Reason, String)>,
+    /// When the plan changes, even if no object does.
+    pub(crate) due: Option<Timestamp>,
+}
+
+/// A write of healing.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum HealingStep {
+    /// Write the order. `cause` is the message about the suspect.
+    Order { order: Order, cause: String },
+    /// Remove an order that was not carried out. Holds the message for the Event.
+    Withdraw(String),
+    /// Delete the PVC of the removed member, and evict its pod without a grace period.
+    Replace {
+        pvc: Option<Box<PvcView>>,
+        pod: Option<Box<PodView>>,
+    },
+    /// Remove an order that was carried out. `healed` is the new value of [`HEALED`], if the order was automatic.
+    Complete { note: String, healed: Option<Timestamp> },
+}
+
+impl HealingPlan {
+    /// Whether nothing has to be written, except perhaps the status.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.step.is_none() && self.down_since.is_none()
+    }
+
+    /// Holds a new order back if `brake` gives a cause. It is called only if there is such an order.
+    pub(crate) fn unless_braked(&mut self, brake: impl FnOnce() -> Option<String>) {
+        if let Some(HealingStep::Order { cause, .. }) = &self.step
+            && let Some(why) = brake()
+        {
+            self.report = Some(held(cause, &why));
+            self.step = None;
+        }
+    }
+
+    fn reporting(report: (Reason, String)) -> Self {
+        Self {
+            report: Some(report),
+            ..Self::default()
+        }
+    }
+
+    fn with_step(self, step: HealingStep) -> Self {
+        Self {
+            step: Some(step),
+            ..self
+        }
+    }
+
+    fn until(self, due: Timestamp) -> Self {
+        Self { due: Some(due), ..self }
+    }
+}
+
+/// Plans the next step.
+pub(crate) fn plan(
+    cluster: &DesiredCluster,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+    size: &SizePlan,
+    now: Timestamp,
+) -> HealingPlan {
+    let Some(set) = &observed.set else {
+        return HealingPlan::default();
+    };
+    let scene = Scene {
+        cluster,
+        observed,
+        published,
+        size,
+        set,
+        now,
+    };
+    let mut down = scene.down_since();
+    let mut plan = match replacement::order(set) {
+        None => scene.suspect(&down).map(|it| scene.begin(&it)).unwrap_or_default(),
+        Some(Ok(order)) => {
+            let plan = scene.continue_with(&order);
+            if matches!(plan.step, Some(HealingStep::Complete { .. })) {
+                down.remove(&order.seat);
+            }
+            plan
+        }
+        Some(Err(error)) => {
+            let message = format!(
+                "The annotation {REPLACE} of StatefulSet {} is ignored: {error}. Correct or remove it.",
+                set.name_any()
+            );
+            HealingPlan::reporting((Reason::HealingHeld, message))
+        }
+    };
+    let text = suspects::text(&down);
+    plan.down_since = (text != scene.annotation(DOWN_SINCE)).then_some(text);
+    plan
+}
+
+/// The facts that healing depends on.
+struct Scene<'a> {
+    cluster: &'a DesiredCluster,
+    observed: &'a ObservedCluster,
+    published: &'a EtcdClusterStatus,
+    size: &'a SizePlan,
+    set: &'a StatefulSet,
+    now: Timestamp,
+}
+
+impl Scene<'_> {
+    /// The plan for a suspect while no order stands.
+    fn begin(&self, suspect: &Suspect) -> HealingPlan {
+        let (settings, cause) = (&self.cluster.spec.healing, &suspect.cause);
+        if settings.mode == HealingMode::Manual {
+            return self.advise(suspect);
+        }
+        let order = match self.order_for(suspect.seat) {
+            Ok(order) => order,
+            Err(why) => return HealingPlan::reporting(held(cause, &why)),
+        };
+        let due = suspect.due.max(suspect.given_up.unwrap_or(suspect.due));
+        let last = self.annotation(HEALED).parse::<Timestamp>().ok();
+        let allowed = last.map(|last| later(last, settings.interval));
+        if let Some(allowed) = allowed.filter(|allowed| *allowed > due.max(self.now)) {
+            let why = format!("spec.healing.interval allows the next replacement at {allowed}");
+            return HealingPlan::reporting(held(cause, &why)).until(allowed);
+        }
+        if self.now < due {
+            let proviso = match suspect.given_up {
+                Some(_) => "",
+                None => ", provided that Kubernetes has evicted the pod by then",
+            };
+            let message = format!("{cause} Unless the member returns, it is replaced at {due}{proviso}.");
+            return HealingPlan::reporting((Reason::HealingScheduled, message)).until(due);
+        }
+        if suspect.given_up.is_none() {
+            let why = "Kubernetes has not evicted the pod yet, because of its tolerations or a large outage";
+            return HealingPlan::reporting(held(cause, why));
+        }
+        let (report, cause) = (self.started(&order, None), cause.clone());
+        HealingPlan::reporting(report).with_step(HealingStep::Order { order, cause })
+    }
+
+    /// The plan in the mode Manual.
+    fn advise(&self, suspect: &Suspect) -> HealingPlan {
+        if self.now < suspect.due {
+            return HealingPlan::default().until(suspect.due);
+        }
+        if let Some(why) = self.risk(suspect.seat) {
+            return HealingPlan::reporting(held(&suspect.cause, &why));
+        }
+        let spec = &self.cluster.spec;
+        let namespace = spec.namespace.iter().map(|namespace| format!(" -n {namespace}"));
+        let message = format!(
+            "{} The member is probably gone for good. To replace it and delete its volume, run: kubectl muster replace \
+             {} {}{}",
+            suspect.cause,
+            spec.names,
+            suspect.seat,
+            namespace.collect::<String>()
+        );
+        HealingPlan::reporting((Reason::MemberProbablyLost, message))
+    }
+
+    /// The operator's order for a seat, or the clause about what forbids one.
+    fn order_for(&self, seat: u32) -> Result<Order, String> {
+        if let Some(why) = self.risk(seat).or_else(|| self.busy()).or_else(|| self.old_agents()) {
+            return Err(why);
+        }
+        // The seat's own entry outlasts a member that was removed just as an earlier order was withdrawn.
+        let listed = self.member(seat).map(|member| member.id);
+        let member = listed.or_else(|| self.entry(seat)?.member_id);
+        Ok(Order {
+            seat,
+            member: member.ok_or("the seat has never reported a member")?,
+            pvc_uid: self.volume(seat)?.to_owned(),
+            token: format!("{AUTOMATIC}{}", self.now),
+        })
+    }
+
+    /// The report while the agents work on an order.
+    fn started(&self, order: &Order, answer: Option<&str>) -> (Reason, String) {
+        let message = format!(
+            "{}: the agents have the order to remove member {}. {}",
+            self.name(order.seat),
+            order.member,
+            answer.map_or_else(|| "They have not answered yet.".to_owned(), quoted)
+        );
+        (Reason::HealingStarted, message)
+    }
+
+    /// The value of an annotation of the StatefulSet; empty if there is none.
+    fn annotation(&self, key: &str) -> &str {
+        self.set.annotations().get(key).map_or("", String::as_str)
+    }
+
+    fn name(&self, seat: u32) -> String {
+        self.cluster.spec.names.pod(seat)
+    }
+
+    fn pod(&self, seat: u32) -> Option<&PodView> {
+        self.observed.pods.iter().find(|pod| pod.seat == seat)
+    }
+
+    fn pvc(&self, seat: u32) -> Option<&PvcView> {
+        self.observed.pvcs.iter().find(|pvc| pvc.seat == seat)
+    }
+
+    fn is_ready(&self, seat: u32) -> bool {
+        self.pod(seat).is_some_and(|pod| pod.ready && !pod.terminating)
+    }
+
+    fn member(&self, seat: u32) -> Option<&MemberStatus> {
+        let (names, mut members) = (&self.cluster.spec.names, self.published.members.iter());
+        members.find(|member| names.seat_of_peer_url(&member.peer_url) == Some(seat))
+    }
+
+    fn entry(&self, seat: u32) -> Option<&SeatStatus> {
+        let name = self.name(seat);
+        self.published.seats.iter().find(|entry| entry.name == name)
+    }
+}
+
+fn held(cause: &str, why: &str) -> (Reason, String) {
+    (Reason::HealingHeld, format!("{cause} Healing is on hold: {why}."))
+}
+
+/// Quotes the message in the agents' answer.
+fn quoted(message: &str) -> String {
+    format!("Their answer: {}.", message.trim_end_matches('.'))
+}
+
+fn later(time: Timestamp, by: std::time::Duration) -> Timestamp {
+    let by = SignedDuration::try_from(by).unwrap_or(SignedDuration::MAX);
+    time.checked_add(by).unwrap_or(Timestamp::MAX)
+}

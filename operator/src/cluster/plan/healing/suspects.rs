@@ -1,0 +1,94 @@
+//! Finds the seat whose node seems to be gone, and since when it is down.
+//!
+//! A pod's own times start again when it is recreated, as after the deletion of its Node object or by a rollout. So the
+//! annotation [`DOWN_SINCE`] keeps the first time until a node runs the seat's pod again.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::jiff::Timestamp;
+use muster_api::healing::DOWN_SINCE;
+
+use super::{Scene, later};
+use crate::k8s::conditions::{READY, previous};
+use crate::k8s::diagnose::absence::{Absence, Sign};
+
+/// Since when seats have been without a node.
+pub(super) type DownSince = BTreeMap<u32, Timestamp>;
+
+/// A seat whose node seems to be gone.
+pub(super) struct Suspect {
+    pub(super) seat: u32,
+    /// The message that names the pod and the sign.
+    pub(super) cause: String,
+    /// The end of the waiting time.
+    pub(super) due: Timestamp,
+    /// From when Kubernetes no longer expects the pod to run where it was; `None` until it evicts the pod.
+    pub(super) given_up: Option<Timestamp>,
+}
+
+/// The value of [`DOWN_SINCE`].
+pub(super) fn text(down: &DownSince) -> String {
+    let entries: Vec<String> = down.iter().map(|(seat, since)| format!("{seat}={since}")).collect();
+    entries.join(",")
+}
+
+fn parse(text: &str) -> DownSince {
+    let entry = |entry: &str| {
+        let (seat, since) = entry.split_once('=')?;
+        Some((seat.parse().ok()?, since.parse().ok()?))
+    };
+    text.split(',').filter_map(entry).collect()
+}
+
+impl Scene<'_> {
+    /// The sign that a seat has lost its node. Only a bound PVC ties a pod to a node.
+    pub(super) fn absence(&self, seat: u32) -> Option<Absence> {
+        let absence = self.pod(seat)?.absence.filter(|absence| absence.counts(self.now))?;
+        let is_tied = self.cluster.spec.pvc.is_some() && self.pvc(seat).is_none_or(|pvc| pvc.bound);
+        (absence.sign != Sign::Stranded || is_tied).then_some(absence)
+    }
+
+    /// Whether the seat has lost its node, or has not been given another one since.
+    pub(super) fn is_without_node(&self, seat: u32) -> bool {
+        self.absence(seat).is_some() || self.pod(seat).is_none_or(|pod| pod.node.is_none())
+    }
+
+    /// Since when the wanted seats that have lost their nodes are down.
+    pub(super) fn down_since(&self) -> DownSince {
+        let recorded = parse(self.annotation(DOWN_SINCE));
+        // The annotation is not updated while the cluster is paused, and may be from an outage that has ended since.
+        let unready = previous(&self.observed.cluster, READY).filter(|ready| ready.status != "True");
+        let since = |seat: u32| {
+            let carried = recorded.get(&seat).filter(|_| self.is_without_node(seat)).zip(unready);
+            let carried = carried.map(|(since, unready)| unready.last_transition_time.0.max(*since));
+            let own = self.absence(seat).map(|absence| absence.since);
+            Some((seat, own.into_iter().chain(carried).min()?))
+        };
+        (0..self.size.size).filter_map(since).collect()
+    }
+
+    /// The suspect that has been down for the longest time.
+    pub(super) fn suspect(&self, down: &DownSince) -> Option<Suspect> {
+        let shown = down
+            .iter()
+            .filter_map(|(seat, since)| Some((*since, *seat, self.absence(*seat)?)));
+        let (since, seat, absence) = shown.min_by_key(|(since, seat, _)| (*since, *seat))?;
+        let (name, after) = (self.name(seat), self.cluster.spec.healing.after);
+        Some(match self.pod(seat)?.node.as_ref() {
+            Some(node) => Suspect {
+                seat,
+                cause: format!("{name}: its node {node} has not responded since {since}."),
+                due: later(since, after),
+                given_up: absence.deadline,
+            },
+            None => Suspect {
+                seat,
+                cause: format!(
+                    "{name}: the pod has been down since {since}, and no node that can take it has its volume."
+                ),
+                due: later(since, after * 2),
+                given_up: Some(since),
+            },
+        })
+    }
+}
