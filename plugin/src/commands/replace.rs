@@ -1,6 +1,7 @@
 //! `replace`: a seat gets an empty volume and a new member, while the others serve.
 
 mod claim_template;
+mod order;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
@@ -9,6 +10,7 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::{DeleteParams, Preconditions};
 use kube::{Api, ResourceExt};
 
+use self::order::Way;
 use super::defrag::{ensure_whole, successor};
 use super::promote_leader::hand_on;
 use super::why::seat_name;
@@ -22,6 +24,9 @@ use crate::output::{print, tell};
 /// Use this for a failing disk or a lost node, or to apply another size or class in spec.storage. The seat's data is deleted,
 /// and a new member replicates it from the others. All other members must be healthy: in a cluster of 3, another failure
 /// during the replacement loses the quorum.
+///
+/// If the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator then deletes the
+/// PVC and the pod. See docs/guides/healing.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -44,6 +49,7 @@ struct Plan {
     claim: String,
     /// The StatefulSet, if it must be recreated first.
     outdated: Option<StatefulSet>,
+    way: Way,
 }
 
 async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Plan> {
@@ -56,14 +62,24 @@ async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Pl
         look.cluster.spec.size
     );
     ensure_whole(&look.detail, Some(&seat)).with_context(|| format!("cannot replace {seat}"))?;
-    let claim = look.names.claim(look.names.seat_of_pod(&seat).context("no such seat")?);
+    let number = look.names.seat_of_pod(&seat).context("no such seat")?;
+    let claim = look.names.claim(number);
+    let way = order::way(kubernetes, &look, number).await?;
     let outdated = claim_template::outdated(kubernetes, &look, &claim).await;
-    let outdated = outdated.with_context(|| format!("cannot replace {seat}"))?;
+    let mut outdated = outdated.with_context(|| format!("cannot replace {seat}"))?;
+    // A new StatefulSet does not adopt a terminating pod.
+    let is_terminating = crate::objects::state(look.pods.get(&number)) == "Terminating";
+    if is_terminating && matches!(way, Way::Order(_)) && outdated.take().is_some() {
+        tell(&format!(
+            "The new volume gets the previous size and class. To apply spec.storage, replace {seat} again once it is ready"
+        ));
+    }
     Ok(Plan {
         look,
         seat,
         claim,
         outdated,
+        way,
     })
 }
 
@@ -85,6 +101,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         seat,
         claim,
         outdated,
+        way,
     } = plan(kubernetes, arguments).await?;
     if let Some(set) = &outdated {
         let renewed = async {
@@ -95,17 +112,43 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         };
         look = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
     }
+    match way {
+        Way::Order(order) => {
+            let written = order::write(kubernetes, &look.names, &order).await;
+            written.with_context(|| format!("cannot replace {seat}"))?;
+            tell(&format!(
+                "Ordered the replacement. If {seat} stays silent for 1 min, the agents remove its member, and the \
+                 operator deletes its volume"
+            ));
+        }
+        Way::DeleteBecause(why) => {
+            tell(&format!("Deleting the PVC and the pod directly, because {why}"));
+            delete_seat(kubernetes, &look, &seat, &claim).await?;
+        }
+        Way::Delete => delete_seat(kubernetes, &look, &seat, &claim).await?,
+    }
+    if outdated.is_some() {
+        tell("The other seats keep their old volumes until you replace them, one at a time");
+    }
+    print(&format!(
+        "{seat} will rejoin as a new member with an empty volume.\nFollow the progress with {}.\n",
+        kubernetes.kubectl.muster(&format!("status {name} --watch"))
+    ))
+}
+
+/// Deletes the seat's PVC and pod. The next pod replaces the member itself.
+async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, claim: &str) -> Result<()> {
     let leads =
         |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
     if look.detail.seats.iter().any(|line| leads(&line))
-        && let Some(next) = successor(&look, &seat)
+        && let Some(next) = successor(look, seat)
     {
         tell(&format!("Transferring leadership from {seat} to {next}"));
-        hand_on(kubernetes, &look, &next).await?;
+        hand_on(kubernetes, look, &next).await?;
     }
     // A claim that is in use stays until its pod has ended.
-    delete::<PersistentVolumeClaim>(&kubernetes.api(), &claim, DeleteParams::default()).await?;
-    delete::<Pod>(&kubernetes.api(), &seat, DeleteParams::default()).await?;
+    delete::<PersistentVolumeClaim>(&kubernetes.api(), claim, DeleteParams::default()).await?;
+    delete::<Pod>(&kubernetes.api(), seat, DeleteParams::default()).await?;
     let silent = look
         .detail
         .seats
@@ -117,13 +160,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
             kubernetes.kubectl.command(&format!("delete node {node}"))
         ));
     }
-    if outdated.is_some() {
-        tell("The other seats keep their old volumes until you replace them, one at a time");
-    }
-    print(&format!(
-        "{seat} will rejoin as a new member with an empty volume.\nFollow the progress with {}.\n",
-        kubernetes.kubectl.muster(&format!("status {name} --watch"))
-    ))
+    Ok(())
 }
 
 /// Deletes the object that has the name now, and no other that takes it meanwhile.

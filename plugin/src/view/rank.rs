@@ -78,7 +78,8 @@ pub(crate) fn rank(wait: &Waiting, cluster: &str) -> Rank {
     let blocked = [STALLED, SeatPhase::Refused.name(), SeatPhase::Lost.name()];
     match reason(&wait.reason) {
         _ if blocked.contains(&state) || wait.remedy.is_some() => Rank::NeedsUser,
-        Some(R::RestoreHeldUp) => Rank::NeedsUser,
+        Some(R::RestoreHeldUp | R::MemberProbablyLost) => Rank::NeedsUser,
+        Some(R::HealingHeld | R::HealingScheduled | R::HealingStarted | R::ReplacingVolume) => Rank::Fault,
         // Often the result of a pod that cannot run, whose condition then comes first.
         Some(R::SeatsSilent) => Rank::Transient,
         Some(reason) if TRANSIENT.contains(&reason) => Rank::Transient,
@@ -105,7 +106,12 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
         let words = lines.iter().flat_map(|line| line.text.split([' ', ',']));
         return words.rev().find(|word| seats.iter().any(|seat| seat.name == *word));
     }
-    let of_seat = [R::EtcdDoesNotStart, R::SeatRefused];
+    let of_seat = [
+        R::EtcdDoesNotStart,
+        R::SeatRefused,
+        R::MemberProbablyLost,
+        R::HealingHeld,
+    ];
     let of_pod = POD_FAULTS.contains(&reason) || TRANSIENT.contains(&reason) || of_seat.contains(&reason);
     lines.first().filter(|_| of_pod)?.pod.as_deref()
 }

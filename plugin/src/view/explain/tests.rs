@@ -100,3 +100,25 @@ fn advice_names_no_volume_to_delete_if_several_seats_are_refused() {
     let shown = text(&[refused("db-0"), refused("db-1")]);
     assert!(shown.contains("pvc/data-<pod>"), "{shown}");
 }
+
+#[test]
+fn a_member_that_is_probably_lost_comes_first_with_the_command_that_replaces_it() {
+    let shown = text(&[
+        wait(
+            "db",
+            "Degraded",
+            "StuckTerminating",
+            "db-2: the pod should have terminated.",
+        ),
+        wait(
+            "db",
+            "Healing",
+            "MemberProbablyLost",
+            "db-2: its node n has not responded.",
+        ),
+    ]);
+    let words = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(words.starts_with("db: Healing, MemberProbablyLost"), "{shown}");
+    let (first, _) = words.split_once("db: Degraded").unwrap();
+    assert!(first.contains("kubectl muster replace db db-2 -n apps"), "{shown}");
+}
