@@ -227,6 +227,59 @@ tests:
         failure_mode: The CA is being rotated
         runbook: docs/troubleshooting/failure-modes.md#the-ca-is-being-rotated
 
+- name: a lost member that waits for a person, and one whose healing starts and is then held
+  interval: 1m
+  input_series:
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="manual", reason="MemberProbablyLost"}
+    values: 1x20
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="held", reason="HealingStarted"}
+    values: 1x4 stale
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="held", reason="HealingHeld"}
+    values: _x5 1x15
+  alert_rule_test:
+  - alertname: MusterMemberLost
+    eval_time: 9m
+    exp_alerts: []
+  - alertname: MusterMemberLost
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, cluster: manual}
+      exp_annotations:
+        summary: An etcd member has lost its node and is not being replaced.
+        description: >-
+          A member of shop/manual is probably gone for good, and healing is manual, held or stuck. Follow the message in the
+          Healing condition.
+        failure_mode: A member is lost with its node
+        runbook: docs/troubleshooting/failure-modes.md#a-member-is-lost-with-its-node
+    - exp_labels: {severity: warning, namespace: shop, cluster: held}
+      exp_annotations:
+        summary: An etcd member has lost its node and is not being replaced.
+        description: >-
+          A member of shop/held is probably gone for good, and healing is manual, held or stuck. Follow the message in the
+          Healing condition.
+        failure_mode: A member is lost with its node
+        runbook: docs/troubleshooting/failure-modes.md#a-member-is-lost-with-its-node
+
+- name: a healing that waits for half an hour and then succeeds calls nobody
+  interval: 1m
+  input_series:
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="db", reason="HealingScheduled"}
+    values: 1x29 stale
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="db", reason="HealingStarted"}
+    values: _x30 1 1 stale
+  - series: muster_operator_healing{job="muster-operator", namespace="shop", cluster="db", reason="ReplacingVolume"}
+    values: _x32 1 stale
+  alert_rule_test:
+  - alertname: MusterMemberLost
+    eval_time: 29m
+    exp_alerts: []
+  - alertname: MusterMemberLost
+    eval_time: 32m
+    exp_alerts: []
+  - alertname: MusterMemberLost
+    eval_time: 45m
+    exp_alerts: []
+
 - name: a full disk, and an agent that does not answer
   interval: 1m
   input_series:
