@@ -57,6 +57,12 @@ impl Kubectl {
         self.call(&["create", "-f", "-"], Some(manifest.to_string())).await
     }
 
+    /// `kubectl create --raw PATH -f -`.
+    pub(crate) async fn post(&self, path: &str, body: &Value) -> Result<String> {
+        self.call(&["create", "--raw", path, "-f", "-"], Some(body.to_string()))
+            .await
+    }
+
     /// `kubectl create -f -`; returns the object as it was stored, before any controller has seen it.
     pub(crate) async fn create_and_read(&self, manifest: &Value) -> Result<Value> {
         let args = ["create", "-f", "-", "-o", "json"];

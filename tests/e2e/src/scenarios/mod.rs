@@ -30,6 +30,7 @@ mod http_port;
 mod injected;
 mod job_limits;
 mod joining;
+mod last_copy;
 mod leaving;
 mod lifecycle;
 mod maintenance;
@@ -85,6 +86,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     lifecycle::SCENARIOS,
     pod_settings::SCENARIOS,
     rescue::SCENARIOS,
+    last_copy::SCENARIOS,
     no_operator::SCENARIOS,
     cycles::SCENARIOS,
     migration_auth::SCENARIOS,
