@@ -705,7 +705,7 @@ quorum-lost:
       status: "False"
       type: Available
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 1
       reason: QuorumLost
       status: "True"
@@ -717,13 +717,13 @@ quorum-lost:
       status: "False"
       type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 1
       reason: QuorumLost
       status: "True"
       type: QuorumLost
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 1
       reason: QuorumLost
       status: "False"
@@ -779,7 +779,7 @@ quorum-lost-paused:
       status: "False"
       type: Available
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 2
       reason: QuorumLost
       status: "True"
@@ -799,13 +799,13 @@ quorum-lost-paused:
       status: "False"
       type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 2
       reason: QuorumLost
       status: "True"
       type: QuorumLost
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back. Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
+      message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 2
       reason: QuorumLost
       status: "False"

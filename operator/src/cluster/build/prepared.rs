@@ -78,8 +78,8 @@ pub(crate) fn prepare(
     versions: Option<DependentVersions>,
 ) -> Prepared {
     let mut dependents = super::dependents(cluster);
-    if plan.rollout.evict.as_ref().is_some_and(|pod| !pod.ready) {
-        disruption_budget::allow_unready(&mut dependents.budget);
+    if let Some(pod) = plan.rollout.evict.as_ref().filter(|pod| !pod.ready) {
+        disruption_budget::exempt(&mut dependents.budget, &pod.name);
     }
     let written = observed.set.as_ref().and_then(|set| set.annotations().get(DEPENDENTS));
     let unchanged = |versions: DependentVersions| versions.fingerprint(&dependents).as_ref() == written;
@@ -284,9 +284,8 @@ mod tests {
     }
 
     #[test]
-    fn the_budget_lets_a_broken_pod_without_data_go_and_is_strict_again_afterwards() {
-        let mut spec = EtcdClusterSpec::of_size(3);
-        spec.storage.ephemeral = Some(Default::default());
+    fn the_budget_guards_unready_pods_except_the_one_that_the_operator_replaces() {
+        let spec = EtcdClusterSpec::of_size(3);
         let cluster = desired("db", &spec).unwrap();
         let observed = ObservedCluster {
             cluster: EtcdCluster::new("db", spec),
@@ -298,19 +297,27 @@ mod tests {
             obstacles: Default::default(),
             legacy_selector: false,
         };
-        let policy = |evict: Option<PodView>| {
+        let guarded = |evict: Option<PodView>| {
             let mut plan = plan();
             plan.rollout.evict = evict;
             let budget = prepare(&cluster, &observed, &plan, None).dependents.unwrap().budget;
-            budget.spec.unwrap().unhealthy_pod_eviction_policy.unwrap()
+            let spec = budget.spec.unwrap();
+            assert_eq!(spec.unhealthy_pod_eviction_policy.unwrap(), "IfHealthyBudget");
+            let selector = kube::core::Selector::try_from(spec.selector.unwrap()).unwrap();
+            ["db-0", "db-1", "db-2"].map(|pod| {
+                let mut labels = cluster.pod_labels();
+                labels.insert("statefulset.kubernetes.io/pod-name".into(), pod.into());
+                kube::core::SelectorExt::matches(&selector, &labels)
+            })
         };
         let pod = |ready| PodView {
+            name: "db-1".into(),
             ready,
             ..PodView::default()
         };
-        assert_eq!(policy(Some(pod(false))), "AlwaysAllow");
-        assert_eq!(policy(Some(pod(true))), "IfHealthyBudget");
-        assert_eq!(policy(None), "IfHealthyBudget");
+        assert_eq!(guarded(Some(pod(false))), [true, false, true]);
+        assert_eq!(guarded(Some(pod(true))), [true; 3]);
+        assert_eq!(guarded(None), [true; 3]);
     }
 
     #[test]

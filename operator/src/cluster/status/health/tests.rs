@@ -233,17 +233,15 @@ fn a_lost_quorum_comes_with_the_next_command() {
     let message = |case: &Case| case.assess().finding(QUORUM_LOST).unwrap().message.clone();
     assert_eq!(
         message(&case),
-        "1 of 3 voters are responding but have no quorum: db-0. Quorum returns once enough of the others are back. \
-         Check them: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): save its data \
+        "1 of 3 voters are responding but have no quorum: db-0. Quorum returns once enough of the others are back; \
+         until then, the PodDisruptionBudget blocks node drains to protect the remaining data. \
+         Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): save its data \
          so and so. db-1 (Waiting): its volume is empty. db-2 (Waiting): its volume is empty."
     );
     case.plan.step = SizeStep::Rescue;
     case.plan.why = "Replicas are raised.".into();
-    assert!(
-        message(&case).starts_with("Replicas are raised. db-1"),
-        "{}",
-        message(&case)
-    );
+    let rescue = message(&case);
+    assert!(rescue.starts_with("Replicas are raised. db-1"), "{rescue}");
 }
 
 #[test]

@@ -241,7 +241,8 @@ impl HealthInput<'_> {
         let kubectl = self.kubectl();
         format!(
             "{} of {voters} voters are responding but have no quorum: {}. Quorum returns once enough of the others \
-             are back. Check them: {kubectl} get pods --selector {}.{own}{said}",
+             are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check \
+             the pods: {kubectl} get pods --selector {}.{own}{said}",
             lost.len(),
             names.join(", "),
             muster_api::names::selector_text(&self.cluster.selector()),
