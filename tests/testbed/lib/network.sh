@@ -65,10 +65,15 @@ plug() {
 }
 
 make_network() {
-	local node other
+	local node
 	make_fabric
 	plug cp "$CONTROL_PLANE_IP" "$CONTROL_PLANE_IP6"
 	for node in $(node_names); do plug "$node" "$(node_ip "$node")" "$(node_ip6 "$node")"; done
+	make_routes
+}
+
+make_routes() {
+	local node other
 	for node in $(node_names); do
 		for other in cp $(node_names); do
 			[[ $other != "$node" ]] || continue

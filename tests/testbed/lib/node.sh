@@ -54,9 +54,9 @@ make_node() {
 	[[ -d $folder/containerd ]] || copy_store "$folder/containerd"
 }
 
-start_node() {
-	local node=$1 folder=$NODES/$1 kube
-	kube=$(kubernetes_dir)/kube
+# All of a node that Kubernetes does not see.
+start_runtime() {
+	local node=$1 folder=$NODES/$1
 	cgroup_thaw "$node"
 	if ! runs "$node-init"; then
 		cgroup_kill "$node"
@@ -70,6 +70,12 @@ start_node() {
 	# A kubelet that finds no container runtime exits.
 	wait_for 20 "$node's containerd" timeout 2 ctr -a "$folder/containerd.sock" version ||
 		{ show_log "$node-containerd"; die "$node does not start"; }
+}
+
+start_node() {
+	local node=$1 folder=$NODES/$1 kube
+	kube=$(kubernetes_dir)/kube
+	start_runtime "$node"
 	ensure "$node-kubelet" launch_on "$node" kubelet "$kube" kubelet --config="$folder/kubelet.yaml" \
 		--kubeconfig="$CONF/$node.kubeconfig" --hostname-override="$node" --node-ip="$(both "$(node_ip "$node")" "$(node_ip6 "$node")")" \
 		--root-dir="$folder/kubelet" --cert-dir="$folder/kubelet/pki"
@@ -95,25 +101,28 @@ kill_node() {
 
 node_ready() { [[ $(k get node "$1" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') == True ]]; }
 
+wait_for_node() {
+	local node=$1 subnets
+	wait_for 90 "$node to be Ready" node_ready "$node" || { show_log "$node-kubelet"; die "$node does not become Ready"; }
+	subnets=$(both "\"$(pod_subnet "$node")\"" "\"$(pod_subnet6 "$node")\"")
+	k patch node "$node" -p "{\"spec\":{\"podCIDR\":\"$(pod_subnet "$node")\",\"podCIDRs\":[$subnets]}}" >/dev/null
+}
+
 wait_for_nodes() {
-	local node subnets
-	for node in $(node_names); do
-		wait_for 90 "$node to be Ready" node_ready "$node" || { show_log "$node-kubelet"; die "$node does not become Ready"; }
-	done
-	for node in $(node_names); do
-		subnets=$(both "\"$(pod_subnet "$node")\"" "\"$(pod_subnet6 "$node")\"")
-		k patch node "$node" -p "{\"spec\":{\"podCIDR\":\"$(pod_subnet "$node")\",\"podCIDRs\":[$subnets]}}" >/dev/null
-	done
+	local node
+	for node in $(node_names); do wait_for_node "$node"; done
 }
 
 # Nodes are Ready without kube-proxy, so its exit would show only as Services that do not answer.
 need_proxies() {
 	local name
-	for name in cp $(node_names); do
-		wait_for 30 "kube-proxy on $name to write its rules" has_service_rules "$name" && runs "$name-proxy" && continue
-		show_log "$name-proxy"
-		die "kube-proxy does not work on $name"
-	done
+	for name in cp $(node_names); do need_proxy "$name"; done
+}
+
+need_proxy() {
+	wait_for 30 "kube-proxy on $1 to write its rules" has_service_rules "$1" && runs "$1-proxy" && return
+	show_log "$1-proxy"
+	die "kube-proxy does not work on $1"
 }
 
 has_service_rules() { [[ $(in_net "$1" iptables -w -t nat -S KUBE-SERVICES) == *"$API_SERVICE_IP/32"* ]]; }

@@ -67,10 +67,13 @@ node_name() {
 	echo "node$number"
 }
 
-# The nodes that this bed has been told to have.
+# The nodes that this bed has been told to have, by `up` and by `add-node`.
 node_names() {
-	local n
-	for ((n = 1; n <= $(node_count); n++)); do echo "node$n"; done
+	local n count
+	count=$(node_count)
+	for ((n = 1; n <= MAX_NODES; n++)); do
+		if ((n <= count)) || [[ -e $NODES/node$n/added ]]; then echo "node$n"; fi
+	done
 }
 
 node_count() { cat "$STATE/node-count" 2>/dev/null || echo 0; }
