@@ -281,8 +281,8 @@ bench-readme: ## write the times of the last `make bench` into docs/reference/pe
 	@$(e2e) bench-readme
 
 .PHONY: bench-recovery
-bench-recovery: ## how long writes stop, and a cluster is not whole, after each of nine faults (ETCD=; 45 GB of disk)
-	@$(MAKE) e2e SCENARIO=recovery-times,node-silent,recovery-times-large
+bench-recovery: ## how long writes stop, and a cluster is not whole, after each of ten faults (ETCD=; 45 GB of disk)
+	@$(MAKE) e2e SCENARIO=recovery-times,node-silent,node-healed,recovery-times-large
 
 .PHONY: bench-backup
 bench-backup: ## a backup of 2 GB beside etcdctl snapshot save: time, memory, and what writers notice (ETCD=)

@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_millis(1000);
 /// The words for a write that took longer.
 const LATE: &str = "no answer in time";
 /// The pause between two writes.
-const PAUSE: Duration = Duration::from_millis(15);
+pub(crate) const PAUSE: Duration = Duration::from_millis(15);
 
 /// A writer at work.
 pub(crate) struct Writer {
@@ -56,10 +56,15 @@ pub(crate) struct Report {
 impl Writer {
     /// Starts to write through the cluster's client Service.
     pub(crate) async fn start(cluster: &Cluster<'_>) -> Result<Self> {
+        Self::paced(cluster, PAUSE).await
+    }
+
+    /// The same with another pause between two writes.
+    pub(crate) async fn paced(cluster: &Cluster<'_>, pause: Duration) -> Result<Self> {
         cluster.client().await?;
         let address = cluster.service_address().await?;
         let memory = Rc::new(Memory::default());
-        let task = tokio::task::spawn_local(write_on(address, Rc::clone(&memory)));
+        let task = tokio::task::spawn_local(write_on(address, pause, Rc::clone(&memory)));
         let writer = Self { memory, task };
         until("the first acknowledged write", secs(20), async || {
             ensure!(
@@ -119,7 +124,7 @@ impl Writer {
     }
 }
 
-async fn write_on(address: String, memory: Rc<Memory>) {
+async fn write_on(address: String, pause: Duration, memory: Rc<Memory>) {
     let start = Instant::now();
     let mut last = start;
     let mut client = None;
@@ -134,7 +139,7 @@ async fn write_on(address: String, memory: Rc<Memory>) {
                     memory.gap.set((last.elapsed(), last.duration_since(start)));
                 }
                 last = Instant::now();
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(pause).await;
             }
             Err(error) => {
                 // Whether this write took effect is unknown, and its key is used no more.

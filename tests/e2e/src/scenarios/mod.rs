@@ -40,6 +40,7 @@ mod mistakes;
 mod moving;
 mod network;
 mod no_operator;
+mod nodes;
 mod owners;
 mod partition;
 mod platform;
@@ -113,6 +114,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     recovery::SCENARIOS,
     recovery_times::HARD,
     client_load::HARD,
+    nodes::HARD,
     storms::SCENARIOS,
     template::SCENARIOS,
     dns::SCENARIOS,
@@ -169,6 +171,7 @@ pub(crate) const APART: &[&[Scenario]] = &[
     skew::SCENARIOS,
     upgrade_from::SCENARIOS,
     recovery_times::SCENARIOS,
+    nodes::APART,
     backup_times::SCENARIOS,
     client_load::SCENARIOS,
 ];
