@@ -5,6 +5,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::declared_users::UsersReport;
+
 /// Client authentication with etcd users and roles.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Auth {
@@ -23,6 +25,9 @@ pub struct AuthStatus {
     /// Describes the steps that are pending or blocked. Absent if there are none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub message: String,
+    /// State of the users in spec.users. Absent until the leader's agent has checked them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users: Option<UsersReport>,
 }
 
 impl AuthStatus {

@@ -10,6 +10,7 @@ pub mod backup_result;
 pub mod birth;
 pub mod bounds;
 pub mod cluster;
+pub mod declared_users;
 pub mod defragmentation;
 pub mod deprecated;
 mod digest;

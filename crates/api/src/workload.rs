@@ -101,6 +101,7 @@ pub const ANNOTATIONS: &[&str] = &[
     CERTIFICATES,
     PEER_LISTENER,
     AUTH,
+    crate::declared_users::ANNOTATION,
     DOWNGRADE,
     BACKUP_ASKED,
     RETIRE,

@@ -168,7 +168,11 @@ impl AuthReconciler {
         };
         let lasts = self.known.failures == 0 || self.known.failures >= patience;
         if let Some(enabled) = self.known.enabled.filter(|_| lasts) {
-            let next = Some(AuthStatus { enabled, message });
+            let next = Some(AuthStatus {
+                enabled,
+                message,
+                users: None,
+            });
             state.send_if_modified(|known| std::mem::replace(known, next.clone()) != next);
         }
     }

@@ -189,6 +189,7 @@ impl World {
             auth: Some(AuthStatus {
                 enabled: false,
                 message: String::new(),
+                users: None,
             }),
             ..EtcdClusterStatus::default()
         };
@@ -368,6 +369,7 @@ fn tls_stays_until_authentication_is_known_to_be_off() {
     let on = AuthStatus {
         enabled: true,
         message: String::new(),
+        users: None,
     };
     for (known, next) in [
         (None, "an agent to confirm that it is disabled"),

@@ -18,6 +18,7 @@ fn authentication_that_is_not_as_wanted_is_told_with_what_the_agent_says() {
         Some(AuthStatus {
             enabled: true,
             message: message.into(),
+            users: None,
         })
     };
     let troubled = |case: &Case, sentence: &str| {
