@@ -1,13 +1,25 @@
 //! A certificate for connections, as Secrets have it: a folder with `tls.crt`, `tls.key` and `ca.crt`.
 
 use std::io;
+use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
 
+use rustls::client::danger::HandshakeSignatureValid;
+use rustls::client::verify_server_name;
 use rustls::pki_types::pem::{Error as PemError, PemObject as _};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, DistinguishedName, RootCertStore, ServerConfig,
+    SignatureScheme,
+};
+
+/// The SAN that marks the certificate of a declared user. No connection comes from this address, so etcd's peer port
+/// rejects the certificate even where it checks no common name. cert-manager also requires a SAN in a certificate that
+/// has no common name.
+pub const USER_MARK: Ipv4Addr = Ipv4Addr::UNSPECIFIED;
 
 /// Makes the settings of a client that shows the folder's certificate, and trusts its authorities alone.
 ///
@@ -35,6 +47,7 @@ pub fn client_config_of(authorities: &[u8], certificate: &[u8], key: &[u8]) -> i
 }
 
 /// Makes the settings of a server that does the same, and accepts nobody without a certificate of these authorities.
+/// It rejects those with [`USER_MARK`].
 ///
 /// # Errors
 /// As for [`client_config`].
@@ -42,10 +55,57 @@ pub fn server_config(folder: &Path) -> io::Result<ServerConfig> {
     let config = || {
         let (chain, key) = identity(&read(folder, "tls.crt")?, &read(folder, "tls.key")?)?;
         let verifier = WebPkiClientVerifier::builder(Arc::new(trusted(&read(folder, "ca.crt")?)?)).build();
-        let config = ServerConfig::builder().with_client_cert_verifier(verifier.map_err(io::Error::other)?);
+        let verifier = Arc::new(NoUsers(verifier.map_err(io::Error::other)?));
+        let config = ServerConfig::builder().with_client_cert_verifier(verifier);
         config.with_single_cert(chain, key).map_err(io::Error::other)
     };
     config().map_err(|error| in_folder(folder, &error))
+}
+
+/// A verifier that also rejects the certificates of declared users, which must not upload a snapshot, for example.
+#[derive(Debug)]
+struct NoUsers(Arc<dyn ClientCertVerifier>);
+
+impl ClientCertVerifier for NoUsers {
+    fn verify_client_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, rustls::Error> {
+        let verified = self.0.verify_client_cert(leaf, intermediates, now)?;
+        let mark = ServerName::IpAddress(USER_MARK.into());
+        match verify_server_name(&ParsedCertificate::try_from(leaf)?, &mark) {
+            Ok(()) => Err(CertificateError::ApplicationVerificationFailure.into()),
+            Err(_) => Ok(verified),
+        }
+    }
+
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        self.0.root_hint_subjects()
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.0.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.0.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.0.supported_verify_schemes()
+    }
 }
 
 fn in_folder(folder: &Path, error: &io::Error) -> io::Error {
