@@ -46,8 +46,8 @@ fn the_operator_uses_the_reasons_that_the_table_gives_it_and_no_others() {
     let mut used = used();
     // The generator lists all of them.
     used.remove("ALL");
-    let unused = given(&[Place::Condition, Place::OperatorEvent]);
+    let unused = given(&[Place::Condition, Place::OperatorEvent, Place::User]);
     assert_eq!(unused.difference(&used).count(), 0, "{unused:?} {used:?}");
-    let all = given(&[Place::Condition, Place::OperatorEvent, Place::Backup]);
+    let all = given(&[Place::Condition, Place::OperatorEvent, Place::Backup, Place::User]);
     assert_eq!(used.difference(&all).collect::<Vec<_>>(), [""; 0]);
 }

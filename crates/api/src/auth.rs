@@ -13,7 +13,7 @@ pub struct Auth {
     /// Enables etcd authentication. A client's user name is the common name of its
     /// certificate. The certificate in the Secret NAME-client-tls authenticates as
     /// root, which has full access, and the root password is in the Secret
-    /// NAME-etcd-root. Create other users, roles and permissions yourself with etcdctl.
+    /// NAME-etcd-root. Declare other users in spec.users.
     pub enabled: bool,
 }
 

@@ -23,6 +23,7 @@ use crate::rules;
 use crate::status::EtcdClusterStatus;
 use crate::template::{AddedMetadata, DisruptionBudget, MetadataTemplate, PodTemplate, ServiceTemplate};
 use crate::tls::Tls;
+use crate::users::{MAX_USERS, User, permissions_need_auth, users_need_tls};
 
 /// The desired state of an etcd cluster.
 #[derive(CustomResource, Debug, Clone, PartialEq, Serialize, Deserialize, KubeSchema)]
@@ -54,6 +55,7 @@ use crate::tls::Tls;
     validation = same_bootstrap()
 )]
 #[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
+#[x_kube(validation = permissions_need_auth(), validation = users_need_tls())]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterSpec {
     /// Desired number of members, from 0 to 9. Prefer an odd number: an even number of
@@ -183,6 +185,13 @@ pub struct EtcdClusterSpec {
     /// leaves authentication unchanged; it is disabled in a new cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<Auth>,
+
+    /// etcd users, each with its permissions and a Secret to connect with. Users that
+    /// you create with etcdctl are left alone. See docs/guides/users.md.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = MAX_USERS))]
+    #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
+    pub users: Vec<User>,
 
     /// Defragmentation of the members' databases, which returns free space to the file
     /// system.
@@ -402,6 +411,7 @@ impl EtcdClusterSpec {
             cluster_domain: None,
             tls: None,
             auth: None,
+            users: Vec::new(),
             defragmentation: None,
             healing: None,
             bootstrap: None,

@@ -39,6 +39,7 @@ pub mod status_report;
 pub mod template;
 pub mod tls;
 pub mod transport;
+pub mod users;
 pub mod version;
 pub mod window;
 pub mod workload;

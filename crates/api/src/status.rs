@@ -15,6 +15,7 @@ use crate::endpoints::Endpoints;
 use crate::id::HexId;
 use crate::replacement::Answer;
 use crate::snapshot_source::SnapshotSource;
+use crate::users::UserStatus;
 
 /// The observed state of an etcd cluster.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
@@ -114,6 +115,9 @@ pub struct EtcdClusterStatus {
     /// if spec.auth is set, or if etcd denies the agents access.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<AuthStatus>,
+    /// State of each user in spec.users, and of removed users that etcd may still have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub users: Vec<UserStatus>,
     /// The cluster's last successful EtcdBackup. The BackedUp condition reports whether
     /// a later backup failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -20,6 +20,8 @@ pub enum Place {
     Condition,
     /// The status of an EtcdBackup, and of a restore.
     Backup,
+    /// `status.users[].reason`.
+    User,
 }
 
 macro_rules! reasons {
@@ -56,7 +58,7 @@ macro_rules! reasons {
 }
 
 reasons! {
-    AgentsOutdated: Condition OperatorEvent, "Running pods have an agent from an older release than the operator.";
+    AgentsOutdated: Condition OperatorEvent User, "Running pods have an agent from an older release than the operator.";
     ApiServerRefused: Seat, "The API server rejected a read that the agent needs for its next step.";
     ApiServerSilent: Seat, "The API server is not responding to a read that the agent needs for its next step.";
     ApiServerUnreadable: Seat, "The agent cannot decode the API server's response, or an object in it.";
@@ -206,6 +208,12 @@ reasons! {
     Unschedulable: Condition OperatorEvent Backup, "The scheduler cannot find a node for a pod.";
     Updating: Condition, "Pods are being replaced one at a time because the pod template changed.";
     UpgradedWithoutBackup: OperatorEvent, "An etcd minor version upgrade started without a backup because the cluster has no backup schedule.";
+    UserInvalid: User, "The user's entry in spec.users is invalid, so its Secret and its permissions stay as they were.";
+    UserPending: User, "The user's Secret is being written, or the leader's agent has yet to apply the user.";
+    UserReady: User, "The user's Secret is up to date, and etcd has the user as declared.";
+    UserRefused: User, "The leader's agent cannot apply the user in etcd; the message gives the cause.";
+    UserSecretFailed: User, "The user's Secret cannot be written, or has no usable certificate or password.";
+    UserUnrestricted: User, "The user's Secret is up to date, but authentication is not enabled, so the user can access all keys.";
     VersionMismatch: Condition OperatorEvent Seat, "A pod is running, or would join with, a different etcd version than the cluster's.";
     VolumeGrowthFailed: Condition OperatorEvent, "A volume could not be expanded to spec.storage.size; the message gives the cause.";
     VolumeGrowthRefused: Condition OperatorEvent, "Kubernetes rejected a volume expansion because the StorageClass or a quota does not allow it.";

@@ -5,7 +5,7 @@
 //!   steady                 none     nothing to do, according to the cache; or the stages below
 //!   observe                reads    ObservedCluster
 //!   spec, desired          none     ResolvedSpec
-//!   apply::prerequisites   writes   the backup before an upgrade, the TLS Secrets, the root password
+//!   apply::prerequisites   writes   the backup before an upgrade, the TLS Secrets, the root password, the users' Secrets
 //!   desired                none     DesiredCluster
 //!   plan                   none     Plan
 //!   build                  none     Prepared
@@ -68,7 +68,10 @@ pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> 
 fn when_steady(name: &str, state: &ControllerState) -> Option<Action> {
     let (cached, now) = (state.cache.get(name)?, Timestamp::now());
     let next = CertificateState::on(&cached.set).and_then(|certificates| certificates.next(now));
-    is_steady(cached, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
+    let users = state.users(name, cached.cluster.metadata.uid.as_deref());
+    // A check that is overdue in a steady state belongs to a paused or invalid cluster.
+    let next = next.into_iter().chain(users.next_check.filter(|at| now < *at)).min();
+    is_steady(cached, users, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
 }
 
 /// Reads the cluster from the API server, validates its spec, and acts on it.
@@ -119,12 +122,24 @@ async fn act(
     existing: &ExistingData,
     resolved: ResolvedSpec,
 ) -> Result<Action, ReconcileError> {
-    let is_shared = |trust: &str| state.cache.shares_trust(&named(&observed.cluster), trust);
+    let name = named(&observed.cluster);
+    let is_shared = |trust: &str| state.cache.shares_trust(&name, trust);
+    let users = state.users(&name, observed.cluster.metadata.uid.as_deref());
     let Ensured {
         resolved,
         results,
         deferred,
-    } = prerequisites::ensure(&state.context, observed, published, existing, resolved, is_shared).await?;
+    } = prerequisites::ensure(
+        &state.context,
+        observed,
+        published,
+        existing,
+        resolved,
+        users,
+        is_shared,
+    )
+    .await?;
+    state.set_users(&name, results.user_state.clone());
     let desired = DesiredCluster::new(observed, published, existing, resolved, results, state.pod_defaults());
     let next = converge(state, observed, published, &desired).await?;
     deferred.map_or(Ok(next), Err)

@@ -10,6 +10,7 @@ pub(crate) use self::timers::Timers;
 use super::cache::Cache;
 use super::cache::brake::Brake;
 use super::desired::PodDefaults;
+use super::desired::users::UserState;
 use crate::k8s::error::named;
 use crate::runtime::concurrency::ConcurrencyLimits;
 use crate::runtime::context::Context;
@@ -26,6 +27,7 @@ pub(crate) struct ControllerState {
     brake: Arc<Brake>,
     /// By `namespace/name` of the EtcdCluster.
     timers: PerObject<Timers>,
+    users: PerObject<Arc<UserState>>,
 }
 
 impl ControllerState {
@@ -39,6 +41,7 @@ impl ControllerState {
             brake,
             limits: ConcurrencyLimits::default(),
             timers: PerObject::default(),
+            users: PerObject::default(),
         }
     }
 
@@ -47,9 +50,25 @@ impl ControllerState {
         self.timers.update(&named(cluster), change)
     }
 
-    /// Drops the timers of a deleted cluster, so that the next one of its name starts without them.
+    /// The result of the last check of the users of the EtcdCluster with this `namespace/name` and UID.
+    pub(crate) fn users(&self, name: &str, uid: Option<&str>) -> Arc<UserState> {
+        let known = self.users.update(name, |known| known.clone());
+        if Some(known.cluster.as_str()) == uid {
+            known
+        } else {
+            Arc::default()
+        }
+    }
+
+    pub(crate) fn set_users(&self, name: &str, state: Arc<UserState>) {
+        self.users.update(name, |known| *known = state);
+    }
+
+    /// Drops the state of a deleted cluster, so that the next one of its name starts without it.
     pub(crate) fn remove(&self, namespace: &str, name: &str) {
-        self.timers.reset(&format!("{namespace}/{name}"));
+        let name = format!("{namespace}/{name}");
+        self.timers.reset(&name);
+        self.users.reset(&name);
     }
 
     /// Admits an order to replace a member of the cluster, or returns the clause about what holds it.

@@ -4,6 +4,7 @@
 //! written and nothing has to be polled. After a restart of the operator, most clusters are.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
@@ -14,6 +15,7 @@ use crate::cluster::apply::Applied;
 use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::build::prepared::prepare;
 use crate::cluster::cache::CachedCluster;
+use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequisites, certificates};
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::requeue::while_unready;
@@ -28,7 +30,12 @@ use crate::pki::CertificateState;
 mod tests;
 
 /// Whether a reconciliation would do nothing.
-pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: Timestamp) -> bool {
+pub(crate) fn is_steady(
+    cached: CachedCluster,
+    user_state: Arc<UserState>,
+    defaults: PodDefaults<'_>,
+    now: Timestamp,
+) -> bool {
     let cluster = match decode::read(cached.cluster) {
         Ok(cluster) => cluster,
         Err(unreadable) => return is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now))),
@@ -59,8 +66,13 @@ pub(crate) fn is_steady(cached: CachedCluster, defaults: PodDefaults<'_>, now: T
     if certificates::check_is_due(&resolved.spec, observed.set.as_ref(), now) {
         return false;
     }
+    let certificates = observed.set.as_ref().and_then(CertificateState::on);
+    if user_state.is_due(&resolved.spec, observed.set.as_ref(), certificates.as_ref(), now) {
+        return false;
+    }
     let prerequisites = Prerequisites {
-        certificates: observed.set.as_ref().and_then(CertificateState::on),
+        certificates,
+        user_state,
         ..Prerequisites::default()
     };
     let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);

@@ -25,6 +25,10 @@ const PLACES: &[(Place, &str)] = &[
         "Seat reasons\n\nThese appear in `status.seats[].reason` of an EtcdCluster, and in an agent's `/status`.",
     ),
     (
+        Place::User,
+        "User reasons\n\nThese appear in `status.users[].reason` of an EtcdCluster.",
+    ),
+    (
         Place::Backup,
         "Backup and restore reasons\n\nThese appear in `status.reason` of an EtcdBackup, and in restore failures.",
     ),

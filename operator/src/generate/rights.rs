@@ -27,7 +27,7 @@ pub(super) fn of_clusters() -> Vec<PolicyRule> {
             &["configmaps"],
             &["get", "list", "watch", "create", "update", "patch"],
         ),
-        // Those of clusters with TLS, which it makes and renews. It lists and watches none.
+        // Those of clusters with TLS and of their users, which it makes and renews. It lists and watches none.
         rule("", &["secrets"], &["get", "create", "patch"]),
         // With spec.tls.mode: CertManager. The answer to a patch says how far cert-manager is.
         rule("cert-manager.io", &["certificates"], &["get", "create", "patch"]),

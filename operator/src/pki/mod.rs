@@ -26,7 +26,7 @@ use muster_api::workload::CERTIFICATES;
 pub(crate) use self::anchors::Exposure;
 pub(crate) use self::external_secrets::{Issuance, Source, take};
 pub(crate) use self::progress::{Rotation, RotationStep};
-pub(crate) use self::request::{Request, domain_of_members};
+pub(crate) use self::request::{Request, Subject, domain_of_members};
 pub(crate) use self::rotation::later;
 use self::rotation::{Change, Inventory, Pods, Step, Validity};
 use self::verify::{Maker, TrustedCa};
@@ -42,6 +42,7 @@ pub(crate) mod settings;
 pub(crate) mod short_names;
 #[cfg(test)]
 mod tests;
+pub(crate) mod users;
 mod verify;
 
 /// Part of the digest of a cluster's settings. Raising it makes an upgraded operator check every cluster's Secrets at

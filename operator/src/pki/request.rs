@@ -48,7 +48,7 @@ pub(crate) struct Request {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub(crate) common_name: Option<String>,
-    /// Whether members authenticate each other by the common name, which must then match.
+    /// Whether the common name identifies a member or a user, and so must match.
     pub(crate) member: bool,
     pub(crate) hosts: Vec<String>,
     pub(crate) addresses: Vec<IpAddr>,

@@ -43,7 +43,7 @@ pub(crate) struct Validity {
 impl Validity {
     /// Whether the period starts in the future. Either the issuing clock was ahead or this clock is behind. The two
     /// cases look the same, so this is no reason to treat a CA as lost.
-    fn is_early(self, now: Timestamp) -> bool {
+    pub(super) fn is_early(self, now: Timestamp) -> bool {
         later(now, MAX_CLOCK_SKEW) < self.begins
     }
 

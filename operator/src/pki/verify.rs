@@ -297,14 +297,14 @@ impl Content {
 
     /// Checks that the certificate has what `subject` requires. Returns whether its names match exactly.
     fn is_for(&self, subject: &Subject) -> Result<bool, VerifyError> {
-        if let Some(wanted) = subject.common_name.as_ref().filter(|_| subject.member) {
-            let found = self.common_name.clone().unwrap_or_default();
-            if found != *wanted {
-                let wanted = wanted.clone();
+        if subject.member {
+            let [found, wanted] =
+                [&self.common_name, &subject.common_name].map(|name| name.clone().unwrap_or_default());
+            if found != wanted {
                 return Err(VerifyError::CommonName { found, wanted });
             }
         }
-        if !subject.is_server() && !self.names.is_empty() {
+        if subject.needed.is_empty() && !self.names.is_empty() {
             return Err(VerifyError::Named);
         }
         if subject.is_server() && !self.for_servers {

@@ -77,7 +77,7 @@ impl Target<'_> {
     }
 
     /// Applies `wanted`, or `fallback` if the existing Certificate has already fallen back to it.
-    async fn apply_certificate(
+    pub(super) async fn apply_certificate(
         &self,
         wanted: &DynamicObject,
         fallback: Option<&DynamicObject>,
@@ -104,7 +104,7 @@ impl Target<'_> {
 
 /// The state of an issuance. A failed request is such a state and not an error, so that a cluster which has its
 /// certificates does not depend on cert-manager.
-fn issuance(written: &Result<DynamicObject, ReconcileError>) -> Issuance {
+pub(super) fn issuance(written: &Result<DynamicObject, ReconcileError>) -> Issuance {
     match written {
         Ok(written) => Issuance::of(written, Timestamp::now()),
         Err(error) => Issuance::Waits(error.to_string()),

@@ -45,6 +45,7 @@ mod secret_owners;
 #[cfg(test)]
 mod tests;
 mod upgrade_backup;
+mod users;
 
 /// Proof that a cluster's objects are up to date, with the resulting StatefulSet.
 #[derive(Debug)]

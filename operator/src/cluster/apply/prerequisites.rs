@@ -3,14 +3,19 @@
 //! 1. The backup before a minor upgrade decides which version the pods get.
 //! 2. The TLS Secrets decide which CAs the pods trust.
 //! 3. The root password is created before the agents are asked to enable authentication.
+//! 4. The users' Secrets decide the list of users that is announced to the agents.
+
+use std::sync::Arc;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::tls::TrustScope;
 
+use super::users::UserRound;
 use super::{Target, upgrade_backup};
 use crate::cluster::desired::certificates::{check_is_due, trusted_by_pods};
+use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{ExistingData, Prerequisites, ResolvedSpec};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::{requeue, takeover};
@@ -30,7 +35,7 @@ pub(crate) struct Ensured {
 }
 
 /// Makes the writes that are due. A paused cluster gets none. `is_shared` tells whether another cluster trusts the CAs
-/// with a given digest.
+/// with a given digest. `user_state` is the result of the last check of the users.
 ///
 /// # Errors
 /// A request failed, an object belongs to something else, or new pods would have no certificates.
@@ -40,11 +45,14 @@ pub(crate) async fn ensure(
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     resolved: ResolvedSpec,
+    mut user_state: Arc<UserState>,
     is_shared: impl Fn(&str) -> bool,
 ) -> Result<Ensured, ReconcileError> {
     let (resolved, upgrade_backup) = upgrade_backup::ensure(context, observed, published, existing, resolved).await?;
     let spec = &resolved.spec;
-    let certificates = certificates(context, observed, published, existing, spec, is_shared).await?;
+    let (set, now) = (observed.set.as_ref(), Timestamp::now());
+    let doubted = user_state.doubts_certificates && user_state.next_check.is_some_and(|next| next <= now);
+    let certificates = certificates(context, observed, published, existing, spec, doubted, is_shared).await?;
     let password = match spec.auth == Some(true) && spec.awaits_auth(published) && !spec.paused {
         true => {
             Target::new(&context.client, &observed.cluster)
@@ -57,24 +65,46 @@ pub(crate) async fn ensure(
         Err(error) if error.needs_user() => (Some(error.to_string()), None),
         done => (None, done.err()),
     };
+    if user_state.is_due(spec, set, certificates.as_ref(), now) {
+        takeover::check(observed, spec)?;
+        let round = UserRound {
+            target: Target::new(&context.client, &observed.cluster),
+            spec,
+            certificates: certificates.as_ref(),
+            domain: domain(context, spec, published),
+            now: Timestamp::now(),
+        };
+        user_state = Box::pin(round.run(&user_state, set, published)).await.into();
+    }
     Ok(Ensured {
         resolved,
         results: Prerequisites {
             upgrade_backup,
             certificates,
             root_problem,
+            user_state,
         },
         deferred,
     })
 }
 
-/// Reconciles the TLS Secrets if a check is due, and returns their state.
+/// The cluster domain for certificates. Members verify each other's certificates against the URLs in the member list,
+/// whatever the settings say now.
+fn domain<'a>(context: &'a Context, spec: &'a ValidSpec, published: &'a EtcdClusterStatus) -> &'a str {
+    let namespace = spec.namespace.as_deref().unwrap_or_default();
+    let domain = domain_of_members(&spec.names, namespace, &published.members);
+    let domain = domain.or(spec.pods.domain.as_deref()).or(context.domain.as_deref());
+    domain.unwrap_or("cluster.local")
+}
+
+/// Reconciles the TLS Secrets if a check is due or they are `doubted`, and returns their state.
 async fn certificates(
     context: &Context,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     spec: &ValidSpec,
+    doubted: bool,
     is_shared: impl Fn(&str) -> bool,
 ) -> Result<Option<CertificateState>, ReconcileError> {
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
@@ -84,18 +114,15 @@ async fn certificates(
         .obstacles
         .values()
         .any(|obstacle| obstacle.reason == Reason::FailedMount);
-    let suspect = !spec.paused && (cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
+    let suspect = !spec.paused && (doubted || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
     let Some(tls) = spec.tls.as_ref().filter(|_| suspect || check_is_due(spec, set, now)) else {
         return Ok(recorded);
     };
     takeover::check(observed, spec)?;
     let target = Target::new(&context.client, &observed.cluster);
-    // Members verify each other's certificates against the URLs in the member list, whatever the settings say now.
-    let domain = domain_of_members(&spec.names, target.namespace, &published.members);
-    let domain = domain.or(spec.pods.domain.as_deref()).or(context.domain.as_deref());
     let trusted = trusted_by_pods(observed, existing.reached);
     let mut state = target
-        .certificates(spec, tls, &trusted, domain.unwrap_or("cluster.local"))
+        .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);
     if expects_own && state.exposure.is_none() && is_shared(&state.trust) {

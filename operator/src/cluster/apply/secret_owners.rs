@@ -59,7 +59,7 @@ impl Target<'_> {
         }
     }
 
-    /// Removes the owner reference from the TLS Secrets and the root password, so that they outlive the EtcdCluster.
+    /// Removes the owner reference from the cluster's Secrets, so that they outlive the EtcdCluster.
     ///
     /// # Errors
     /// A request failed.
@@ -68,6 +68,6 @@ impl Target<'_> {
         for name in names.secrets().into_iter().chain([names.root_password()]) {
             self.set_owner_of(&name, None).await?;
         }
-        Ok(())
+        self.release_user_secrets().await
     }
 }

@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use muster_api::bounds::MAX_SIZE;
+use muster_api::declared_users;
 use muster_api::names::GROUP;
 
 use super::metadata;
@@ -53,6 +54,10 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
     if cluster.spec.owner.is_some() {
         rules.push(rule(GROUP, &["etcdclusters"], &["get"], &[name]));
         rules.push(rule(GROUP, &["etcdclusters/status"], &["patch"], &[name]));
+    }
+    if cluster.user_state.digest.is_some() {
+        let list = declared_users::secret_name(&cluster.spec.names);
+        rules.push(rule("", &["secrets"], &["get"], &[&list]));
     }
     rules
 }

@@ -1,12 +1,14 @@
 //! The cert-manager Certificates of a cluster.
 
+use std::time::Duration;
+
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use muster_api::names::Certificate;
 use muster_api::tls::IssuerRef;
 use serde_json::json;
 
 use crate::cluster::spec::ValidSpec;
-use crate::pki::Request;
+use crate::pki::{Request, Subject};
 
 /// cert-manager's `Certificate` resource.
 pub(crate) fn kind() -> ApiResource {
@@ -21,17 +23,27 @@ pub(crate) fn build(
     certificate: Certificate,
 ) -> DynamicObject {
     let name = cluster.names.issued(certificate);
-    let subject = request.subject(certificate);
+    of_subject(cluster, &name, request.subject(certificate), request.life, issuer)
+}
+
+/// Builds a Certificate whose Secret has the same name.
+pub(crate) fn of_subject(
+    cluster: &ValidSpec,
+    name: &str,
+    subject: Subject,
+    life: Duration,
+    issuer: &IssuerRef,
+) -> DynamicObject {
     let mut usages = vec!["digital signature", "client auth"];
     if subject.is_server() {
         usages.push("server auth");
     }
-    let seconds = |duration: std::time::Duration| format!("{}s", duration.as_secs());
+    let seconds = |duration: Duration| format!("{}s", duration.as_secs());
     let mut spec = json!({
         "secretName": name,
         "issuerRef": issuer,
-        "duration": seconds(request.life),
-        "renewBefore": seconds(request.life / 3),
+        "duration": seconds(life),
+        "renewBefore": seconds(life / 3),
         "usages": usages,
         "privateKey": { "algorithm": "ECDSA", "size": 256, "rotationPolicy": "Always" },
         "revisionHistoryLimit": 1,
@@ -41,11 +53,13 @@ pub(crate) fn build(
     }
     if !subject.hosts.is_empty() {
         spec["dnsNames"] = subject.hosts.into();
+    }
+    if !subject.addresses.is_empty() {
         let addresses = subject.addresses.iter().map(ToString::to_string);
         spec["ipAddresses"] = addresses.collect::<Vec<_>>().into();
     }
     DynamicObject {
-        metadata: super::metadata(cluster, &name),
-        ..DynamicObject::new(&name, &kind()).data(json!({ "spec": spec }))
+        metadata: super::metadata(cluster, name),
+        ..DynamicObject::new(name, &kind()).data(json!({ "spec": spec }))
     }
 }

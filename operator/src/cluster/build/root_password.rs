@@ -21,10 +21,14 @@ pub(crate) fn is_in(secret: &Secret) -> bool {
     text.is_some_and(|text| !text.trim_end_matches(['\r', '\n']).is_empty())
 }
 
+/// Generates a password.
+pub(crate) fn random() -> String {
+    Alphanumeric.sample_string(&mut rand::rng(), LENGTH)
+}
+
 /// Builds the Secret with a random password, which users may replace.
 pub(crate) fn build(cluster: &ValidSpec) -> Secret {
-    let password = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
-    let data = [(USER, "root".to_owned()), (KEY, password)];
+    let data = [(USER, "root".to_owned()), (KEY, random())];
     Secret {
         metadata: data_metadata(cluster, &cluster.names.root_password()),
         data: Some(

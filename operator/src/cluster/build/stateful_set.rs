@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpe
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::ResourceExt;
+use muster_api::declared_users;
 use muster_api::names::CLAIM_TEMPLATE;
 use muster_api::template::AddedMetadata;
 use muster_api::workload::{
@@ -63,6 +64,8 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(listener.map(|listener| (PEER_LISTENER.to_owned(), listener)));
         let wish = cluster.auth_wish.text();
         annotations.extend(wish.map(|wish| (AUTH.to_owned(), wish.to_owned())));
+        let users = cluster.user_state.digest.clone();
+        annotations.extend(users.map(|digest| (declared_users::ANNOTATION.to_owned(), digest)));
         let back = cluster.versions.asked.map(|version| version.to_string());
         annotations.extend(back.map(|version| (DOWNGRADE.to_owned(), version)));
         if let UpgradeBackup::Requested(at) = &cluster.upgrade_backup {

@@ -8,6 +8,7 @@
 //! authentication.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use muster_api::HexId;
 use muster_api::auth::AuthWish;
@@ -20,6 +21,7 @@ use serde::Serialize;
 use self::downgrade::VersionPlan;
 pub(crate) use self::existing::{ExistingData, ResolvedSpec};
 use self::tls::{SwitchInput, TransportPlan};
+use self::users::UserState;
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::spec::{Invalid, PodOptions, ValidSpec, validate};
 use crate::k8s::platform::Users;
@@ -34,6 +36,7 @@ mod migration;
 #[cfg(test)]
 pub(crate) mod tests;
 mod tls;
+pub(crate) mod users;
 pub(crate) mod version;
 
 /// Everything that a cluster's objects are built from. It is complete when it is created, and is never changed.
@@ -65,6 +68,7 @@ pub(crate) struct DesiredCluster {
     pub(crate) auth_wish: AuthWish,
     /// Why there is no password for etcd's root user.
     pub(crate) root_problem: Option<String>,
+    pub(crate) user_state: Arc<UserState>,
 }
 
 /// The results of the writes that come before the plan.
@@ -74,6 +78,7 @@ pub(crate) struct Prerequisites {
     pub(crate) certificates: Option<CertificateState>,
     /// Why there is no password for etcd's root user.
     pub(crate) root_problem: Option<String>,
+    pub(crate) user_state: Arc<UserState>,
 }
 
 /// The backup before a minor upgrade.
@@ -121,6 +126,7 @@ impl DesiredCluster {
             upgrade_backup,
             certificates,
             root_problem,
+            user_state,
         } = prerequisites;
         let input = SwitchInput {
             spec: &spec,
@@ -143,6 +149,7 @@ impl DesiredCluster {
             trust: trust.filter(|_| switch.pods.has_tls()),
             auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
             root_problem,
+            user_state,
             switch,
             spec,
         }
@@ -172,6 +179,7 @@ impl DesiredCluster {
             trust: spec.transport.has_tls().then(String::new),
             auth_wish: AuthWish::Nothing,
             root_problem: None,
+            user_state: Arc::default(),
             spec,
         })
     }

@@ -49,6 +49,11 @@ pub(crate) fn when_settled(
         while_unready(observed, plan.size.size, now),
         renewal.map(|at| until(at, now)),
         plan.healing.due.map(|at| until(at, now)),
+        desired
+            .user_state
+            .next_check
+            .filter(|_| !spec.paused)
+            .map(|at| until(at, now)),
         awaits_certificates.then_some(SLOW),
         (awaits_auth || awaits_backup).then_some(UNWATCHED),
         (plan.expansion.small.is_some() && !spec.paused).then_some(STUCK),

@@ -37,6 +37,7 @@ mod quantities;
 #[cfg(test)]
 mod tests;
 mod tls;
+pub(crate) mod users;
 
 /// What an EtcdCluster asks for, validated and with defaults filled in.
 #[derive(Debug, Clone)]
@@ -77,6 +78,7 @@ pub(crate) struct ValidSpec {
     pub(crate) tls: Option<TlsPlan>,
     /// Whether etcd's authentication is to be enabled; `None` leaves it unchanged.
     pub(crate) auth: Option<bool>,
+    pub(crate) users: Vec<users::CheckedUser>,
     /// The transport that the pods use once any switch to or from TLS is complete.
     pub(crate) transport: Transport,
     pub(crate) defragmentation: Defragmentation,
@@ -196,6 +198,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         network,
         tls: tls::plan(cluster, spec)?,
         auth: tls::auth(spec, transport)?,
+        users: users::check(cluster, spec),
         transport,
         defragmentation: defragmentation(spec)?,
         healing: spec.healing.clone().unwrap_or_default().settings()?,

@@ -39,6 +39,7 @@ mod shared_trust;
 mod sizes;
 #[cfg(test)]
 mod tests;
+mod users;
 
 /// How a reconciliation ended.
 #[derive(Debug)]
@@ -146,6 +147,7 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
         target_version: stored.target_version,
         when_deleted: stored.when_deleted,
         volume_size: stored.volume_size,
+        users: stored.users,
         ..EtcdClusterStatus::default()
     }
 }
@@ -235,6 +237,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         version,
         when_deleted,
         volume_size,
+        users: users::render(observed, outcome),
         ..EtcdClusterStatus::default()
     }
 }
@@ -390,5 +393,6 @@ pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> b
         && stored.target_version == status.target_version
         && stored.when_deleted == status.when_deleted
         && stored.volume_size == status.volume_size
+        && stored.users == status.users
         && stored_conditions == status.conditions
 }

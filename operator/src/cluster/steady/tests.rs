@@ -164,14 +164,19 @@ fn dynamic(cluster: &EtcdCluster) -> DynamicObject {
 fn rests(change: impl FnOnce(&mut CachedCluster)) -> bool {
     let mut seen = settled(|_| ());
     change(&mut seen);
-    is_steady(seen, defaults("agent:1"), Timestamp::now())
+    is_steady(seen, Arc::default(), defaults("agent:1"), Timestamp::now())
 }
 
 #[test]
 fn a_cluster_that_is_where_it_should_be_is_at_rest() {
     assert!(rests(|_| ()));
     // An upgrade of the operator restarts no pod.
-    assert!(is_steady(settled(|_| ()), defaults("agent:2"), Timestamp::now()));
+    assert!(is_steady(
+        settled(|_| ()),
+        Arc::default(),
+        defaults("agent:2"),
+        Timestamp::now()
+    ));
     let rolling = |cluster: &mut EtcdCluster| {
         let update = AgentUpdate::Rolling;
         cluster.spec.agent = Some(AgentSettings {
@@ -180,7 +185,7 @@ fn a_cluster_that_is_where_it_should_be_is_at_rest() {
         });
     };
     assert!(
-        !is_steady(settled(rolling), defaults("agent:2"), Timestamp::now()),
+        !is_steady(settled(rolling), Arc::default(), defaults("agent:2"), Timestamp::now()),
         "unless it is to have the newest agent"
     );
 }
@@ -223,10 +228,20 @@ fn a_status_that_says_something_else_ends_the_rest() {
 #[test]
 fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
     let invalid = |cluster: &mut EtcdCluster| cluster.spec.size = 12;
-    assert!(is_steady(settled(invalid), defaults("agent:1"), Timestamp::now()));
+    assert!(is_steady(
+        settled(invalid),
+        Arc::default(),
+        defaults("agent:1"),
+        Timestamp::now()
+    ));
     let mut untold = settled(invalid);
     untold.cluster.data["status"]["conditions"] = json!([]);
-    assert!(!is_steady(untold, defaults("agent:1"), Timestamp::now()));
+    assert!(!is_steady(
+        untold,
+        Arc::default(),
+        defaults("agent:1"),
+        Timestamp::now()
+    ));
 }
 
 /// No annotation may cause a panic either, which would stop the operator for all clusters.
@@ -242,7 +257,7 @@ fn no_annotation_of_the_operators_passes_for_another() {
         // The agent in the pods may be of any release.
         let mut known = ANNOTATIONS.iter().filter(|key| **key != AGENT_IMAGE);
         let changed = known.find(|key| seen.set.annotations().get(**key) != good.set.annotations().get(**key));
-        let rests = is_steady(seen, defaults("agent:1"), Timestamp::now());
+        let rests = is_steady(seen, Arc::default(), defaults("agent:1"), Timestamp::now());
         prop_assert!(!rests || changed.is_none(), "{changed:?}");
         Ok(())
     });

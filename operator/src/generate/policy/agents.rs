@@ -2,6 +2,8 @@
 //! a Role of its own making, somebody with its token could have another account do what the other policies refuse to
 //! the operator.
 
+use std::sync::Arc;
+
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -21,6 +23,7 @@ const MODEL: &str = "model";
 pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
     let mut model = DesiredCluster::standalone(MODEL, &EtcdClusterSpec::of_size(1), AGENT_IMAGE)?;
     model.spec.owner = Some(OwnerReference::default());
+    Arc::make_mut(&mut model.user_state).digest = Some(String::new());
     let rules = build::dependents(&model).role.rules.unwrap_or_default();
     let known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();
     let rules = format!("!has(object.rules) || object.rules.all(it, {})", known.join(" || "));

@@ -72,6 +72,7 @@ fn created(resource: &str, new: &Value) -> Vec<String> {
 fn cluster() -> DesiredCluster {
     let mut cluster = desired("db", &EtcdClusterSpec::of_size(3)).unwrap();
     cluster.spec.namespace = Some("ns".into());
+    std::sync::Arc::make_mut(&mut cluster.user_state).digest = Some("users".into());
     cluster.owned_by(Some(OwnerReference::default()))
 }
 

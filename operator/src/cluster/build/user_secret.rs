@@ -1,0 +1,84 @@
+//! A user's Secret, and the patch that updates it without touching what others have added.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt;
+use muster_api::users::{SECRET_RECORD, SecretRecord, UserSecret, entry};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+use super::data_metadata;
+use crate::cluster::spec::ValidSpec;
+use crate::cluster::spec::users::CheckedUser;
+
+/// The entries of a user's Secret, by their default keys.
+pub(crate) type Entries = BTreeMap<&'static str, Vec<u8>>;
+
+/// The entries that the Secret has for this user. The credentials of another user are never passed on.
+pub(crate) fn entries(found: &Secret, user: &str) -> Entries {
+    let record = SecretRecord::of(&found.metadata).filter(|record| record.name == user);
+    let value = |entry| Some((entry, found.data.as_ref()?.get(record.as_ref()?.key(entry))?.0.clone()));
+    entry::ALL.into_iter().filter_map(value).collect()
+}
+
+/// Builds the Secret. Its type is `Opaque`, because the type is immutable and the keys may be renamed.
+pub(crate) fn build(cluster: &ValidSpec, user: &CheckedUser, additions: &UserSecret, entries: Entries) -> Secret {
+    let record = SecretRecord {
+        name: user.name.clone(),
+        keys: additions.keys.clone(),
+        labels: additions.labels.keys().cloned().collect(),
+        annotations: additions.annotations.keys().cloned().collect(),
+    };
+    let data = entries.into_iter();
+    let data = data.map(|(entry, value)| (record.key(entry).to_owned(), ByteString(value)));
+    let mut secret = Secret {
+        metadata: data_metadata(cluster, &user.secret),
+        data: Some(data.collect()),
+        type_: Some("Opaque".into()),
+        ..Secret::default()
+    };
+    secret.labels_mut().extend(additions.labels.clone());
+    let annotations = secret.annotations_mut();
+    annotations.extend(additions.annotations.clone());
+    annotations.insert(SECRET_RECORD.to_owned(), json!(record).to_string());
+    secret
+}
+
+/// The merge patch that turns `found` into `wanted`, unless it has changed since it was read; `None` if it needs none.
+/// `uid` is that of the EtcdCluster.
+pub(crate) fn patch(found: &Secret, wanted: &Secret, uid: &str) -> Option<Value> {
+    let record = SecretRecord::of(&found.metadata).unwrap_or_default();
+    let keys = entry::ALL.map(|entry| record.key(entry).to_owned());
+    let none = BTreeMap::new();
+    let [before, after] = [found, wanted].map(|secret| secret.data.as_ref().unwrap_or(&none));
+    let data = changes(before, after, &keys);
+    let labels = changes(found.labels(), wanted.labels(), &record.labels);
+    let annotations = changes(found.annotations(), wanted.annotations(), &record.annotations);
+    let (own, mut owners): (Vec<_>, Vec<_>) = found.owner_references().iter().partition(|owner| owner.uid == uid);
+    let same_owner = own.is_empty() == wanted.owner_references().is_empty();
+    if same_owner && data.is_empty() && labels.is_empty() && annotations.is_empty() {
+        return None;
+    }
+    let mut patch = json!({
+        "metadata": { "resourceVersion": found.resource_version(), "labels": labels, "annotations": annotations },
+        "data": data,
+    });
+    if !same_owner {
+        owners.extend(wanted.owner_references());
+        patch["metadata"]["ownerReferences"] = json!(owners);
+    }
+    Some(patch)
+}
+
+/// The values of `wanted` that differ, and null for the `own` keys that are no longer wanted.
+fn changes<V: PartialEq + Serialize>(
+    found: &BTreeMap<String, V>,
+    wanted: &BTreeMap<String, V>,
+    own: &[String],
+) -> Map<String, Value> {
+    let keys = own.iter().chain(wanted.keys());
+    let differing = keys.filter(|key| found.get(*key) != wanted.get(*key));
+    differing.map(|key| (key.clone(), json!(wanted.get(key)))).collect()
+}
