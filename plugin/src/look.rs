@@ -54,6 +54,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
         cluster: ClusterLine::of(&cluster, set.as_ref()),
         seats: seats(&cluster, &names, &pods, &asked),
         conditions: cluster.status.clone().unwrap_or_default().conditions,
+        users: cluster.status.clone().unwrap_or_default().users,
     };
     Ok(ClusterLook {
         cluster,

@@ -7,12 +7,14 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::endpoints::Endpoints;
 use muster_api::status::LastBackup;
+use muster_api::users::UserStatus;
 use serde::Serialize;
 
 use super::cluster::ClusterLine;
 use super::conditions::{PROGRESSING, READY, holds, is_complaint, style};
 use super::messages::{Line, Printed, SEE_ABOVE, grouped, split};
 use super::seat::SeatLine;
+use super::users::users;
 use crate::text::{BAD, GOOD, HEAD, UNKNOWN, WARN, age, bytes, duration, paint, percent, row, table};
 
 /// A cluster in full.
@@ -23,6 +25,8 @@ pub(crate) struct ClusterDetail {
     pub(crate) cluster: ClusterLine,
     pub(crate) seats: Vec<SeatLine>,
     pub(crate) conditions: Vec<Condition>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) users: Vec<UserStatus>,
 }
 
 /// The text for a cluster in full. `wide` adds columns, the sentences of seats that serve, and conditions that do not hold.
@@ -32,6 +36,7 @@ pub(crate) fn detail(shown: &ClusterDetail, wide: bool, now: Timestamp) -> Strin
     text.push_str(&seat_table(&shown.seats, wide));
     let mut printed = Printed::default();
     text.push_str(&sentences(&shown.seats, wide, &mut printed, now));
+    text.push_str(&users(&shown.users, wide));
     let conditions = shown
         .conditions
         .iter()

@@ -11,4 +11,5 @@ pub(crate) mod rank;
 pub(crate) mod seat;
 #[cfg(test)]
 pub(crate) mod tests;
+mod users;
 pub(crate) mod wait;

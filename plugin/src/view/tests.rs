@@ -210,5 +210,6 @@ pub(crate) fn detail_of(example: &Example) -> ClusterDetail {
         cluster: line,
         seats: seats(cluster, &Names::new("db"), pods, asked),
         conditions: cluster.status.clone().unwrap_or_default().conditions,
+        users: cluster.status.clone().unwrap_or_default().users,
     }
 }

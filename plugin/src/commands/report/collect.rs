@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Event, PersistentVolumeClaim, Pod, Secret, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -12,6 +13,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject, ListParams, LogParams};
 use kube::{Api, Resource, ResourceExt as _};
 use muster_api::Names;
+use muster_api::users::{SecretRecord, entry};
 use serde_json::{Value, json};
 
 use super::archive::Archive;
@@ -149,11 +151,7 @@ async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, ar
         let what = format!("read Secret {name}, so its values were not redacted from the logs");
         match ask(&what, api.get_opt(name)).await {
             Ok(secret) => {
-                for value in secret
-                    .and_then(|secret| secret.data)
-                    .into_iter()
-                    .flat_map(|data| data.into_values())
-                {
+                for value in secret.into_iter().flat_map(confidential) {
                     archive.redaction.remember(&String::from_utf8_lossy(&value.0));
                     // In an object it has this form.
                     archive.redaction.remember(json!(value).as_str().unwrap_or_default());
@@ -163,6 +161,16 @@ async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, ar
         }
     }
     Ok(())
+}
+
+/// The values of a Secret, without a user's name and endpoints, which the report has to show elsewhere.
+fn confidential(secret: Secret) -> impl Iterator<Item = ByteString> {
+    let mut data = secret.data.unwrap_or_default();
+    if let Some(record) = SecretRecord::of(&secret.metadata) {
+        data.remove(record.key(entry::USERNAME));
+        data.remove(record.key(entry::ENDPOINTS));
+    }
+    data.into_values()
 }
 
 /// The words of each member and each agent.
