@@ -71,6 +71,7 @@ mod tls_switch;
 mod typed;
 mod upgrade_from;
 mod upgrades;
+mod users;
 mod versions;
 mod volumes;
 mod writes;
@@ -93,6 +94,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     migration_auth::SCENARIOS,
     tls::MAIN,
     http_port::SCENARIOS,
+    users::MAIN,
     bad_input::SCENARIOS,
     gitops::SCENARIOS,
     injected::SCENARIOS,
@@ -145,6 +147,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     tls_clock::HARD,
     tls_rotation::HARD,
     authentication::HARD,
+    users::HARD,
     tls_switch::HARD,
     network::HARD,
     plugin::HARD,

@@ -48,7 +48,7 @@ async fn cert_manager(cx: &Ctx) -> Result<()> {
 }
 
 /// An issuer that signs with a certificate which another one has signed, as cert-manager's documentation has it.
-async fn issuer(cx: &Ctx) -> Result<()> {
+pub(super) async fn issuer(cx: &Ctx) -> Result<()> {
     let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
     let authority =
         json!({ "isCA": true, "commonName": "company", "secretName": "company", "issuerRef": { "name": "self" } });

@@ -6,5 +6,5 @@ pub(super) mod harmless;
 pub(super) mod migration;
 pub(super) mod other_tools;
 pub(super) mod restoring;
-mod steps;
+pub(super) mod steps;
 pub(super) mod velero;

@@ -14,7 +14,7 @@ pub(super) fn store() -> Value {
 }
 
 /// Backs the cluster up to the PVC `backups`; returns `status.snapshot`.
-pub(super) async fn back_up(cluster: &Cluster<'_>, name: &str) -> Result<Value> {
+pub(in crate::scenarios) async fn back_up(cluster: &Cluster<'_>, name: &str) -> Result<Value> {
     let cx = cluster.cx;
     cx.step(format!("kubectl apply EtcdBackup {name}"));
     cx.kubectl.apply(&volume("1Gi")).await?;
