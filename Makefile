@@ -66,12 +66,13 @@ demo: ## a local Kubernetes, and a cluster of 3 scaled to 5 and back to 3 (Linux
 	@hack/demo.sh
 
 .PHONY: test
-test: ## verify, unit, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+test: ## verify, unit, users, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
 	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
+	@$(MAKE) users
 	@$(MAKE) faults-quick
 	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=3; } \
 		|| { $(testbed) down; exit 1; }
@@ -203,6 +204,17 @@ plugin: ## each command of the kubectl plugin against a real API server and real
 		cargo test --locked -p muster-plugin --test commands -- --ignored --nocapture
 	@$(call program,kubectl-muster)
 	@hack/krew.sh target/debug/kubectl-muster
+
+.PHONY: users
+users: ## declared users and login tokens against real etcd 3.5, 3.6 and 3.7; 500 users against the last (Linux)
+	$(call say,users: real etcd)
+	@for name in pinned newest-3.6 newest-3.7; do \
+		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
+		skip=--skip=five_hundred; [ "$$name" != newest-3.7 ] || skip=; \
+		echo "etcd $$version"; \
+		MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
+			cargo test --locked -q --workspace --lib maintenance::users -- --ignored $$skip || exit 1; \
+	done
 
 .PHONY: model
 model: ## the long searches of the protocol's model, and its deliberate bugs (up to an hour)

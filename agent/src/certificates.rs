@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use etcd_client::{Identity, TlsOptions};
-use muster_api::names::{Certificate, ROOT_PASSWORD, TLS_DIR};
+use muster_api::names::{Certificate, ROOT_PASSWORD, TLS_DIR, TOKEN_KEY};
 use muster_api::tls::trust_digest;
 use muster_api::transport::Transport;
 use muster_http::credentials::{client_config, server_config};
@@ -101,6 +101,11 @@ impl Certificates {
     /// The file with the password of etcd's user root. Only a cluster that asks for authentication has one.
     pub(crate) fn root_password(&self) -> PathBuf {
         self.dir.join(ROOT_PASSWORD)
+    }
+
+    /// The file with the key that signs login tokens. Pod templates of earlier releases have none.
+    pub(crate) fn token_key(&self) -> PathBuf {
+        self.dir.join(TOKEN_KEY)
     }
 
     /// A file of a certificate: `tls.crt`, `tls.key` or `ca.crt`.

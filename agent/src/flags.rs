@@ -10,6 +10,7 @@
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
+//! | `--auth-token` | signed tokens, if the pod has the key; see [`crate::login_tokens`] |
 //! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise or a migration is under way |
 //! | the further options | as the EtcdCluster's spec has them |
 //! | `--initial-cluster` | the plan's: this seat alone, or the members that this one joins |
@@ -81,6 +82,7 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     flags.extend(for_http.map(|urls| format!("--listen-client-http-urls={urls}")));
     if seat.certificates.are_used() {
         flags.extend(tls_flags(seat));
+        flags.extend(crate::login_tokens::flag(seat.certificates, seat.options));
     }
     // Whoever only names the usual mode has not asked to keep everything.
     let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];

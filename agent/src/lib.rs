@@ -30,6 +30,7 @@ mod hook;
 mod http_get;
 mod kubernetes;
 mod launcher;
+mod login_tokens;
 mod logs;
 mod one_line;
 mod pod_metrics;

@@ -1,6 +1,8 @@
 //! Requests to etcd: one endpoint at a time, each with a deadline.
 
 mod answer_kinds;
+mod auth_calls;
+pub(crate) mod auth_store;
 pub(crate) mod authentication;
 mod changes;
 pub(crate) mod corruption;

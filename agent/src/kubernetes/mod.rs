@@ -1,10 +1,11 @@
 //! The API server, as far as one agent needs it: its StatefulSet, the birth record, the EndpointSlices, the
-//! EtcdCluster's status, Events.
+//! EtcdCluster's status, Events, the declared users.
 
 mod birth_record;
 mod client;
 mod clock;
 mod cluster;
+mod declared_users;
 pub(crate) mod events;
 #[cfg(test)]
 pub(crate) mod mock_api;
@@ -14,7 +15,7 @@ mod replacement;
 mod stateful_set;
 mod workload;
 
-use k8s_openapi::api::core::v1::{ConfigMap, Pod};
+use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::DynamicObject;
@@ -22,6 +23,7 @@ use kube::api::DynamicObject;
 pub(crate) use birth_record::{BirthFailure, BirthStore};
 pub(crate) use client::connect;
 pub(crate) use clock::ApiClock;
+pub(crate) use declared_users::ListError;
 pub(crate) use events::writer::EventWriter;
 pub(crate) use peers::{PeerAddress, Slices};
 pub(crate) use publish::{LeaderView, Publisher};
@@ -36,6 +38,7 @@ pub(crate) struct Kubernetes {
     stateful_sets: Api<SeatSet>,
     pods: Api<Pod>,
     config_maps: Api<ConfigMap>,
+    secrets: Api<Secret>,
     slices: Api<EndpointSlice>,
     clusters: Api<DynamicObject>,
     config: Config,
@@ -51,6 +54,7 @@ impl Kubernetes {
             stateful_sets: Api::namespaced(client.clone(), namespace),
             pods: Api::namespaced(client.clone(), namespace),
             config_maps: Api::namespaced(client.clone(), namespace),
+            secrets: Api::namespaced(client.clone(), namespace),
             slices: Api::namespaced(client.clone(), namespace),
             clusters: cluster::api(client, namespace),
             config: config.clone(),

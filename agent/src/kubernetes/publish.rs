@@ -6,7 +6,8 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use kube::api::{Patch, PatchParams};
 use muster_api::auth::AuthStatus;
-use muster_api::names::{AUTH_MANAGER, LEADER_MANAGER, REPLACEMENT_MANAGER, agent_manager};
+use muster_api::declared_users::UsersReport;
+use muster_api::names::{AUTH_MANAGER, LEADER_MANAGER, REPLACEMENT_MANAGER, USERS_REPORT_MANAGER, agent_manager};
 use muster_api::status::{MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::{HexId, Reason};
 use muster_membership::{Answer, MemberList, Published, timing};
@@ -132,6 +133,8 @@ pub(crate) struct Publisher {
     pub(crate) auth: watch::Sender<Option<AuthStatus>>,
     /// The answer to an order to replace a member, while this agent attends to one.
     pub(crate) answer: watch::Sender<Option<Answer>>,
+    /// The state of the declared users. With its own manager, the last report stays until the next leader's agent has one.
+    pub(crate) users: watch::Sender<Option<UsersReport>>,
 }
 
 impl Publisher {
@@ -166,6 +169,15 @@ impl Publisher {
             Manner::TWICE,
             |auth: &AuthStatus| serde_json::json!({ "auth": auth }),
         ));
+        let (users, reports) = watch::channel(None);
+        tokio::spawn(publish(
+            api.clone(),
+            cluster.clone(),
+            reports,
+            USERS_REPORT_MANAGER.into(),
+            Manner::TWICE,
+            |users: &UsersReport| serde_json::json!({ "auth": { "users": users } }),
+        ));
         tokio::spawn(publish(
             api.clone(),
             cluster,
@@ -179,6 +191,7 @@ impl Publisher {
             leader,
             auth,
             answer,
+            users,
         }
     }
 }

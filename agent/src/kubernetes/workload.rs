@@ -11,6 +11,7 @@ use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
 use muster_api::auth::AuthWish;
 use muster_api::cluster::is_etcd_cluster;
+use muster_api::declared_users;
 use muster_api::defragmentation::Defragmentation;
 use muster_api::transport::PeerListener;
 use muster_api::version::MinorVersion;
@@ -43,6 +44,8 @@ pub(crate) struct WorkloadReader {
     peer_listener: watch::Sender<Option<PeerListener>>,
     /// The operator's wish for etcd's authentication, as seen last.
     auth: watch::Sender<AuthWish>,
+    /// The digest of the declared users, as seen last.
+    users: watch::Sender<Option<String>>,
     /// The minor version that etcd is to go back to, as seen last.
     downgrade: watch::Sender<Option<MinorVersion>>,
     /// True if members that belong to no seat are to be removed, as seen last.
@@ -67,6 +70,7 @@ impl WorkloadReader {
             question: watch::Sender::new(None),
             peer_listener: watch::Sender::new(None),
             auth: watch::Sender::new(AuthWish::Nothing),
+            users: watch::Sender::new(None),
             downgrade: watch::Sender::new(None),
             retires: watch::Sender::new(false),
             has_order: watch::Sender::new(false),
@@ -98,6 +102,11 @@ impl WorkloadReader {
     /// The operator's wish for etcd's authentication, as seen last.
     pub(crate) fn auth(&self) -> AuthWish {
         *self.auth.borrow()
+    }
+
+    /// The digest of the declared users, as seen last.
+    pub(crate) fn users(&self) -> Option<String> {
+        self.users.borrow().clone()
     }
 
     /// The minor version that etcd is to go back to, as seen last.
@@ -224,6 +233,8 @@ impl WorkloadReader {
         self.question.send_replace(workload::question(set).map(str::to_owned));
         self.peer_listener.send_replace(workload::peer_listener(set));
         self.auth.send_replace(workload::auth(set));
+        self.users
+            .send_replace(set.annotations().get(declared_users::ANNOTATION).cloned());
         self.downgrade.send_replace(workload::downgrade(set));
         self.retires.send_replace(workload::retires(set));
         self.has_order.send_replace(replacement::order(set).is_some());

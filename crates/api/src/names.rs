@@ -17,6 +17,8 @@ pub const LEADER_MANAGER: &str = "muster-leader";
 pub const AUTH_MANAGER: &str = "muster-auth";
 /// Field manager of the answer to an order to replace a member, whichever agent gives it.
 pub const REPLACEMENT_MANAGER: &str = "muster-replacement";
+/// The field manager with which the leader's agent publishes the state of the declared users.
+pub const USERS_REPORT_MANAGER: &str = "muster-auth-users";
 /// The field manager with which the operator publishes the last backup.
 pub const BACKUP_MANAGER: &str = "muster-backup";
 
@@ -72,6 +74,8 @@ pub const LAUNCHER: &str = "/run/muster/muster-agent";
 pub const TLS_DIR: &str = "/etc/muster/tls";
 /// The file in [`TLS_DIR`] with the password of etcd's user root, if the cluster has one.
 pub const ROOT_PASSWORD: &str = "root/password";
+/// The file in [`TLS_DIR`] with the key that signs login tokens, if the pod has one.
+pub const TOKEN_KEY: &str = "token/key";
 /// Name of the volume with the certificates.
 pub const TLS_VOLUME: &str = "muster-tls";
 
@@ -219,6 +223,11 @@ impl Names {
     /// The Secret with the password of etcd's user root.
     pub fn root_password(&self) -> String {
         format!("{}-etcd-root", self.cluster)
+    }
+
+    /// The Secret with the key that signs etcd's login tokens.
+    pub fn token_key(&self) -> String {
+        format!("{}-etcd-token-key", self.cluster)
     }
 
     /// The Secret in which cert-manager puts a certificate, and its Certificate.

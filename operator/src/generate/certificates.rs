@@ -1,4 +1,4 @@
-//! The Secrets with the certificates of a cluster that runs without the operator: those that the operator would make.
+//! The Secrets with the certificates and the token key of a cluster that runs without the operator: those that the operator would make.
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -9,7 +9,7 @@ use muster_api::tls::Tls;
 
 use super::{manifest, yaml};
 use crate::cli::NewCertificates;
-use crate::cluster::build::metadata;
+use crate::cluster::build::{metadata, token_key};
 use crate::cluster::spec;
 use crate::pki::{Data, PodTrust, Request, Secrets, advance};
 
@@ -62,6 +62,7 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
             secrets.push(secret(cluster.names.certificate(certificate), data)?);
         }
     }
+    secrets.push(yaml(&token_key::build(&cluster))?);
     let comment = format!(
         "Certificates for etcd cluster {}, valid for {}. The client certificate is in Secret {}.",
         wanted.name,

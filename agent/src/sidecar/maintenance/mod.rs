@@ -9,25 +9,27 @@ mod downgrade;
 mod hash_check;
 mod quota_alarm;
 mod task;
+mod users;
 pub(crate) mod wal_upgrade;
 
-use muster_api::auth::AuthStatus;
 use muster_api::status_report::DataHash;
-use tokio::sync::watch;
 
 use self::auth::Auth;
 use self::defrag::Defrag;
 use self::downgrade::Downgrade;
 use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
+use self::users::Users;
 use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
 use super::member::MemberView;
+use crate::kubernetes::Publisher;
 
 /// All maintenance tasks of one agent.
 #[derive(Debug)]
 pub(crate) struct Maintenance {
     auth: Auth,
+    users: Users,
     downgrade: Downgrade,
     quota_alarm: QuotaAlarm,
     defrag: Defrag,
@@ -36,13 +38,14 @@ pub(crate) struct Maintenance {
 }
 
 impl Maintenance {
-    /// Starts the tasks. The state of authentication is published to `auth_status`.
+    /// Starts the tasks. Those for authentication and users publish their results.
     ///
     /// # Errors
     /// The etcd options cannot be parsed.
-    pub(crate) fn start(ctx: &Context, auth_status: watch::Sender<Option<AuthStatus>>) -> anyhow::Result<Self> {
+    pub(crate) fn start(ctx: &Context, publisher: &Publisher) -> anyhow::Result<Self> {
         Ok(Self {
-            auth: Auth::start(ctx, auth_status),
+            auth: Auth::start(ctx, publisher.auth.clone()),
+            users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
             quota_alarm: QuotaAlarm::start(ctx)?,
             defrag: Defrag::start(ctx)?,
@@ -58,6 +61,7 @@ impl Maintenance {
         self.quota_alarm.update(view);
         self.defrag.update(view);
         self.auth.update(view);
+        self.users.update(view);
         marker
     }
 

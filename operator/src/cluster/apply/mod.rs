@@ -44,6 +44,7 @@ pub(crate) mod restore;
 mod secret_owners;
 #[cfg(test)]
 mod tests;
+mod token_key;
 mod upgrade_backup;
 mod users;
 

@@ -14,6 +14,7 @@ use muster_api::tls::TrustScope;
 
 use super::users::UserRound;
 use super::{Target, upgrade_backup};
+use crate::cluster::build::token_key;
 use crate::cluster::desired::certificates::{check_is_due, trusted_by_pods};
 use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{ExistingData, Prerequisites, ResolvedSpec};
@@ -124,6 +125,9 @@ async fn certificates(
     let mut state = target
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
+    if set.is_some_and(|set| token_key::is_mounted(set, &spec.names)) {
+        target.token_key(spec).await?;
+    }
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);
     if expects_own && state.exposure.is_none() && is_shared(&state.trust) {
         state.exposure = Some(Exposure::Shared);

@@ -65,7 +65,11 @@ impl Target<'_> {
     /// A request failed.
     pub(super) async fn release_secrets(&self) -> Result<(), ReconcileError> {
         let names = Names::new(self.cluster.name);
-        for name in names.secrets().into_iter().chain([names.root_password()]) {
+        for name in names
+            .secrets()
+            .into_iter()
+            .chain([names.root_password(), names.token_key()])
+        {
             self.set_owner_of(&name, None).await?;
         }
         self.release_user_secrets().await

@@ -28,6 +28,7 @@ mod pvc;
 pub(crate) mod root_password;
 mod service_account;
 mod stateful_set;
+pub(crate) mod token_key;
 pub(crate) mod user_secret;
 
 /// The objects that have to exist before the pods, other than the StatefulSet, the birth record and the Secrets.

@@ -1,6 +1,7 @@
 //! Tests of the writes of a whole reconciliation, against a mock API server that starts with only an EtcdCluster.
 
 mod statuses;
+mod token_key;
 
 use hyper::{Method, Request, Response, StatusCode};
 use kube::Client;

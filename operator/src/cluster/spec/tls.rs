@@ -38,7 +38,12 @@ pub(super) fn plan(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Opti
             let secrets = tls.secret_names.clone().ok_or(TlsError::Missing("secretNames"))?;
             let names = Names::new(cluster.name_any());
             let issued = Certificate::ALL.map(|certificate| names.issued(certificate));
-            let own = [&names.secrets()[..], &issued, &[names.root_password()]].concat();
+            let own = [
+                &names.secrets()[..],
+                &issued,
+                &[names.root_password(), names.token_key()],
+            ]
+            .concat();
             let SecretNames { server, peer, agent } = &secrets;
             if let Some(name) = [server, peer, agent].into_iter().find(|name| own.contains(name)) {
                 return Err(TlsError::OwnSecret(name.clone()));

@@ -233,7 +233,8 @@ pub(super) async fn settled(cluster: &Cluster<'_>, enabled: bool) -> Result<()> 
     until("authentication to be settled", secs(200), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
         let status = &object["status"];
-        ensure!(status["auth"] == json!({ "enabled": enabled }), "{}", status["auth"]);
+        let auth = &status["auth"];
+        ensure!(auth["enabled"] == enabled && auth["message"].is_null(), "{auth}");
         ensure!(status["phase"] == "Ready", "{}", status["conditions"]);
         Ok(())
     })

@@ -10,8 +10,8 @@ mod backup_times;
 mod backups;
 mod bad_input;
 mod claims;
-mod clients;
 mod client_load;
+mod clients;
 mod control_plane;
 mod copies;
 mod create;
@@ -33,6 +33,7 @@ mod joining;
 mod last_copy;
 mod leaving;
 mod lifecycle;
+mod login_token;
 mod maintenance;
 mod manual;
 mod migration_auth;
@@ -87,6 +88,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     writes::SCENARIOS,
     lifecycle::SCENARIOS,
     pod_settings::SCENARIOS,
+    login_token::SCENARIOS,
     rescue::SCENARIOS,
     last_copy::SCENARIOS,
     no_operator::SCENARIOS,

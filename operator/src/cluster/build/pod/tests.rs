@@ -28,6 +28,17 @@ fn pod_of(change: impl FnOnce(&mut DesiredCluster)) -> PodSpec {
 }
 
 #[test]
+fn the_token_key_is_not_mounted_during_a_migration() {
+    let mounts_key = |migrating| {
+        let pod = pod_of(|cluster| (cluster.trust, cluster.migrating) = (Some("ca".into()), migrating));
+        serde_json::to_string(&pod.volumes)
+            .unwrap()
+            .contains("db-etcd-token-key")
+    };
+    assert!(mounts_key(false) && !mounts_key(true));
+}
+
+#[test]
 fn a_pod_names_its_user_unless_the_platform_does() {
     for (users, user) in [(Users::OfPod, Some(USER)), (Users::OfPlatform, None)] {
         let security = pod_of(|cluster| cluster.users = users).security_context.unwrap();

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
 
-use crate::cluster::build::root_password;
+use crate::cluster::build::{root_password, token_key};
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::field_selector;
 use crate::pki::key;
@@ -46,7 +46,7 @@ pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
     volumes
 }
 
-/// The pod's certificates and the root password, in one projected volume, which the kubelet updates atomically.
+/// The pod's certificates, token key and root password, in one projected volume, which the kubelet updates atomically.
 fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
     let secret = |certificate: Certificate| {
         let file = |name: &str| KeyToPath {
@@ -64,6 +64,8 @@ fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
         }
     };
     let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
+    // The old members of a migration have no key, and all members must use the same kind of token.
+    sources.extend((!cluster.migrating).then(|| token_key::projection(&cluster.spec.names)));
     // Optional, because the Secret may be created while the pod runs. Only the operator creates it.
     sources.extend(cluster.spec.owner.is_some().then(|| VolumeProjection {
         secret: Some(SecretProjection {

@@ -1,0 +1,123 @@
+//! The two requests to etcd's auth store that the client library lacks: `AuthStatus`, and `UserChangePassword` with a hash.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use hyper::http::uri::PathAndQuery;
+use prost::Message;
+use tonic::client::Grpc;
+use tonic::transport::{Channel, Endpoint};
+use tonic_prost::ProstCodec;
+
+use super::{Failure, failure};
+use crate::certificates::Certificates;
+
+/// The timeout of each request, which goes through raft.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Identifies the contents of an auth store. Each write adds 1 to the revision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct AuthRevision {
+    pub(crate) cluster: u64,
+    pub(crate) revision: u64,
+}
+
+/// The messages of etcd's `rpc.proto`, without the fields that are not used here.
+#[derive(Clone, PartialEq, Message)]
+struct Header {
+    #[prost(uint64, tag = "1")]
+    cluster_id: u64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StatusResponse {
+    #[prost(message, optional, tag = "1")]
+    header: Option<Header>,
+    #[prost(bool, tag = "2")]
+    enabled: bool,
+    #[prost(uint64, tag = "3")]
+    auth_revision: u64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct ChangePasswordRequest {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "3")]
+    hashed_password: String,
+}
+
+/// A connection to one endpoint, opened on first use.
+#[derive(Debug)]
+pub(super) struct AuthCalls {
+    url: String,
+    certificates: Certificates,
+    channel: Mutex<Option<Channel>>,
+}
+
+impl AuthCalls {
+    pub(super) fn new(url: String, certificates: Certificates) -> Self {
+        Self {
+            url,
+            certificates,
+            channel: Mutex::default(),
+        }
+    }
+
+    /// The auth store's revision; `None` if authentication is disabled.
+    pub(super) async fn revision(&self) -> Result<Option<AuthRevision>, Failure> {
+        let status: StatusResponse = self.call("/etcdserverpb.Auth/AuthStatus", ()).await?;
+        Ok(status.enabled.then(|| AuthRevision {
+            cluster: status.header.map_or(0, |header| header.cluster_id),
+            revision: status.auth_revision,
+        }))
+    }
+
+    /// Replaces a user's password hash with a bcrypt hash in base64.
+    pub(super) async fn set_hash(&self, name: &str, hashed_password: String) -> Result<(), Failure> {
+        let name = name.to_owned();
+        let request = ChangePasswordRequest { name, hashed_password };
+        self.call("/etcdserverpb.Auth/UserChangePassword", request).await
+    }
+
+    /// Closes the connection. The next request opens one with the current certificates.
+    pub(super) fn close(&self) {
+        if let Ok(mut channel) = self.channel.lock() {
+            *channel = None;
+        }
+    }
+
+    async fn call<Q, A>(&self, path: &'static str, request: Q) -> Result<A, Failure>
+    where
+        Q: Message + 'static,
+        A: Message + Default + 'static,
+    {
+        let work = async {
+            let mut grpc = Grpc::new(self.channel()?);
+            grpc.ready().await.map_err(unknown)?;
+            let (request, path) = (tonic::Request::new(request), PathAndQuery::from_static(path));
+            let response = grpc.unary(request, path, ProstCodec::<Q, A>::default()).await;
+            let response = response.map_err(|status| failure(&status.into()))?;
+            Ok(response.into_inner())
+        };
+        let silent = || unknown(format!("no response from {} within {} s", self.url, TIMEOUT.as_secs()));
+        let result = tokio::time::timeout(TIMEOUT, work).await;
+        result.unwrap_or_else(|_| Err(silent())).inspect_err(|_| self.close())
+    }
+
+    fn channel(&self) -> Result<Channel, Failure> {
+        let mut known = self.channel.lock().map_err(unknown)?;
+        if let Some(channel) = known.as_ref() {
+            return Ok(channel.clone());
+        }
+        let mut endpoint = Endpoint::from_shared(self.url.clone()).map_err(unknown)?;
+        if let Some(tls) = self.certificates.of_etcd_client(None).map_err(unknown)? {
+            endpoint = endpoint.tls_config(tls).map_err(unknown)?;
+        }
+        Ok(known.insert(endpoint.connect_lazy()).clone())
+    }
+}
+
+fn unknown(error: impl ToString) -> Failure {
+    Failure::Unknown(error.to_string())
+}

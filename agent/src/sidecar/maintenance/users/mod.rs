@@ -1,0 +1,173 @@
+//! Makes etcd's users, roles and permissions match those that the operator declares. The leader's agent does this.
+//!
+//! While neither the list's digest nor the auth store's revision changes, the only request is one for that revision.
+
+mod pass;
+mod plan;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_api::auth::AuthWish;
+use muster_api::declared_users::UsersReport;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use self::pass::{Pass, PassError};
+use super::task::Task;
+use crate::etcd::auth_store::{AuthRevision, AuthStore};
+use crate::kubernetes::{Kubernetes, WorkloadReader};
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
+
+/// The interval between checks of the revision.
+const REST: Duration = Duration::from_secs(30);
+/// The interval after a failure, and while authentication is about to be enabled.
+const RETRY: Duration = Duration::from_secs(2);
+/// The number of consecutive failures from which they are published, and retried less often.
+const PATIENCE: u32 = 5;
+
+/// Keeps the declared users in force.
+#[derive(Debug)]
+pub(super) struct Users {
+    workload: Arc<WorkloadReader>,
+    /// The announced digest; `None` unless this is the leader's agent.
+    task: Task<Option<String>>,
+}
+
+impl Users {
+    /// Starts the task, which publishes its result to `report`.
+    ///
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(super) fn start(ctx: &Context, report: watch::Sender<Option<UsersReport>>) -> anyhow::Result<Self> {
+        let store = AuthStore::new(ctx.etcd.clone(), ctx.local_url(), &ctx.config.options()?);
+        let reconciler = UsersReconciler::new(store, ctx.api.clone(), ctx.workload.clone(), report);
+        Ok(Self {
+            workload: ctx.workload.clone(),
+            task: Task::spawn(|digest| reconciler.run(digest)),
+        })
+    }
+
+    /// Passes the announced digest to the task.
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        let active = view.leads && self.workload.auth() != AuthWish::Off;
+        self.task.set(self.workload.users().filter(|_| active));
+    }
+}
+
+/// The background task.
+#[derive(Debug)]
+struct UsersReconciler {
+    store: AuthStore,
+    api: Kubernetes,
+    workload: Arc<WorkloadReader>,
+    report: watch::Sender<Option<UsersReport>>,
+    /// The result of the last finished pass.
+    applied: UsersReport,
+    /// The revision that this pass left, unless others wrote meanwhile. `None` once another pass has begun.
+    revision: Option<AuthRevision>,
+    failures: u32,
+}
+
+impl UsersReconciler {
+    fn new(
+        store: AuthStore,
+        api: Kubernetes,
+        workload: Arc<WorkloadReader>,
+        report: watch::Sender<Option<UsersReport>>,
+    ) -> Self {
+        Self {
+            store,
+            api,
+            workload,
+            report,
+            applied: UsersReport::default(),
+            revision: None,
+            failures: 0,
+        }
+    }
+
+    /// Another digest, or the loss of leadership, abandons a pass at once.
+    async fn run(mut self, mut input: watch::Receiver<Option<String>>) {
+        loop {
+            let digest = input.borrow_and_update().clone();
+            let work = async {
+                match digest {
+                    Some(digest) => sleep(self.check(&digest).await).await,
+                    None => {
+                        self.store.close();
+                        self.report.send_replace(None);
+                        (self.applied, self.revision, self.failures) = Default::default();
+                        std::future::pending().await
+                    }
+                }
+            };
+            tokio::select! {
+                () = work => {}
+                changed = input.changed() => if changed.is_err() { return },
+            }
+        }
+    }
+
+    /// Settles the users, publishes the result, and returns the interval until the next check.
+    async fn check(&mut self, digest: &str) -> Duration {
+        let message = match self.settle(digest).await {
+            Ok(true) => {
+                self.failures = 0;
+                String::new()
+            }
+            Ok(false) if self.workload.auth() == AuthWish::On => return RETRY,
+            Ok(false) => return REST,
+            Err(error) => {
+                tracing::info!("etcd users: {error}");
+                self.failures = self.failures.saturating_add(1);
+                if self.failures < PATIENCE {
+                    return RETRY;
+                }
+                error.to_string()
+            }
+        };
+        let next = Some(UsersReport {
+            message,
+            ..self.applied.clone()
+        });
+        self.report
+            .send_if_modified(|known| std::mem::replace(known, next.clone()) != next);
+        REST
+    }
+
+    /// Makes a pass if one is due. Returns `false` if authentication is disabled, because etcd checks no passwords then.
+    async fn settle(&mut self, digest: &str) -> Result<bool, PassError> {
+        let Some(before) = self.store.revision().await? else {
+            return Ok(false);
+        };
+        if self.revision == Some(before) && self.applied.digest == digest {
+            return Ok(true);
+        }
+        let list = self.api.declared_users(digest).await?;
+        self.revision = None;
+        let outcome = Pass::new(&self.store, &self.workload, digest).run(&list.users).await?;
+        if outcome.writes > 0 {
+            tracing::info!(
+                users = list.users.len(),
+                writes = outcome.writes,
+                "updated etcd's users"
+            );
+        }
+        // A write by anybody else puts the actual revision beyond this one, so the next check makes another pass.
+        self.revision = Some(AuthRevision {
+            revision: before.revision + outcome.writes,
+            ..before
+        });
+        self.applied = UsersReport {
+            digest: digest.to_owned(),
+            message: String::new(),
+            problems: outcome.problems,
+        };
+        Ok(true)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,56 @@
+//! The Secret with the key that signs etcd's login tokens, and its place in the pods.
+
+use k8s_openapi::ByteString;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{KeyToPath, Secret, SecretProjection, VolumeProjection};
+use muster_api::Names;
+use muster_api::names::TOKEN_KEY;
+use rand::distr::{Alphanumeric, SampleString};
+
+use super::data_metadata;
+use crate::cluster::spec::ValidSpec;
+
+const KEY: &str = "key";
+/// The block size of HMAC-SHA256.
+const LENGTH: usize = 64;
+
+/// Builds the Secret with a random key.
+pub(crate) fn build(cluster: &ValidSpec) -> Secret {
+    let key = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
+    Secret {
+        metadata: data_metadata(cluster, &cluster.names.token_key()),
+        data: Some([(KEY.to_owned(), ByteString(key.into_bytes()))].into()),
+        ..Secret::default()
+    }
+}
+
+/// The key's part of the TLS volume. It is optional, because a lost key must not keep etcd from starting.
+pub(super) fn projection(names: &Names) -> VolumeProjection {
+    VolumeProjection {
+        secret: Some(SecretProjection {
+            name: names.token_key(),
+            items: Some(vec![KeyToPath {
+                key: KEY.into(),
+                path: TOKEN_KEY.into(),
+                mode: None,
+            }]),
+            optional: Some(true),
+        }),
+        ..VolumeProjection::default()
+    }
+}
+
+/// Whether the pod template has the key. Those of earlier releases do not.
+pub(crate) fn is_mounted(set: &StatefulSet, names: &Names) -> bool {
+    let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
+    let volumes = pod.into_iter().flat_map(|pod| pod.volumes.iter().flatten());
+    let mut sources = volumes
+        .filter_map(|volume| volume.projected.as_ref()?.sources.as_ref())
+        .flatten();
+    sources.any(|source| {
+        source
+            .secret
+            .as_ref()
+            .is_some_and(|secret| secret.name == names.token_key())
+    })
+}
