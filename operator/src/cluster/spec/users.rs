@@ -97,7 +97,11 @@ fn holders<'a>(cluster: &EtcdCluster, spec: &'a EtcdClusterSpec, names: &Names) 
 }
 
 fn own_secrets(names: &Names, spec: &EtcdClusterSpec) -> BTreeSet<String> {
-    let mut own = BTreeSet::from([names.root_password(), declared_users::secret_name(names)]);
+    let mut own = BTreeSet::from([
+        names.root_password(),
+        names.token_key(),
+        declared_users::secret_name(names),
+    ]);
     own.extend(names.secrets());
     own.extend(Certificate::ALL.map(|certificate| names.issued(certificate)));
     own.extend(spec.users.iter().map(|user| issued_name(names, &user.name)));

@@ -51,7 +51,8 @@ impl Users {
 
     /// Passes the announced digest to the task.
     pub(super) fn update(&self, view: &MemberView<'_>) {
-        let active = view.leads && self.workload.auth() != AuthWish::Off;
+        // An aborted migration must leave the old cluster's users as they were.
+        let active = view.leads && !view.migrates() && self.workload.auth() != AuthWish::Off;
         self.task.set(self.workload.users().filter(|_| active));
     }
 }
