@@ -8,6 +8,8 @@ spec:
   size: 3
   tls:
     mode: Auto
+  network:
+    httpPort: 2378
   auth:
     enabled: true
   users:
