@@ -156,7 +156,7 @@ spec:
   selector:
     matchLabels:
       etcd.etcd.io/cluster: etcd
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  unhealthyPodEvictionPolicy: IfHealthyBudget
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -461,6 +461,12 @@ spec:
               - key: ca.crt
                 path: agent/ca.crt
               name: etcd-agent-tls
+          - secret:
+              items:
+              - key: key
+                path: token/key
+              name: etcd-etcd-token-key
+              optional: true
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:

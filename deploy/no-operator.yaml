@@ -157,7 +157,7 @@ spec:
   selector:
     matchLabels:
       etcd.etcd.io/cluster: etcd
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  unhealthyPodEvictionPolicy: IfHealthyBudget
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

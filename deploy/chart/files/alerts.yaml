@@ -387,6 +387,20 @@ groups:
       failure_mode: A pod does not run
       runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
+  # Healing that is only scheduled needs nobody. The reason is dropped, so that a change of it does not restart the wait.
+  - alert: MusterMemberLost
+    expr: max by (namespace, cluster) (muster_operator_healing{job="muster-operator", reason!="HealingScheduled"}) > 0
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: An etcd member has lost its node and is not being replaced.
+      description: >-
+        A member of {{ $labels.namespace }}/{{ $labels.cluster }} is probably gone for good, and healing is manual, held or
+        stuck. Follow the message in the Healing condition.
+      failure_mode: A member is lost with its node
+      runbook: docs/troubleshooting/failure-modes.md#a-member-is-lost-with-its-node
+
   - alert: MusterDatabaseNearlyFull
     expr: |
       max by (namespace, cluster, pod) (last_over_time(etcd_mvcc_db_total_size_in_bytes{job="muster-etcd"}[5m]))

@@ -121,7 +121,7 @@ spec:
                       Enables etcd authentication. A client's user name is the common name of its
                       certificate. The certificate in the Secret NAME-client-tls authenticates as
                       root, which has full access, and the root password is in the Secret
-                      NAME-etcd-root. Create other users, roles and permissions yourself with etcdctl.
+                      NAME-etcd-root. Declare other users in spec.users.
                     type: boolean
                 required:
                 - enabled
@@ -1153,6 +1153,49 @@ spec:
                   rule: self.all(option, option.matches('^--[a-z0-9][a-z0-9-]*(=.*)?$'))
                 - message: "spec.etcdOptions contains a flag that Muster manages: remove flags for identity, membership, addresses, certificates and log output"
                   rule: "!self.exists(option, option.matches('^--(name|data-dir|wal-dir|initial-[a-z0-9-]*|listen-[a-z0-9-]*|advertise-[a-z0-9-]*|discovery[a-z0-9-]*|proxy[a-z0-9-]*|force-new-cluster|unsafe-[a-z0-9-]*|strict-reconfig-check|config-file|max-learners|experimental-max-learners|cert-file|key-file|trusted-ca-file|client-[a-z0-9-]*|peer-[a-z0-9-]*|auto-tls|logger|log-outputs|version|help)(=.*)?$'))"
+              healing:
+                description: Replacement of a member whose node is gone for good. See docs/guides/healing.md.
+                nullable: true
+                properties:
+                  after:
+                    description: |-
+                      How long the node must be down, at least 2m. A pod that cannot be scheduled
+                      because of its volume waits twice as long. Default: 15m.
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: >-
+                        spec.healing.after must be a duration in days (d), hours (h), minutes (m) or
+                        seconds (s), for example 15m or 1h30m
+                      rule: >-
+                        self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$')
+                    - message: spec.healing.after must be at least 2m
+                      rule: "!self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+$') || duration(self) >= duration('2m')"
+                  interval:
+                    description: "Minimum time between two automatic replacements, at least 1m. Default: 1h."
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: >-
+                        spec.healing.interval must be a duration in days (d), hours (h), minutes (m) or
+                        seconds (s), for example 10m or 1h
+                      rule: >-
+                        self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$')
+                    - message: spec.healing.interval must be at least 1m
+                      rule: "!self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+$') || duration(self) >= duration('1m')"
+                  mode:
+                    default: Manual
+                    description: |-
+                      With Automatic, the member is removed, its PVC is deleted, and a new member joins
+                      on another node. With Manual, the Healing condition gives the command for that.
+                      Default: Manual.
+                    enum:
+                    - Manual
+                    - Automatic
+                    type: string
+                type: object
               image:
                 description: |-
                   Full reference of the etcd image, used instead of repository and the version
@@ -1184,8 +1227,8 @@ spec:
                   rule: self.all(secret, size(secret.name) > 0)
               network:
                 description: |-
-                  Settings of the NetworkPolicy that restricts ingress to the etcd pods. It takes
-                  effect only if the network plugin enforces NetworkPolicies.
+                  The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
+                  etcd pods if the network plugin enforces NetworkPolicies.
                 nullable: true
                 properties:
                   clientsFrom:
@@ -1313,6 +1356,19 @@ spec:
                       type: object
                     maxItems: 32
                     type: array
+                  httpPort:
+                    description: |-
+                      Port for etcd's JSON gateway and other HTTP paths, such as 2378. Port 2379 then
+                      serves only gRPC, which is faster with TLS. Changing it starts a rolling
+                      restart. Default: HTTP shares port 2379.
+                    format: int32
+                    maximum: 2147483647.0
+                    minimum: -2147483648.0
+                    nullable: true
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: "spec.network.httpPort must be between 1024 and 32767, and not one of Muster's own ports, 2379 to 2386: use 2378, for example"
+                      rule: self >= 1024 && self <= 32767 && (self < 2379 || self > 2386)
                   metricsFrom:
                     description: |-
                       Sources that may reach the metrics and status endpoints, in the format of a
@@ -5263,6 +5319,134 @@ spec:
                   rule: (self.mode == 'CertManager') == has(self.issuerRef)
                 - message: "spec.tls.secretNames is required in mode Secrets and not allowed in other modes: set secretNames: {server: SECRET, peer: SECRET, agent: SECRET}, or remove it"
                   rule: (self.mode == 'Secrets') == has(self.secretNames)
+              users:
+                description: |-
+                  etcd users, each with its permissions and a Secret to connect with. Users that
+                  you create with etcdctl are left alone. See docs/guides/users.md.
+                items:
+                  description: An etcd user and its Secret.
+                  properties:
+                    authentication:
+                      description: |-
+                        How the user authenticates: with the common name of its Certificate, or with a
+                        Password, which etcd's JSON gateway requires. Default: Certificate.
+                      enum:
+                      - Certificate
+                      - Password
+                      type: string
+                    certificateDuration:
+                      description: |-
+                        Validity period of the user's certificate, from 10m to 3650d. Default:
+                        spec.tls.certificateDuration.
+                      maxLength: 32
+                      nullable: true
+                      type: string
+                      x-kubernetes-validations:
+                      - message: >-
+                          certificateDuration must be a duration in days (d), hours (h), minutes (m) or
+                          seconds (s), for example 365d, 2160h or 1h30m
+                        rule: >-
+                          self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$')
+                    name:
+                      description: |-
+                        Name of the user in etcd. root and names that start with muster- or muster: are
+                        reserved.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: "root and user names that start with muster- or muster: are reserved: choose another name"
+                        rule: self != 'root' && !self.startsWith('muster-') && !self.startsWith('muster:')
+                    permissions:
+                      description: "The keys that the user may access. Requires spec.auth.enabled. Default: none."
+                      items:
+                        description: Access to one key, or to all keys with a prefix.
+                        properties:
+                          access:
+                            description: >-
+                              Read allows get and watch, Write allows put and delete, and ReadWrite allows
+                              all.
+                            enum:
+                            - Read
+                            - Write
+                            - ReadWrite
+                            type: string
+                          key:
+                            description: A single key. Set either key or prefix.
+                            maxLength: 512
+                            minLength: 1
+                            nullable: true
+                            type: string
+                          prefix:
+                            description: A key prefix. The empty prefix covers all keys.
+                            maxLength: 512
+                            nullable: true
+                            type: string
+                        required:
+                        - access
+                        type: object
+                        x-kubernetes-validations:
+                        - message: a permission must set either key or prefix, but not both
+                          rule: has(self.key) != has(self.prefix)
+                      maxItems: 32
+                      type: array
+                    secret:
+                      description: Customizes the user's Secret.
+                      nullable: true
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations to add, for example those of a replicator.
+                          type: object
+                        keys:
+                          additionalProperties:
+                            maxLength: 253
+                            pattern: ^[-._a-zA-Z0-9]+$
+                            type: string
+                          description: |-
+                            New names for the entries ca.crt, tls.crt, tls.key, endpoints, username and
+                            password, for example {tls.crt: etcd-client.crt}.
+                          maxProperties: 6
+                          type: object
+                          x-kubernetes-validations:
+                          - message: >-
+                              secret.keys can rename only ca.crt, tls.crt, tls.key, endpoints, username,
+                              password
+                            rule: >-
+                              self.all(entry, entry in ["ca.crt", "tls.crt", "tls.key", "endpoints",
+                              "username", "password"])
+                          - message: "secret.keys gives two entries the same name: choose distinct names"
+                            rule: >-
+                              self.all(a, self.all(b, a == b || self[a] != self[b]) && (!(self[a] in
+                              ["ca.crt", "tls.crt", "tls.key", "endpoints", "username", "password"]) || self.exists(b,
+                              b == self[a])))
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels to add.
+                          type: object
+                        name:
+                          description: "Name of the Secret. Default: NAME-user-USER."
+                          maxLength: 253
+                          minLength: 1
+                          nullable: true
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      type: object
+                  required:
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - message: "this user name cannot be part of a Secret's name: set secret.name, or use only lowercase letters, digits and inner hyphens"
+                    rule: >-
+                      (has(self.secret) && has(self.secret.name)) ||
+                      self.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                maxItems: 500
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               version:
                 description: |-
                   etcd version, with or without a leading v, for example 3.6.16. You can upgrade
@@ -5293,6 +5477,10 @@ spec:
               rule: "!has(self.bootstrap) || [has(self.bootstrap.restore), has(self.bootstrap.join), has(self.bootstrap.volumes)].filter(named, named).size() <= 1"
             - message: "the same field is set in spec.podTemplate.spec and its deprecated alias spec.scheduling: remove it from spec.scheduling"
               rule: "!has(self.scheduling) || !has(self.podTemplate) || !has(self.podTemplate.spec) || !((has(self.scheduling.nodeSelector) && has(self.podTemplate.spec.nodeSelector)) || (has(self.scheduling.tolerations) && has(self.podTemplate.spec.tolerations)) || (has(self.scheduling.affinity) && has(self.podTemplate.spec.affinity)) || (has(self.scheduling.topologySpreadConstraints) && has(self.podTemplate.spec.topologySpreadConstraints)) || (has(self.scheduling.priorityClassName) && has(self.podTemplate.spec.priorityClassName)))"
+            - message: "permissions in spec.users require authentication: set spec.auth.enabled to true, or remove them"
+              rule: "!has(self.users) || (has(self.auth) && self.auth.enabled) || self.users.all(user, !has(user.permissions) || size(user.permissions) == 0)"
+            - message: "spec.users requires TLS: change spec.tls.mode, or remove the users"
+              rule: "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'"
           status:
             default:
               observedGeneration: -1
@@ -5311,6 +5499,35 @@ spec:
                   message:
                     description: Describes the steps that are pending or blocked. Absent if there are none.
                     type: string
+                  users:
+                    description: >-
+                      State of the users in spec.users. Absent until the leader's agent has checked
+                      them.
+                    nullable: true
+                    properties:
+                      digest:
+                        description: Digest of the list of users that is in force, except for those in problems.
+                        type: string
+                      message:
+                        description: Why the current list cannot be applied. Absent if it can.
+                        type: string
+                      problems:
+                        description: The users of that list that are not in force.
+                        items:
+                          description: A declared user that is not in force.
+                          properties:
+                            message:
+                              description: The cause and the action to take.
+                              type: string
+                            name:
+                              description: The user's name.
+                              type: string
+                          required:
+                          - message
+                          - name
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - enabled
                 type: object
@@ -5329,7 +5546,7 @@ spec:
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded and
                   QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
-                  ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
+                  Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
                   deprecated alias of Reconciling.
@@ -5362,6 +5579,33 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              endpoints:
+                description: |-
+                  Where clients connect. After a change of the spec, all members serve these URLs
+                  once the cluster is Ready again.
+                nullable: true
+                properties:
+                  client:
+                    description: URL of the client Service, for gRPC.
+                    type: string
+                  http:
+                    description: URL of the client Service, for the JSON gateway.
+                    type: string
+                  members:
+                    description: gRPC URL of each member, up to spec.size. Absent until the cluster has formed.
+                    items:
+                      type: string
+                    type: array
+                  secretName:
+                    description: |-
+                      Secret with the client certificate. Absent without TLS, and with spec.tls.mode
+                      Secrets.
+                    nullable: true
+                    type: string
+                required:
+                - client
+                - http
+                type: object
               lastBackup:
                 description: |-
                   The cluster's last successful EtcdBackup. The BackedUp condition reports whether
@@ -5469,6 +5713,27 @@ spec:
                   docs/reference/conditions-and-reasons.md.
                 nullable: true
                 type: string
+              replacement:
+                description: Answer to the latest order to replace a member. Reported by the leader's agent.
+                nullable: true
+                properties:
+                  message:
+                    default: ""
+                    description: Human-readable message that explains the state.
+                    type: string
+                  order:
+                    description: The order that this answers, as in the StatefulSet's annotation.
+                    type: string
+                  state:
+                    description: |-
+                      Removed if a quorum confirmed that the member is removed and that its seat has no
+                      other. Obsolete if the order does not name the seat's member. Otherwise Waiting
+                      or MemberAnswers.
+                    type: string
+                required:
+                - order
+                - state
+                type: object
               replicas:
                 description: Number of existing pods.
                 format: int32
@@ -5556,6 +5821,11 @@ spec:
                       minimum: -9.223372036854775e+18
                       nullable: true
                       type: integer
+                    followsOrders:
+                      description: |-
+                        True if the agent that last reported for this seat follows orders to replace a
+                        member. The value stays while that agent is down.
+                      type: boolean
                     logVersion:
                       description: |-
                         Oldest etcd minor version whose log entries the member would replay if it
@@ -5654,6 +5924,32 @@ spec:
                 description: etcd version that the cluster is moving to. Absent if it equals version.
                 nullable: true
                 type: string
+              users:
+                description: State of each user in spec.users, and of removed users that etcd may still have.
+                items:
+                  description: State of a user.
+                  properties:
+                    message:
+                      description: The cause and the action to take. Absent if there is nothing to add.
+                      type: string
+                    name:
+                      description: Name of the user.
+                      type: string
+                    ready:
+                      description: True if the Secret is up to date, and etcd has the user as declared.
+                      type: boolean
+                    reason:
+                      description: Machine-readable state, for example UserReady or UserPending.
+                      type: string
+                    secretName:
+                      description: Name of the user's Secret.
+                      type: string
+                  required:
+                  - name
+                  - ready
+                  - reason
+                  type: object
+                type: array
               version:
                 description: |-
                   etcd version that the members are running. During a rolling update, this is the
