@@ -271,7 +271,12 @@ fn what_healing_has_left_on_the_stateful_set_is_cleared() {
         let mut seen = settled(|_| ());
         seen.set.annotations_mut().insert(key.into(), value.into());
         assert!(
-            !is_steady(seen, defaults(crate::cli::AGENT_IMAGE), Timestamp::now()),
+            !is_steady(
+                seen,
+                Arc::default(),
+                defaults(crate::cli::AGENT_IMAGE),
+                Timestamp::now()
+            ),
             "{key}"
         );
     }
