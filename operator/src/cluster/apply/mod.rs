@@ -11,7 +11,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{PartialObjectMeta, Patch, PatchParams};
+use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::birth::key;
 use muster_api::cluster::EtcdCluster;
@@ -21,18 +21,17 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::cluster::build::Dependents;
-use crate::cluster::build::fingerprint::{Dependent, DependentVersions};
 use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
-use crate::k8s::ownership::{self, ClusterIdentity};
+use crate::k8s::ownership::ClusterIdentity;
 use crate::k8s::patch::{as_operator, merging};
 use crate::k8s::template_digest;
 
 mod adopt;
 mod certificates;
 mod cleanup;
+mod dependents;
 pub(crate) mod evict;
 mod external_certificates;
 mod healing;
@@ -254,59 +253,6 @@ impl Target<'_> {
             .map_err(ReconcileError::writing(what))
             .await?;
         Ok(())
-    }
-
-    /// Applies the dependents and returns their fingerprint. Applies none if any of them belongs to something else.
-    async fn apply_dependents(&self, objects: &Dependents) -> Result<Option<String>, ReconcileError> {
-        futures::try_join!(
-            self.check(&objects.account),
-            self.check(&objects.role),
-            self.check(&objects.binding),
-            self.check(&objects.peers),
-            self.check(&objects.clients),
-            self.check(&objects.budget),
-            self.check_policy(objects.policy.as_ref()),
-        )?;
-        let (account, role, peers, clients, budget, policy) = futures::try_join!(
-            self.server_side_apply(&objects.account),
-            self.server_side_apply(&objects.role),
-            self.server_side_apply(&objects.peers),
-            self.server_side_apply(&objects.clients),
-            self.server_side_apply(&objects.budget),
-            self.apply_policy(objects.policy.as_ref()),
-        )?;
-        // The API server looks up the Role before it accepts the RoleBinding.
-        let binding = self.server_side_apply(&objects.binding).await?;
-        let mut versions = DependentVersions::default();
-        for (which, metadata) in [
-            (Dependent::Account, Some(&account.metadata)),
-            (Dependent::Role, Some(&role.metadata)),
-            (Dependent::Binding, Some(&binding.metadata)),
-            (Dependent::Peers, Some(&peers.metadata)),
-            (Dependent::Clients, Some(&clients.metadata)),
-            (Dependent::Budget, Some(&budget.metadata)),
-            (Dependent::Policy, policy.as_ref()),
-        ] {
-            versions.note(which, metadata);
-        }
-        Ok(versions.fingerprint(objects))
-    }
-
-    /// Fails if an object with this name exists and belongs to something else.
-    async fn check<K>(&self, object: &K) -> Result<(), ReconcileError>
-    where
-        K: k8s_openapi::Resource
-            + Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + Debug
-            + DeserializeOwned,
-    {
-        let api: Api<Lenient<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
-        let existing = api.get_opt(&object.name_any()).await;
-        match existing.map_err(ReconcileError::reading(K::KIND))? {
-            Some(existing) => Ok(ownership::check(K::KIND, existing.meta(), self.cluster)?),
-            None => Ok(()),
-        }
     }
 
     async fn server_side_apply<K>(&self, object: &K) -> Result<K, ReconcileError>

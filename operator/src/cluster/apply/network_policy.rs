@@ -12,10 +12,13 @@ use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::delete_preconditions;
 
 impl Target<'_> {
-    /// Fails if a NetworkPolicy is wanted and the one with its name belongs to something else.
-    pub(super) async fn check_policy(&self, wanted: Option<&NetworkPolicy>) -> Result<(), ReconcileError> {
-        let Some(policy) = wanted else { return Ok(()) };
-        let mut checked = self.check(policy).await;
+    /// Calls [`Self::checked`] if a NetworkPolicy is wanted, and adds the advice that applies only to this kind.
+    pub(super) async fn checked_policy(
+        &self,
+        wanted: Option<&NetworkPolicy>,
+    ) -> Result<Option<NetworkPolicy>, ReconcileError> {
+        let Some(policy) = wanted else { return Ok(None) };
+        let mut checked = self.checked(policy).await.map(Some);
         if let Err(ReconcileError::Blocked(Blocked::Foreign { advice, .. })) = &mut checked {
             *advice = "delete it, or set spec.network.policy to Disabled";
         }

@@ -36,6 +36,9 @@ impl Target<'_> {
         if own.is_empty() == owner.is_none() {
             return Ok(secret);
         }
+        if owner.is_some() {
+            self.may_adopt(&secret.metadata).await?;
+        }
         owners.extend(owner);
         let name = secret.name_any();
         let patch = json!({ "metadata": { "resourceVersion": secret.resource_version(), "ownerReferences": owners } });

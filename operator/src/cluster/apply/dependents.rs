@@ -1,0 +1,153 @@
+//! Applies the objects beside the StatefulSet.
+//!
+//! A deletion with `--cascade=orphan` may overtake a reconciliation. If that reconciliation then named the deleted
+//! EtcdCluster as an owner again, the garbage collector would delete what the user wanted to keep. So each object is
+//! written only in the version that was read, and an orphan is adopted only if the EtcdCluster still exists after that read.
+
+use std::fmt::Debug;
+
+use k8s_openapi::NamespaceResourceScope;
+use kube::api::{ObjectMeta, PartialObjectMeta};
+use kube::core::Status;
+use kube::{Api, Resource, ResourceExt};
+use serde::de::DeserializeOwned;
+
+use super::Target;
+use crate::cluster::build::Dependents;
+use crate::cluster::build::fingerprint::{Dependent, DependentVersions};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Lenient;
+use crate::k8s::{decode, ownership};
+
+impl Target<'_> {
+    /// Applies the dependents and returns their fingerprint. Applies none if any of them belongs to something else.
+    pub(super) async fn apply_dependents(&self, objects: &Dependents) -> Result<Option<String>, ReconcileError> {
+        let (account, role, binding, peers, clients, budget, policy) = futures::try_join!(
+            self.checked(&objects.account),
+            self.checked(&objects.role),
+            self.checked(&objects.binding),
+            self.checked(&objects.peers),
+            self.checked(&objects.clients),
+            self.checked(&objects.budget),
+            self.checked_policy(objects.policy.as_ref()),
+        )?;
+        let (account, role, peers, clients, budget, policy) = futures::try_join!(
+            self.server_side_apply(&account),
+            self.server_side_apply(&role),
+            self.server_side_apply(&peers),
+            self.server_side_apply(&clients),
+            self.server_side_apply(&budget),
+            self.apply_policy(policy.as_ref()),
+        )?;
+        // The API server looks up the Role before it accepts the RoleBinding.
+        let binding = self.server_side_apply(&binding).await?;
+        let mut versions = DependentVersions::default();
+        for (which, metadata) in [
+            (Dependent::Account, Some(&account.metadata)),
+            (Dependent::Role, Some(&role.metadata)),
+            (Dependent::Binding, Some(&binding.metadata)),
+            (Dependent::Peers, Some(&peers.metadata)),
+            (Dependent::Clients, Some(&clients.metadata)),
+            (Dependent::Budget, Some(&budget.metadata)),
+            (Dependent::Policy, policy.as_ref()),
+        ] {
+            versions.note(which, metadata);
+        }
+        Ok(versions.fingerprint(objects))
+    }
+
+    /// Returns the object to apply, with the existing one's resource version as a precondition.
+    ///
+    /// # Errors
+    /// The existing object belongs to something else, or is an orphan of a deleted EtcdCluster, or a request failed.
+    pub(super) async fn checked<K>(&self, object: &K) -> Result<K, ReconcileError>
+    where
+        K: k8s_openapi::Resource
+            + Resource<DynamicType = (), Scope = NamespaceResourceScope>
+            + Clone
+            + Debug
+            + DeserializeOwned,
+    {
+        let api: Api<Lenient<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
+        let existing = api.get_opt(&object.name_any()).await;
+        let mut wanted = object.clone();
+        if let Some(existing) = existing.map_err(ReconcileError::reading(K::KIND))? {
+            ownership::check(K::KIND, existing.meta(), self.cluster)?;
+            self.may_adopt(existing.meta()).await?;
+            wanted.meta_mut().resource_version = existing.resource_version();
+        }
+        Ok(wanted)
+    }
+
+    /// Checks that the EtcdCluster may become the owner of an object that was just read.
+    ///
+    /// # Errors
+    /// A conflict if the object has no controller and the EtcdCluster is deleted or replaced; or the request failed.
+    pub(super) async fn may_adopt(&self, object: &ObjectMeta) -> Result<(), ReconcileError> {
+        if ownership::controller(object).is_some() {
+            return Ok(());
+        }
+        let clusters = decode::clusters(self.client, self.namespace);
+        let found = clusters.get_opt(self.cluster.name).await;
+        let found = found.map_err(ReconcileError::reading("EtcdCluster"))?;
+        let is_live =
+            |owner: &ObjectMeta| owner.uid.as_deref() == Some(self.cluster.uid) && owner.deletion_timestamp.is_none();
+        if found.is_some_and(|found| is_live(found.meta())) {
+            return Ok(());
+        }
+        let conflict = Status::failure("the EtcdCluster has been deleted", "Conflict").with_code(409);
+        let what = format!("adopt {}", object.name.as_deref().unwrap_or_default());
+        Err(ReconcileError::writing(what)(kube::Error::Api(conflict.boxed())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::api::core::v1::ServiceAccount;
+    use muster_api::names::CLUSTER_LABEL;
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::k8s::ownership::ClusterIdentity;
+    use crate::k8s::tests::{ApiServer, TIME};
+
+    /// Checks an orphaned ServiceAccount for the EtcdCluster with the UID `etcdclusters/db`, which now has this metadata.
+    async fn orphan(metadata: Option<Value>) -> Result<ServiceAccount, ReconcileError> {
+        let server = ApiServer::default();
+        let account = json!({ "metadata": { "name": "db-agent", "labels": { CLUSTER_LABEL: "db" } } });
+        server.objects().patch("serviceaccounts/db-agent", &account);
+        if let Some(metadata) = metadata {
+            server
+                .objects()
+                .patch("etcdclusters/db", &json!({ "metadata": metadata }));
+        }
+        let target = Target {
+            client: &server.client(),
+            namespace: "ns",
+            cluster: ClusterIdentity {
+                name: "db",
+                uid: "etcdclusters/db",
+            },
+        };
+        let wanted: ServiceAccount = serde_json::from_value(account).unwrap();
+        target.checked(&wanted).await
+    }
+
+    #[tokio::test]
+    async fn an_orphan_is_adopted_in_the_version_that_was_read() {
+        let wanted = orphan(Some(json!({}))).await.unwrap();
+        assert_eq!(wanted.resource_version().as_deref(), Some("1"));
+    }
+
+    #[tokio::test]
+    async fn an_etcd_cluster_that_is_deleted_or_replaced_adopts_nothing() {
+        for metadata in [
+            None,
+            Some(json!({ "deletionTimestamp": TIME })),
+            Some(json!({ "uid": "next" })),
+        ] {
+            let error = orphan(metadata.clone()).await.unwrap_err();
+            assert!(error.is_conflict(), "{metadata:?}: {error}");
+        }
+    }
+}
