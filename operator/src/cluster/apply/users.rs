@@ -4,7 +4,7 @@
 //!   read the list and the CAs ─▶ the users' Secrets that are due ─▶ discard those of removed users ─▶ write the list
 //! ```
 //!
-//! A user's own Secret decides the password. An invalid user stays in the list as it was. No failure here stops the
+//! A user's own Secret decides the password. An invalid user keeps the credentials that it had. No failure here stops the
 //! reconciliation: it is reported in `status.users`, and retried.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -220,16 +220,17 @@ impl UserRound<'_> {
         let before = by_name(before);
         let declared = self.spec.users.iter().filter_map(|user| {
             let before = before.get(user.name.as_str()).copied();
-            let Ok(plan) = &user.plan else { return before.cloned() };
+            let grants = user.grants.as_ref().or(before.map(|before| &before.grants))?;
             let known = || before?.password.as_ref();
             let read = passwords.get(user.name.as_str());
             Some(DeclaredUser {
                 name: user.name.clone(),
-                password: match plan.has_password {
-                    true => Some(read.or_else(known)?.clone()),
-                    false => None,
+                password: match &user.plan {
+                    Ok(plan) if plan.has_password => Some(read.or_else(known)?.clone()),
+                    Ok(_) => None,
+                    Err(_) => before?.password.clone(),
                 },
-                grants: plan.grants.clone(),
+                grants: grants.clone(),
             })
         });
         DeclaredUsers::new(declared.collect())

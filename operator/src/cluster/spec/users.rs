@@ -25,6 +25,8 @@ pub(crate) struct CheckedUser {
     pub(crate) name: String,
     /// The name of the user's Secret.
     pub(crate) secret: String,
+    /// The permissions, if they are valid. They apply even if `plan` is not, so that a typo cannot block a revocation.
+    pub(crate) grants: Option<Vec<Grant>>,
     /// The settings, or the message that says which field is invalid.
     pub(crate) plan: Result<UserPlan, String>,
 }
@@ -33,7 +35,6 @@ pub(crate) struct CheckedUser {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct UserPlan {
     pub(crate) has_password: bool,
-    pub(crate) grants: Vec<Grant>,
     pub(crate) additions: UserSecret,
     /// The validity period of the certificate.
     pub(crate) life: Duration,
@@ -72,8 +73,11 @@ pub(super) fn check(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Vec<Checke
         } else {
             plan(user, spec, &names)
         };
+        let grants: Result<Vec<_>, _> = user.permissions.iter().map(grant).collect();
+        let plan = grants.as_ref().map_err(String::clone).and(plan);
         CheckedUser {
             name: user.name.clone(),
+            grants: grants.ok(),
             plan: plan.map_err(|problem| format!("spec.users[{index}].{problem}.")),
             secret,
         }
@@ -136,7 +140,6 @@ fn plan(user: &User, spec: &EtcdClusterSpec, names: &Names) -> Result<UserPlan, 
     };
     Ok(UserPlan {
         has_password: user.authentication == Some(Authentication::Password),
-        grants: user.permissions.iter().map(grant).collect::<Result<_, _>>()?,
         additions,
         life: lasting
             .duration()

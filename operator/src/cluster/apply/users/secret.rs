@@ -160,7 +160,7 @@ impl Target<'_> {
             _ => Err(Blocked::Foreign {
                 kind: "Secret",
                 name: found.name_any(),
-                advice: "delete it, or set another secret.name for this user",
+                advice: "set another secret.name for this user",
             }),
         }
     }

@@ -305,6 +305,22 @@ async fn a_user_that_becomes_invalid_keeps_its_access_and_its_secret() {
 }
 
 #[tokio::test]
+async fn a_mistake_in_another_field_does_not_block_a_revocation() {
+    let mut user = shop();
+    user["permissions"] = json!([{ "prefix": "/shop/", "access": "Read" }]);
+    let mut world = World::new(json!([user])).await;
+    let (listed, has_access) = (world.listed(), |world: &World| {
+        world.data("db-etcd-users")["users.json"].contains("/shop/")
+    });
+    assert!(has_access(&world));
+    user["permissions"] = json!([]);
+    user["certificateDuration"] = json!("5m");
+    world.declare(json!([user])).await;
+    assert!(!has_access(&world));
+    assert_eq!(world.listed(), listed);
+}
+
+#[tokio::test]
 async fn a_lost_list_is_rebuilt_only_with_every_password() {
     let mut world = World::new(json!([shop(), { "name": "other" }])).await;
     let (listed, digest) = (world.listed(), world.state.digest.clone());
