@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use kube::KubeSchema;
+use kube::core::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +31,7 @@ pub struct Network {
     /// serves only gRPC, which is faster with TLS. Changing it starts a rolling
     /// restart. Default: HTTP shares port 2379.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[x_kube(validation = rules::http_port())]
+    #[x_kube(validation = http_port_rule())]
     pub http_port: Option<i32>,
     /// Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
     /// the cluster's own pods can reach the peer and agent ports, and clientsFrom and
@@ -57,6 +58,15 @@ pub fn usable_http_ports() -> String {
     let [(lowest, highest), (first, last)] = [HTTP_PORTS, OWN_PORTS].map(RangeInclusive::into_inner);
     format!(
         "between {lowest} and {highest}, and not one of Muster's own ports, {first} to {last}: use 2378, for example"
+    )
+}
+
+/// etcd could not listen on any other port.
+fn http_port_rule() -> Rule {
+    let [(lowest, highest), (first, last)] = [HTTP_PORTS, OWN_PORTS].map(RangeInclusive::into_inner);
+    rules::rule(
+        format!("self >= {lowest} && self <= {highest} && (self < {first} || self > {last})"),
+        format!("spec.network.httpPort must be {}", usable_http_ports()),
     )
 }
 

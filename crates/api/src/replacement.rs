@@ -8,7 +8,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::id::HexId;
-use crate::status::EtcdClusterStatus;
 use crate::workload::Replicated;
 
 /// Annotation of the StatefulSet: an [`Order`].
@@ -107,18 +106,10 @@ pub enum State {
     Unknown,
 }
 
-impl EtcdClusterStatus {
-    /// The answer to this very order. The status may still hold the answer to an earlier one.
-    #[must_use]
-    pub fn answer_to(&self, order: &Order) -> Option<&Answer> {
-        let text = order.to_string();
-        self.replacement.as_ref().filter(|answer| answer.order == text)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::status::EtcdClusterStatus;
 
     const TEXT: &str = "seat=1,member=00000000000000aa,pvc=5f-1c,token=2026-01-01T00:00:00Z";
 

@@ -5,7 +5,6 @@ use kube::core::{Message, Rule};
 
 use crate::bounds::MAX_SIZE;
 use crate::names::{MAX_NAME_LENGTH, OWN_VOLUMES};
-use crate::network::{HTTP_PORTS, OWN_PORTS, usable_http_ports};
 use crate::{duration, options, version};
 
 /// Fields of etcd's container that cannot be added to.
@@ -124,15 +123,6 @@ pub(crate) fn a_source() -> Rule {
     rule(
         format!("{} && {}", all("clientsFrom"), all("metricsFrom")),
         "each entry in spec.network.clientsFrom and metricsFrom must set either ipBlock or selectors (podSelector, namespaceSelector or both)",
-    )
-}
-
-/// etcd could not listen on any other port.
-pub(crate) fn http_port() -> Rule {
-    let [(lowest, highest), (first, last)] = [HTTP_PORTS, OWN_PORTS].map(|ports| ports.into_inner());
-    rule(
-        format!("self >= {lowest} && self <= {highest} && (self < {first} || self > {last})"),
-        format!("spec.network.httpPort must be {}", usable_http_ports()),
     )
 }
 

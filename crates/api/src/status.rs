@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::auth::AuthStatus;
 use crate::endpoints::Endpoints;
 use crate::id::HexId;
-use crate::replacement::Answer;
+use crate::replacement::{Answer, Order};
 use crate::snapshot_source::SnapshotSource;
 use crate::users::UserStatus;
 
@@ -130,6 +130,13 @@ pub struct EtcdClusterStatus {
 }
 
 impl EtcdClusterStatus {
+    /// The answer to this very order. The status may still hold the answer to an earlier one.
+    #[must_use]
+    pub fn answer_to(&self, order: &Order) -> Option<&Answer> {
+        let text = order.to_string();
+        self.replacement.as_ref().filter(|answer| answer.order == text)
+    }
+
     /// The pods whose data was found to differ from that of most members.
     #[must_use]
     pub fn differing_seats(&self) -> Vec<String> {
