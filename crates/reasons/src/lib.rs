@@ -208,7 +208,7 @@ reasons! {
     Unschedulable: Condition OperatorEvent Backup, "The scheduler cannot find a node for a pod.";
     Updating: Condition, "Pods are being replaced one at a time because the pod template changed.";
     UpgradedWithoutBackup: OperatorEvent, "An etcd minor version upgrade started without a backup because the cluster has no backup schedule.";
-    UserInvalid: User, "The user's entry in spec.users is invalid, so its Secret and its permissions stay as they were.";
+    UserInvalid: User, "The user's entry in spec.users is invalid, so its Secret stays as it was.";
     UserPending: User, "The user's Secret is being written, or the leader's agent has yet to apply the user.";
     UserReady: User, "The user's Secret is up to date, and etcd has the user as declared.";
     UserRefused: User, "The leader's agent cannot apply the user in etcd; the message gives the cause.";
