@@ -43,6 +43,8 @@ pub(super) async fn rotation(cx: &Ctx) -> Result<()> {
     )?;
     guard::play(cx, &[&rotated, &cut], async {
         fleet::offer(&cut.cluster, &["node3"]).await?;
+        // The checker requires that its clients made every revision.
+        rotated.stop_writing().await;
         let observation = Observation::start(&rotated.cluster, 1).await?;
         join!(rotated.part(rounds(&rotated)), cut.part(cut_off(&cut)));
         let folder = cx.world.bed.root().join("out/churn").join(&cx.namespace);

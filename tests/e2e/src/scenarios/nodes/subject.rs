@@ -96,13 +96,18 @@ impl<'a> Subject<'a> {
         self.failures.borrow_mut().push(failure);
     }
 
-    /// Reads the acknowledged writes back, and returns all failures.
-    pub(super) async fn verdict(&self) -> Vec<String> {
+    /// Stops the writer, and reads the acknowledged writes back.
+    pub(super) async fn stop_writing(&self) {
         if let Some(writer) = self.writer.take()
             && let Err(error) = writer.finish(&self.cluster).await
         {
             self.fail(&error);
         }
+    }
+
+    /// Stops the writer, and returns all failures.
+    pub(super) async fn verdict(&self) -> Vec<String> {
+        self.stop_writing().await;
         let failures = self.failures.take();
         self.note(if failures.is_empty() { "passed" } else { "FAILED" });
         failures
