@@ -256,7 +256,7 @@ pub(crate) struct Draft {
     pub(crate) reason: Option<Reason>,
     pub(crate) why: String,
     pub(crate) drains: bool,
-    pub(crate) answer: Option<Answer>,
+    pub(crate) answer: Option<Box<Answer>>,
 }
 
 impl Draft {
@@ -322,7 +322,7 @@ impl Draft {
             reason: self.reason,
             why: self.why,
             drains: self.drains,
-            answer: self.answer,
+            answer: self.answer.map(|answer| *answer),
             memory,
         }
     }

@@ -100,11 +100,11 @@ fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Ti
     if due {
         draft.actions.push(Action::Remove { member: order.member });
     }
-    draft.answer = Some(Answer {
+    draft.answer = Some(Box::new(Answer {
         order: order.text.clone(),
         state,
         why,
-    });
+    }));
     Some(draft.within(if state == OrderState::Waiting {
         RETRY_INTERVAL
     } else {
