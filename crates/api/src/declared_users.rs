@@ -102,7 +102,7 @@ impl DeclaredUsers {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// The value of [`ANNOTATION`]: the [`digest`] of [`Self::to_bytes`].
+    /// The value of [`ANNOTATION`]: the [`digest()`] of [`Self::to_bytes`].
     #[must_use]
     pub fn digest(&self) -> String {
         digest(&self.to_bytes())
