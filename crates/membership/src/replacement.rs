@@ -69,15 +69,23 @@ fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Ti
         Ok(scene) => scene,
         Err(draft) => return (leads || draft.phase.is_none()).then_some(draft),
     };
+    let order = observed.order.as_ref()?;
+    // An idle agent does not notice that it is cut off from the API server, so an order for the leader may never reach it.
+    let answers_for_leader = status.leader == Some(order.member) && deputy::is_deputy(observed, list, status, now);
     // Elapsed time makes no deputy here: the leader's agent may be doing nothing because it reaches the member.
-    if !leads && !deputy::stands_in(observed, list, status, now) {
+    if !leads && !answers_for_leader && !deputy::stands_in(observed, list, status, now) {
         return None;
     }
-    let order = observed.order.as_ref()?;
     let known = memory.order.take();
     let known = known.filter(|watch| watch.order == order.text && now.since(watch.checked) <= NOTES_LIFETIME);
     let seen = known.as_ref().map_or(now, |watch| watch.seen);
-    let verdict = may_remove(observed, order, list, wanted, seen, now);
+    let verdict = match answers_for_leader {
+        true => Err((
+            OrderState::MemberAnswers,
+            format!("{} is not removed: it is the leader", name(order)),
+        )),
+        false => may_remove(observed, order, list, wanted, seen, now),
+    };
     let silent_since = verdict
         .is_ok()
         .then(|| known.and_then(|watch| watch.silent_since).unwrap_or(now));

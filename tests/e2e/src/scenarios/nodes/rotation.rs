@@ -87,6 +87,8 @@ async fn round(subject: &Subject<'_>, node: &str, end: End, successor: &'static 
 
 async fn cut_off(subject: &Subject<'_>) -> Result<()> {
     let (cx, cut) = (subject.cluster.cx, format!("node:{CUT} api"));
+    // The harder case: the agent that would answer the order does not see it.
+    subject.cluster.lead_from(subject.target().seat).await?;
     cx.fault_at_end(&format!("heal {cut}"));
     cx.fault(&format!("cut {cut}")).await?;
     let stayed = stays(subject).await;
