@@ -81,10 +81,13 @@ impl Target<'_> {
         let Some(found) = found else {
             return self.create_secret(wanted).await;
         };
-        match user_secret::patch(found, &wanted, self.cluster.uid) {
-            Some(patch) => self.patch_secret(&found.name_any(), &patch).await,
-            None => Ok(()),
+        let Some(patch) = user_secret::patch(found, &wanted, self.cluster.uid) else {
+            return Ok(());
+        };
+        if !wanted.owner_references().is_empty() {
+            self.may_adopt(&found.metadata).await?;
         }
+        self.patch_secret(&found.name_any(), &patch).await
     }
 
     /// Removes the owner reference from the users' Secrets and the list, so that they outlive the EtcdCluster.

@@ -362,6 +362,24 @@ async fn retained_data_keeps_the_secrets_of_its_users() {
     assert_eq!(["db-user-shop", "db-etcd-users"].map(owners), [0, 0]);
 }
 
+#[tokio::test]
+async fn an_orphaned_secret_is_adopted_only_while_the_etcd_cluster_exists() {
+    for exists in [true, false] {
+        let mut world = World::new(json!([shop()])).await;
+        if exists {
+            world.edit("db", json!(world.cluster));
+        }
+        for name in ["db-user-shop", "db-etcd-users"] {
+            world.edit(name, json!({ "metadata": { "ownerReferences": [] } }));
+        }
+        world.after(3600).await;
+        for name in ["db-user-shop", "db-etcd-users"] {
+            let owners = world.stored(name)["metadata"]["ownerReferences"].take();
+            assert_eq!(owners[0]["uid"] == "u", exists, "{name}: {owners}");
+        }
+    }
+}
+
 /// The clock is paused, so that a slow machine does not exceed the budget.
 #[tokio::test(start_paused = true)]
 async fn at_the_limit_a_change_reads_one_secret_and_ten_sweeps_read_all() {
