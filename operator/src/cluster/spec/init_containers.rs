@@ -6,6 +6,7 @@ use muster_api::names::OWN_VOLUMES;
 use muster_api::template::PodSettings;
 
 use super::Invalid;
+use super::dns_name::is_label;
 use crate::k8s::template::AGENT;
 
 /// # Errors
@@ -38,7 +39,7 @@ fn problem(container: &Container, pod: &PodSettings) -> Option<String> {
         &container.startup_probe,
     ];
     let supervised = container.lifecycle.is_some() || probes.iter().any(|probe| probe.is_some());
-    let problem = if !is_dns_label(&container.name) {
+    let problem = if !is_label(&container.name) {
         "has an invalid name: use at most 63 lowercase letters, digits and hyphens, such as fix-owner"
     } else if container.image.as_deref().is_none_or(str::is_empty) {
         "has no image: set one"
@@ -48,11 +49,6 @@ fn problem(container: &Container, pod: &PodSettings) -> Option<String> {
         return None;
     };
     Some(problem.to_owned())
-}
-
-fn is_dns_label(name: &str) -> bool {
-    let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    (1..=63).contains(&name.len()) && name.bytes().all(allowed) && name.trim_matches('-') == name
 }
 
 #[cfg(test)]

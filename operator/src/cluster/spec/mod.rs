@@ -29,6 +29,7 @@ use crate::pki::settings::TlsPlan;
 pub(crate) use invalid::Invalid;
 
 mod additions;
+mod dns_name;
 mod http_port;
 mod init_containers;
 pub(crate) mod invalid;
@@ -274,13 +275,9 @@ impl ValidSpec {
 }
 
 fn usable_name(name: &str) -> bool {
-    let bytes = name.as_bytes();
     name.len() <= MAX_NAME_LENGTH
-        && bytes.first().is_some_and(u8::is_ascii_lowercase)
-        && bytes.last() != Some(&b'-')
-        && bytes
-            .iter()
-            .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || *b == b'-')
+        && name.starts_with(|first: char| first.is_ascii_lowercase())
+        && dns_name::is_label(name)
 }
 
 fn image(spec: &EtcdClusterSpec, version: Version) -> Result<String, Invalid> {

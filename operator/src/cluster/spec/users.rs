@@ -14,6 +14,7 @@ use muster_api::users::{
 };
 use serde::Serialize;
 
+use super::dns_name::is_subdomain;
 use crate::pki::users::Wanted;
 
 #[cfg(test)]
@@ -62,7 +63,7 @@ pub(super) fn check(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Vec<Checke
         let secret = user.secret_name(&names);
         let holder = holders.get(&secret).filter(|holder| ***holder != user.name);
         let is_taken = |by: &str| format!("secret.name: {secret} is {by}: choose another name");
-        let plan = if !is_secret_name(&secret) {
+        let plan = if !is_subdomain(&secret) {
             Err(format!(
                 "secret.name: {secret:?} is not a valid name of a Secret: set another one"
             ))
@@ -175,11 +176,4 @@ fn check_additions(additions: &UserSecret, names: &Names) -> Result<(), String> 
         return Err("secret.keys gives two entries the same name: choose distinct names".into());
     }
     Ok(())
-}
-
-/// Whether the text is a DNS subdomain name, as Kubernetes defines it.
-fn is_secret_name(name: &str) -> bool {
-    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    let is_label = |part: &str| !part.is_empty() && part.trim_matches('-') == part && part.bytes().all(is_allowed);
-    name.len() <= 253 && name.split('.').all(is_label)
 }
