@@ -34,7 +34,7 @@ impl HealthInput<'_> {
         (!shared.is_empty()).then(|| {
             format!(
                 "{} If other nodes are available, delete one of these pods while all members are ready, so that \
-                 Kubernetes reschedules it.",
+                 Kubernetes reschedules it. A pod with a local volume cannot move: use kubectl muster replace instead.",
                 shared.join(" ")
             )
         })
