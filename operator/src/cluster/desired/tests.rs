@@ -27,19 +27,26 @@ pub(crate) fn of_observed(observed: &ObservedCluster) -> Result<DesiredCluster, 
 
 /// The desired state of a stored EtcdCluster that has no data yet.
 pub(crate) fn of_new(cluster: &EtcdCluster) -> Result<DesiredCluster, Invalid> {
-    of_observed(&ObservedCluster {
-        cluster: EtcdCluster {
-            status: None,
-            ..cluster.clone()
-        },
-        set: None,
-        record: None,
-        pods: Vec::new(),
-        pvcs: Vec::new(),
-        revision: None,
-        obstacles: BTreeMap::new(),
-        legacy_selector: false,
-    })
+    of_observed(&ObservedCluster::alone(EtcdCluster {
+        status: None,
+        ..cluster.clone()
+    }))
+}
+
+impl ObservedCluster {
+    /// An EtcdCluster without any of its objects.
+    pub(crate) fn alone(cluster: EtcdCluster) -> Self {
+        Self {
+            cluster,
+            set: None,
+            record: None,
+            pods: Vec::new(),
+            pvcs: Vec::new(),
+            revision: None,
+            obstacles: [].into(),
+            legacy_selector: false,
+        }
+    }
 }
 
 pub(crate) fn defaults(agent_image: &str) -> PodDefaults<'_> {

@@ -9,7 +9,7 @@
 //! the pods and PVCs, so an operator that starts at any point continues. An administrator may write the order too.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::healing::{DOWN_SINCE, HEALED, HealingMode};
@@ -20,6 +20,7 @@ use self::suspects::Suspect;
 use super::size::SizePlan;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+use crate::pki::later;
 
 mod guards;
 mod standing;
@@ -266,9 +267,4 @@ fn held(cause: &str, why: &str) -> (Reason, String) {
 /// Quotes the message in the agents' answer.
 fn quoted(message: &str) -> String {
     format!("Their answer: {}.", message.trim_end_matches('.'))
-}
-
-fn later(time: Timestamp, by: std::time::Duration) -> Timestamp {
-    let by = SignedDuration::try_from(by).unwrap_or(SignedDuration::MAX);
-    time.checked_add(by).unwrap_or(Timestamp::MAX)
 }

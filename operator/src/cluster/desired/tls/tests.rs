@@ -19,7 +19,7 @@ use crate::cluster::desired::tests::{defaults, desired};
 use crate::cluster::desired::{DesiredCluster, ExistingData, Prerequisites, ResolvedSpec};
 use crate::cluster::observe::PodView;
 use crate::cluster::plan::pod_template::Template;
-use crate::cluster::plan::size::{SizePlan, SizeStep};
+use crate::cluster::plan::size::SizePlan;
 use crate::k8s::template_digest;
 
 const ID: HexId = HexId(7);
@@ -133,14 +133,7 @@ impl World {
 
     fn observed(&self) -> (ObservedCluster, EtcdClusterStatus) {
         let valid = cluster(self.template);
-        let size = SizePlan {
-            step: SizeStep::Keep,
-            adopt: None,
-            size: 3,
-            replicas: 3,
-            shrink: None,
-            why: String::new(),
-        };
+        let size = SizePlan::steady(3);
         let mut set = build::stateful_set(&valid, &size, template(self.template));
         set.status = Some(StatefulSetStatus {
             update_revision: Some(self.revision.to_string()),

@@ -8,9 +8,10 @@ use std::collections::BTreeMap;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::healing::DOWN_SINCE;
 
-use super::{Scene, later};
+use super::Scene;
 use crate::k8s::conditions::{READY, previous};
 use crate::k8s::diagnose::absence::{Absence, Sign};
+use crate::pki::later;
 
 /// Since when seats have been without a node.
 pub(super) type DownSince = BTreeMap<u32, Timestamp>;

@@ -1,7 +1,5 @@
 //! Tests of the suspicion and the guards. Times are seconds after node `n1`, which runs `db-1`, stopped responding.
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::HexId;
 use muster_api::cluster::EtcdCluster;
@@ -67,28 +65,16 @@ fn lost() -> Case {
     };
     let status = json!({ "members": ([0, 1, 2].map(member)), "seats": ([0, 1, 2].map(entry)) });
     let observed = ObservedCluster {
-        cluster: EtcdCluster::new("db", spec),
         set: Some(StatefulSet::default()),
-        record: None,
         pods: (0..3).map(pod).collect(),
         pvcs: (0..3).map(pvc).collect(),
-        revision: None,
-        obstacles: BTreeMap::new(),
-        legacy_selector: false,
-    };
-    let size = SizePlan {
-        step: SizeStep::Keep,
-        adopt: None,
-        size: 3,
-        replicas: 3,
-        shrink: None,
-        why: String::new(),
+        ..ObservedCluster::alone(EtcdCluster::new("db", spec))
     };
     let mut case = Case {
         cluster,
         observed,
         status: serde_json::from_value(status).unwrap(),
-        size,
+        size: SizePlan::steady(3),
     };
     case.show(1, Sign::Silent, 0, Some(330));
     case.unready_since(0);

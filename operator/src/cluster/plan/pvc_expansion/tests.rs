@@ -1,7 +1,5 @@
 //! Tests of the order in which PVCs are expanded, and of the status messages.
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
@@ -11,23 +9,11 @@ use super::*;
 use crate::cluster::build;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::PodView;
-use crate::cluster::plan::size::SizeStep;
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
 fn at(second: i64) -> Option<Time> {
     Some(Time(Timestamp::from_second(second).unwrap()))
-}
-
-fn steady(size: u32) -> SizePlan {
-    SizePlan {
-        step: SizeStep::Keep,
-        adopt: None,
-        size,
-        replicas: size,
-        shrink: None,
-        why: String::new(),
-    }
 }
 
 /// Three ready members whose StatefulSet creates PVCs of 1 GiB, and whose spec asks for `size`.
@@ -46,7 +32,7 @@ impl Case {
             desired("db", &spec).unwrap()
         };
         let before = valid("1Gi");
-        let mut set = build::stateful_set(&before, &steady(3), build::template(&before, "agent:1"));
+        let mut set = build::stateful_set(&before, &SizePlan::steady(3), build::template(&before, "agent:1"));
         set.metadata.creation_timestamp = at(10);
         let pvc = |seat| PvcView {
             name: format!("data-db-{seat}"),
@@ -68,21 +54,17 @@ impl Case {
         Self {
             cluster: valid(size),
             observed: ObservedCluster {
-                cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(3)),
                 set: Some(set),
-                record: None,
                 pods: (0..3).map(pod).collect(),
                 pvcs: (0..3).map(pvc).collect(),
-                revision: None,
-                obstacles: BTreeMap::new(),
-                legacy_selector: false,
+                ..ObservedCluster::alone(EtcdCluster::new("db", EtcdClusterSpec::of_size(3)))
             },
             published: EtcdClusterStatus {
                 cluster_id: Some(HexId(7)),
                 leader: Some("db-2".into()),
                 ..EtcdClusterStatus::default()
             },
-            size: steady(3),
+            size: SizePlan::steady(3),
         }
     }
 
@@ -222,7 +204,7 @@ fn the_volumes_of_a_hibernating_cluster_grow_too_and_those_of_a_paused_one_do_no
     case.cluster.spec.paused = true;
     assert_eq!(case.asks(), (None, Some(Reason::VolumesGrowing)));
     case.cluster.spec.paused = false;
-    case.size = steady(0);
+    case.size = SizePlan::steady(0);
     case.observed.pods.clear();
     let member = |seat: u32| {
         let url = format!("http://db-{seat}.db-peer.ns.svc.cluster.local:2380");

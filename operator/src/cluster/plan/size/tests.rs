@@ -56,6 +56,18 @@ fn outcome(input: &SizeInput) -> (SizeStep, u32, Option<String>) {
 }
 
 impl SizePlan {
+    /// The plan of a cluster that has its size.
+    pub(crate) fn steady(size: u32) -> Self {
+        Self {
+            step: SizeStep::Keep,
+            adopt: None,
+            size,
+            replicas: size,
+            shrink: None,
+            why: String::new(),
+        }
+    }
+
     /// The number of seats that the StatefulSet wants once the plan is written.
     fn wanted(&self) -> u32 {
         let counts = self.shrink.filter(|shrink| shrink.from() == self.replicas);
