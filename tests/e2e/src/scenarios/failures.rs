@@ -32,6 +32,15 @@ const OPTION_WORDS: &str = "flag provided but not defined: -no-such-flag";
 /// The default. The operator leaves unknown flags to etcd if the spec names a repository.
 const REPOSITORY: &str = "gcr.io/etcd-development/etcd";
 
+/// A limit at which the kernel kills etcd. With garbage collection, an empty etcd fits into 8 MiB, and only runs slowly.
+fn too_little_memory() -> Value {
+    let env = ["GOGC", "GOMEMLIMIT"].map(|name| json!({ "name": name, "value": "off" }));
+    json!({
+        "resources": { "limits": { "memory": "8Mi" } },
+        "podTemplate": { "spec": { "containers": [{ "name": "etcd", "env": env }] } },
+    })
+}
+
 fn unknown_option() -> Value {
     json!({ "etcdOptions": [OPTION], "repository": REPOSITORY })
 }
@@ -51,7 +60,7 @@ async fn failures(cx: &Ctx) -> Result<()> {
             cluster: "memory",
             reason: "EtcdDoesNotStart",
             words: "memory limit",
-            spec: json!({ "resources": { "limits": { "memory": "8Mi" } } }),
+            spec: too_little_memory(),
         },
     ];
     for mistake in &mistakes {
