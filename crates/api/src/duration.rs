@@ -23,7 +23,8 @@ pub fn pattern() -> String {
 }
 
 /// Reads a duration of a spec, rounded to seconds; `None` if the text has another form.
-pub(crate) fn parse(text: &str) -> Option<Duration> {
+#[must_use]
+pub fn parse(text: &str) -> Option<Duration> {
     let seconds = match text.split_once('d') {
         Some((days, "")) => number(days)? * DAY as f64,
         Some((days, rest)) => number(days)? * DAY as f64 + go_seconds(rest)?,

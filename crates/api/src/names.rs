@@ -40,6 +40,8 @@ pub const TRANSIT_PORT: u16 = 2385;
 /// Port on which the agent of a founding seat takes the snapshot that the cluster is to be formed from, over mutual TLS if the
 /// cluster uses it. Nothing listens there at any other time.
 pub const SNAPSHOT_PORT: u16 = 2386;
+/// The archiver's plaintext HTTP port, for probes, metrics and the catalog.
+pub const ARCHIVER_PORT: u16 = 2387;
 
 /// The label that names an object's cluster. Everything is selected and looked for by this label alone, since those of
 /// `app.kubernetes.io` are on pods of other applications, too.
@@ -50,6 +52,8 @@ pub const CLUSTER_LABEL: &str = "etcd.etcd.io/cluster";
 pub const BACKUP_OF: &str = "etcd.etcd.io/backup-of";
 /// Label of the EtcdBackups and Jobs of a schedule: its name.
 pub const BACKUP_SCHEDULE: &str = "etcd.etcd.io/backup-schedule";
+/// Label of an archiver's Deployment and pod, with the value `true`. Both also have [`BACKUP_OF`] and [`BACKUP_SCHEDULE`].
+pub const ARCHIVER_LABEL: &str = "etcd.etcd.io/archiver";
 /// Label of an EtcdBackup that a user created from a schedule's template. It has [`BACKUP_SCHEDULE`] only so that the
 /// schedule's selector finds it: the schedule neither reports nor prunes it.
 pub const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";

@@ -42,7 +42,7 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded and
-    /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
+    /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
     /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
     /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
     /// SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,

@@ -62,6 +62,11 @@ reasons! {
     ApiServerRefused: Seat, "The API server rejected a read that the agent needs for its next step.";
     ApiServerSilent: Seat, "The API server is not responding to a read that the agent needs for its next step.";
     ApiServerUnreadable: Seat, "The agent cannot decode the API server's response, or an object in it.";
+    ArchiveBehind: Condition OperatorEvent Backup, "The archiver is not keeping up with the cluster, so recent writes are not in the store.";
+    ArchiveCorrupt: Backup, "A segment of the continuous backup is damaged, or contradicts another segment or a checkpoint.";
+    ArchiveSuspended: Condition, "The archiver is stopped because its schedule is suspended.";
+    ArchiverStarting: Condition, "The archiver's pod is starting and has not caught up with the cluster yet.";
+    Archiving: Condition OperatorEvent, "The archiver is writing the cluster's changes to the store.";
     AsExpected: Condition, "There is no problem to report.";
     AuthenticationUnsettled: Condition OperatorEvent, "etcd authentication is not in the requested state and needs manual intervention.";
     AwaitingMembers: Seat, "The agent is waiting for other members to join or leave on their own.";
@@ -203,6 +208,7 @@ reasons! {
     StuckTerminating: Condition OperatorEvent, "A pod is stuck terminating because its node has not confirmed that it stopped.";
     Superseded: Seat, "An administrator requested a recovery from another seat's data, so this seat rejoins as a new member.";
     SuspectQuantity: Condition OperatorEvent, "A quantity in the spec is valid, but probably not what was meant, such as 512m of memory.";
+    TargetUnreachable: Backup, "The time or revision to restore is outside the continuous backup, in a gap, or in several timelines.";
     Unknown: Condition, "The state cannot be determined.";
     UnreadableObject: Condition OperatorEvent Backup, "This operator release cannot decode the EtcdCluster; the message names the field.";
     Unschedulable: Condition OperatorEvent Backup, "The scheduler cannot find a node for a pod.";

@@ -11,15 +11,18 @@ use serde::{Deserialize, Serialize};
 
 pub use self::job::{BackupJob, JobMetadata, JobVariable};
 use self::store::BackupStore;
+pub use self::target::RestoreTarget;
 use crate::backup_result::SavedSnapshot;
 use crate::id::HexId;
 use crate::names::BACKUP_RESULT;
 
+pub mod continuous;
 mod job;
 pub mod restore;
 pub(crate) mod rules;
 pub mod schedule;
 pub mod store;
+pub mod target;
 mod timing;
 
 /// One backup of an etcd cluster.

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::store::BackupStore;
+use super::target::Until;
 use super::{BackupJob, rules};
 use crate::migration::Migration;
 
@@ -39,7 +40,11 @@ pub struct AdoptedVolumes {}
 /// if the volumes of an earlier cluster with this name exist, the cluster resumes
 /// from them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
-#[x_kube(validation = rules::one_snapshot(), validation = rules::hash_check_of_key())]
+#[x_kube(
+    validation = rules::one_snapshot(),
+    validation = rules::hash_check_of_key(),
+    validation = rules::until_of_cluster()
+)]
 #[serde(rename_all = "camelCase")]
 pub struct Restore {
     /// Name of an EtcdBackup in the same namespace. The restore waits for that backup
@@ -66,6 +71,14 @@ pub struct Restore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
     pub latest_of: Option<String>,
+    /// Restores the continuous backup of the cluster in latestOf up to a time, a
+    /// revision or its end. The restore fails if it cannot reach that point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Until>,
+    /// ID of the timeline to restore. Required only if several contain until.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 128))]
+    pub timeline: Option<String>,
     /// Waits for you to upload an etcdctl snapshot file with kubectl muster restore
     /// NAME FILE.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -19,7 +19,16 @@ const LONGEST_JOB: usize = 63;
 /// Longest name of a CronJob, which adds eleven letters for each Job.
 const LONGEST_CRON_JOB: usize = 52;
 /// The fields of a restore that choose its snapshot: all but `job`, which may have to be corrected for the Job to run.
-const SNAPSHOT_FIELDS: [&str; 6] = ["backupName", "store", "key", "skipHashCheck", "latestOf", "fromFile"];
+const SNAPSHOT_FIELDS: [&str; 8] = [
+    "backupName",
+    "store",
+    "key",
+    "skipHashCheck",
+    "latestOf",
+    "until",
+    "timeline",
+    "fromFile",
+];
 
 /// The Job has the same name.
 pub(crate) fn backup_name() -> Rule {
@@ -115,6 +124,14 @@ pub(crate) fn hash_check_of_key() -> Rule {
     rule(
         "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)",
         "spec.bootstrap.restore.skipHashCheck requires store and key; for a file, pass --skip-hash-check to kubectl muster restore",
+    )
+}
+
+/// Segments are found by their cluster.
+pub(crate) fn until_of_cluster() -> Rule {
+    rule(
+        "has(self.until) ? has(self.latestOf) : !has(self.timeline)",
+        "spec.bootstrap.restore.until requires store and latestOf, and timeline requires until",
     )
 }
 

@@ -2,11 +2,12 @@
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use kube::core::ListMerge;
 use kube::{CustomResource, KubeSchema};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::continuous::Continuous;
 use super::store::BackupRetention;
 use super::{EtcdBackupSpec, rules, timing};
 use crate::window::{MaintenanceWindow, WindowError};
@@ -62,6 +63,11 @@ pub struct EtcdBackupScheduleSpec {
     /// the next successful backup. Default: all snapshots are kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention: Option<BackupRetention>,
+    /// Also archives every change between the snapshots, so that any revision or time
+    /// can be restored. Set to {} for the defaults. The store, recipients and job
+    /// settings of the template apply. See docs/guides/continuous-backup.md.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub continuous: Option<Continuous>,
     /// Spec of the EtcdBackups that the schedule creates.
     pub template: EtcdBackupSpec,
 }
@@ -79,7 +85,7 @@ impl EtcdBackupScheduleSpec {
 }
 
 /// The observed state of a schedule.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupScheduleStatus {
     /// The most recent metadata.generation that the operator has reconciled, or -1
@@ -105,4 +111,8 @@ pub struct EtcdBackupScheduleStatus {
     /// Why the schedule is not taking backups at the moment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// The condition Archiving, while spec.continuous is set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
+    pub conditions: Vec<Condition>,
 }
