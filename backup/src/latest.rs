@@ -8,7 +8,7 @@ use muster_api::backup_result::SavedSnapshot;
 use crate::error::BackupError;
 
 /// Every restore and every recovery, in every release, raises the revision above this.
-const RESTORED: i64 = 1_000_000_000;
+pub(crate) const RESTORED: i64 = 1_000_000_000;
 
 /// Chooses among the snapshots of `cluster`, which are sorted by time.
 ///

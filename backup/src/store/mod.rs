@@ -4,6 +4,7 @@
 //!   {namespace}/{cluster}/{time}-{revision}.json      the entry, written last: without it there is no snapshot
 //!   {namespace}/{cluster}/{time}-{revision}.db.zst    the data, compressed; with .age behind it, also encrypted
 //!   {namespace}/{cluster}/{time}-{revision}.begun     the name is taken; gone when the entry is there
+//!   {namespace}/{cluster}/segments/{timeline}/…       the continuous backup
 //! ```
 
 mod client;
@@ -13,14 +14,17 @@ mod missing;
 mod object;
 mod open;
 mod proxy;
+mod reader;
 mod refusal;
 mod remains;
+mod segments;
 mod settings;
 mod upload;
 mod volume;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use object_store::ObjectStore;
 use object_store::path::Path;
@@ -32,6 +36,9 @@ const ENTRY: &str = "json";
 /// The end of the name of a file that takes a key.
 const BEGUN: &str = "begun";
 
+/// The folder of a cluster's segments.
+const SEGMENTS: &str = "segments";
+
 /// The format of the time in a key.
 const KEY_TIME: &str = "%Y%m%dT%H%M%SZ";
 
@@ -41,6 +48,8 @@ pub(crate) struct SnapshotStore {
     objects: Arc<dyn ObjectStore>,
     /// The same objects by requests without checksums, if these are only the default.
     without_checksums: Option<Arc<dyn ObjectStore>>,
+    /// The store has taken a segment only without a checksum.
+    rejects_checksums: Arc<AtomicBool>,
     /// The folder itself, if the store is one.
     folder: Option<PathBuf>,
 }

@@ -82,6 +82,7 @@ impl SnapshotStore {
         Ok(Self {
             objects: below_prefix(objects)?,
             without_checksums,
+            rejects_checksums: Arc::default(),
             folder,
         })
     }
@@ -91,6 +92,7 @@ impl SnapshotStore {
         Some(Self {
             objects: self.without_checksums.clone()?,
             without_checksums: None,
+            rejects_checksums: Arc::default(),
             folder: None,
         })
     }

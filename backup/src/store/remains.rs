@@ -68,17 +68,32 @@ impl SnapshotStore {
     }
 }
 
+/// Deletes what a killed archiver had not finished, and the folders of timelines that have been empty for a day.
+pub(super) fn sweep_timelines(segments: &std::path::Path) {
+    for timeline in std::fs::read_dir(segments).into_iter().flatten().flatten() {
+        if let Err(error) = sweep_unfinished(&timeline.path()) {
+            tracing::warn!(%error, "cannot clean up {}", timeline.path().display());
+        }
+        if is_old(&timeline).unwrap_or(false) {
+            // It fails for a folder that has files.
+            _ = std::fs::remove_dir(timeline.path());
+        }
+    }
+}
+
+fn is_old(file: &std::fs::DirEntry) -> std::io::Result<bool> {
+    let age = SystemTime::now().duration_since(file.metadata()?.modified()?);
+    Ok(age.unwrap_or_default() > OLD)
+}
+
 /// Deletes old files that a killed run had not finished. They have a `#` and a number behind their name, and no list of the
 /// store shows them.
 fn sweep_unfinished(folder: &std::path::Path) -> std::io::Result<()> {
     for file in std::fs::read_dir(folder)? {
         let file = file?;
         let name = file.file_name().to_string_lossy().into_owned();
-        let unfinished = name.contains('#') && (name.contains(".db.zst") || name.contains(".json#"));
-        let age = SystemTime::now()
-            .duration_since(file.metadata()?.modified()?)
-            .unwrap_or_default();
-        if unfinished && age > OLD {
+        let unfinished = name.contains('#') && [".db.zst", ".json#", ".seg"].iter().any(|end| name.contains(end));
+        if unfinished && is_old(&file)? {
             std::fs::remove_file(file.path())?;
         }
     }

@@ -77,6 +77,30 @@ pub(super) async fn write_new(path: PathBuf, text: &[u8]) -> object_store::Resul
     file.finish().await.map(|()| true)
 }
 
+/// Writes a file whose name stands for its content, and replaces what an earlier attempt left.
+pub(super) async fn write_again(path: PathBuf, data: &[u8]) -> object_store::Result<()> {
+    let size = data.len() as u64;
+    let is_there = blocking(&path, move |path| {
+        _ = std::fs::remove_file(staged(path));
+        match std::fs::metadata(path) {
+            Ok(file) if file.len() == size => sync_name(path).map(|()| true),
+            Ok(_) => std::fs::remove_file(path).map(|()| false),
+            Err(_) => Ok(false),
+        }
+    });
+    if is_there.await? {
+        return Ok(());
+    }
+    let mut file = StagedFile::begin(path).await?;
+    match file.write(data).await {
+        Ok(()) => file.finish().await,
+        Err(error) => {
+            _ = file.abort().await;
+            Err(error)
+        }
+    }
+}
+
 fn staged(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push("#1");

@@ -9,6 +9,7 @@ pub mod backup;
 pub mod backup_result;
 pub mod birth;
 pub mod bounds;
+pub mod catalog;
 pub mod cluster;
 pub mod declared_users;
 pub mod defragmentation;

@@ -1,0 +1,98 @@
+//! Reads many segments in order, with bounded read-ahead, and joins those that overlap.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+
+use futures::future::LocalBoxFuture;
+use futures::stream::FuturesOrdered;
+use futures::{FutureExt as _, StreamExt as _};
+use muster_api::sha256::Sha256;
+
+use super::SnapshotStore;
+use crate::error::BackupError;
+use crate::segment::{PackedSegment, Segment, SegmentName};
+
+/// The most segments that are downloaded and decrypted at a time.
+const AHEAD: usize = 16;
+/// The most stored bytes of those, unless it is a single one.
+const AHEAD_BYTES: u64 = 32 << 20;
+
+/// Segments on their way out of a store.
+pub(crate) struct SegmentReader<'a> {
+    store: &'a SnapshotStore,
+    settings: Option<&'a Path>,
+    cluster: &'a str,
+    /// The first ones are those in `loading`.
+    names: VecDeque<SegmentName>,
+    loading: FuturesOrdered<LocalBoxFuture<'a, Result<PackedSegment, BackupError>>>,
+    /// The last revision that was returned.
+    last: Option<i64>,
+    /// Hashes of the returned revisions that a later segment has, too.
+    repeated: BTreeMap<i64, Vec<u8>>,
+}
+
+impl SnapshotStore {
+    /// Begins to read these segments, which are sorted, with the identity among the `settings`.
+    pub(crate) fn read_segments<'a>(
+        &'a self,
+        settings: Option<&'a Path>,
+        cluster: &'a str,
+        names: Vec<SegmentName>,
+    ) -> SegmentReader<'a> {
+        SegmentReader {
+            store: self,
+            settings,
+            cluster,
+            names: names.into(),
+            loading: FuturesOrdered::new(),
+            last: None,
+            repeated: BTreeMap::new(),
+        }
+    }
+}
+
+impl SegmentReader<'_> {
+    /// The next segment, without the revisions that an earlier one had: each revision comes once, and none is left out.
+    ///
+    /// # Errors
+    /// A segment is corrupt or missing, overlapping segments differ, or the store refuses.
+    pub(crate) async fn next(&mut self) -> Result<Option<Segment>, BackupError> {
+        let mut bytes: u64 = self.names.iter().take(self.loading.len()).map(|name| name.size).sum();
+        while let Some(&name) = self.names.get(self.loading.len()).filter(|_| self.loading.len() < AHEAD) {
+            bytes = bytes.saturating_add(name.size);
+            if bytes > AHEAD_BYTES && !self.loading.is_empty() {
+                break;
+            }
+            let (store, settings, cluster) = (self.store, self.settings, self.cluster);
+            let load = async move { store.segment(cluster, &name).await?.decrypt(settings).await };
+            self.loading.push_back(load.boxed_local());
+        }
+        let Some((packed, name)) = self.loading.next().await.zip(self.names.pop_front()) else {
+            return Ok(None);
+        };
+        let segment = packed?.unpack()?;
+        self.join(&name, segment).map(Some)
+    }
+
+    fn join(&mut self, name: &SegmentName, mut segment: Segment) -> Result<Segment, BackupError> {
+        let last = self.last.unwrap_or(name.after);
+        if name.after > last {
+            return Err(name.corrupt(format_args!("the segment before it ends with revision {last}")));
+        }
+        let next_after = self.names.front().map_or(i64::MAX, |next| next.after);
+        for revision in segment.revisions.iter().filter(|it| it.number <= last || it.number > next_after) {
+            let mut hash = Sha256::default();
+            revision.events.iter().for_each(|event| event.add_to(&mut hash));
+            let hash = hash.bytes();
+            if *self.repeated.entry(revision.number).or_insert_with(|| hash.clone()) != hash {
+                let number = revision.number;
+                return Err(name.corrupt(format_args!("an overlapping segment has other events in revision {number}")));
+            }
+        }
+        self.repeated = self.repeated.split_off(&next_after);
+        segment.revisions.retain(|revision| revision.number > last);
+        segment.after = last;
+        self.last = Some(segment.last());
+        Ok(segment)
+    }
+}
