@@ -29,7 +29,13 @@ impl RevisionDigest {
         }
         let salt = format!("{timeline}/{}", revision.number);
         let mut digest = [0; 8];
-        pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, ROUNDS, salt.as_bytes(), &hash.bytes(), &mut digest);
+        pbkdf2::derive(
+            pbkdf2::PBKDF2_HMAC_SHA256,
+            ROUNDS,
+            salt.as_bytes(),
+            &hash.bytes(),
+            &mut digest,
+        );
         Self(digest)
     }
 }

@@ -168,7 +168,8 @@ impl EncodedSegment {
             let fill = async |inlet: &mut Inlet| inlet.write_all(&payload).await.map_err(failed);
             let drain = async |mut outlet: Outlet| outlet.read_to_end(&mut plain).await.map_err(failed);
             let decrypted = Passage::decrypt(true, settings)?.run(fill, drain).await;
-            decrypted.map_err(|error| BackupError::new(error.reason, format!("cannot decrypt segment {name}: {error}")))?;
+            decrypted
+                .map_err(|error| BackupError::new(error.reason, format!("cannot decrypt segment {name}: {error}")))?;
             payload = plain.into();
         }
         Ok(PackedSegment { name, header, payload })

@@ -119,7 +119,10 @@ impl Segment {
         let next = self.revisions.iter().find(|revision| revision.arrived > time);
         let current = next.map_or(self.last(), |next| next.number - 1);
         let is_marked = self.marks.iter().any(|it| it.time >= time && it.revision == current);
-        let has_just_arrived = self.revisions.last().is_some_and(|it| it.arrived == time && !it.catch_up);
+        let has_just_arrived = self
+            .revisions
+            .last()
+            .is_some_and(|it| it.arrived == time && !it.catch_up);
         (is_marked || has_just_arrived || next.is_some_and(|next| !next.catch_up)).then_some(current)
     }
 }

@@ -65,7 +65,13 @@ fn time(text: &str) -> Option<DateTime<Utc>> {
 
 impl fmt::Display for TimelineId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}-{:08x}", self.started.format(TIME), self.cluster_id, self.instance)
+        write!(
+            f,
+            "{}-{}-{:08x}",
+            self.started.format(TIME),
+            self.cluster_id,
+            self.instance
+        )
     }
 }
 

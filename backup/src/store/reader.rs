@@ -58,7 +58,11 @@ impl SegmentReader<'_> {
     /// A segment is corrupt or missing, overlapping segments differ, or the store refuses.
     pub(crate) async fn next(&mut self) -> Result<Option<Segment>, BackupError> {
         let mut bytes: u64 = self.names.iter().take(self.loading.len()).map(|name| name.size).sum();
-        while let Some(&name) = self.names.get(self.loading.len()).filter(|_| self.loading.len() < AHEAD) {
+        while let Some(&name) = self
+            .names
+            .get(self.loading.len())
+            .filter(|_| self.loading.len() < AHEAD)
+        {
             bytes = bytes.saturating_add(name.size);
             if bytes > AHEAD_BYTES && !self.loading.is_empty() {
                 break;
@@ -80,13 +84,19 @@ impl SegmentReader<'_> {
             return Err(name.corrupt(format_args!("the segment before it ends with revision {last}")));
         }
         let next_after = self.names.front().map_or(i64::MAX, |next| next.after);
-        for revision in segment.revisions.iter().filter(|it| it.number <= last || it.number > next_after) {
+        for revision in segment
+            .revisions
+            .iter()
+            .filter(|it| it.number <= last || it.number > next_after)
+        {
             let mut hash = Sha256::default();
             revision.events.iter().for_each(|event| event.add_to(&mut hash));
             let hash = hash.bytes();
             if *self.repeated.entry(revision.number).or_insert_with(|| hash.clone()) != hash {
                 let number = revision.number;
-                return Err(name.corrupt(format_args!("an overlapping segment has other events in revision {number}")));
+                return Err(name.corrupt(format_args!(
+                    "an overlapping segment has other events in revision {number}"
+                )));
             }
         }
         self.repeated = self.repeated.split_off(&next_after);

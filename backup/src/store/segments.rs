@@ -37,7 +37,9 @@ impl SnapshotStore {
     pub(crate) async fn write_segment(&self, cluster: &str, segment: &EncodedSegment) -> Result<(), BackupError> {
         let path = segment_path(cluster, &segment.name);
         if let Some(file) = self.file(&path) {
-            return volume::write_again(file, &segment.data).await.map_err(refusal(UNWRITTEN));
+            return volume::write_again(file, &segment.data)
+                .await
+                .map_err(refusal(UNWRITTEN));
         }
         let plain = self.without_checksums.as_ref();
         let known = plain.filter(|_| self.rejects_checksums.load(Ordering::Relaxed));
@@ -52,7 +54,12 @@ impl SnapshotStore {
         }
         // A store that forbids overwriting refuses the repetition of a write whose answer was lost.
         let error = refusal(UNWRITTEN)(error);
-        let is_there = async || self.objects.head(&path).await.is_ok_and(|it| it.size == segment.name.size);
+        let is_there = async || {
+            self.objects
+                .head(&path)
+                .await
+                .is_ok_and(|it| it.size == segment.name.size)
+        };
         match error.reason == Reason::StoreRefused && is_there().await {
             true => Ok(()),
             false => Err(error),
@@ -66,7 +73,12 @@ impl SnapshotStore {
     pub(crate) async fn segment(&self, cluster: &str, name: &SegmentName) -> Result<EncodedSegment, BackupError> {
         let path = segment_path(cluster, name);
         let found = self.found(&path, self.objects.get(&path).await).await?;
-        let gone = || BackupError::new(Reason::BackupMissing, format!("segment {path} was deleted while in use: try again"));
+        let gone = || {
+            BackupError::new(
+                Reason::BackupMissing,
+                format!("segment {path} was deleted while in use: try again"),
+            )
+        };
         let found = found.ok_or_else(gone)?;
         if found.meta.size != name.size || name.size > 2 * MAX_BYTES as u64 {
             return Err(name.corrupt(format_args!("it has {} bytes", found.meta.size)));
@@ -87,7 +99,11 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// The same.
-    pub(crate) async fn history_with(&self, cluster: &str, snapshots: Vec<SavedSnapshot>) -> Result<History, BackupError> {
+    pub(crate) async fn history_with(
+        &self,
+        cluster: &str,
+        snapshots: Vec<SavedSnapshot>,
+    ) -> Result<History, BackupError> {
         let mut history = History {
             cluster: cluster.to_owned(),
             snapshots,
@@ -141,7 +157,12 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// The store cannot be listed.
-    pub(crate) async fn prune(&self, cluster: &str, instance: Option<&str>, window: Duration) -> Result<History, BackupError> {
+    pub(crate) async fn prune(
+        &self,
+        cluster: &str,
+        instance: Option<&str>,
+        window: Duration,
+    ) -> Result<History, BackupError> {
         let mut history = self.history(cluster).await?;
         let window = TimeDelta::from_std(window).unwrap_or(TimeDelta::MAX);
         let expired = history.expired(instance, window, Utc::now());
