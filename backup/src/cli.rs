@@ -1,8 +1,12 @@
 //! The command line. The operator's Jobs use it, and people.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use muster_api::backup::continuous::{INTERVALS, WINDOWS};
+use muster_api::duration;
 use muster_api::version::Version;
 use url::Url;
 
@@ -28,6 +32,8 @@ pub(crate) struct Invocation {
 pub(crate) enum BackupCommand {
     /// Save a snapshot of an etcd cluster to a store
     Save(SaveArguments),
+    /// Write every change of an etcd cluster to a store, until stopped
+    Archive(ArchiveArguments),
     /// Send a saved snapshot to the agent that bootstraps a new cluster
     Restore(RestoreArguments),
     /// Print the key of the snapshot that --latest-of selects
@@ -125,6 +131,55 @@ pub(crate) struct SaveArguments {
     pub(crate) keep: Keep,
     #[command(flatten)]
     pub(crate) result: ResultArguments,
+}
+
+/// The arguments of `archive`.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ArchiveArguments {
+    #[command(flatten)]
+    pub(crate) store: StoreArguments,
+    /// Cluster to back up; used as the key prefix in the store
+    #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
+    pub(crate) cluster: String,
+    /// Client URLs of all members; unreachable members are skipped
+    #[arg(long, value_name = "URL,URL,…", value_delimiter = ',', required = true)]
+    pub(crate) endpoints: Vec<Url>,
+    #[command(flatten)]
+    pub(crate) certificates: CertificateArguments,
+    /// Encrypt segments and base snapshots with this age public key; can be repeated
+    #[arg(long = "recipient", value_name = "AGE1…")]
+    pub(crate) recipients: Vec<String>,
+    /// Name of the schedule that the archiver belongs to, for the log
+    #[arg(long, value_name = "NAME")]
+    pub(crate) schedule: Option<String>,
+    /// UID of the EtcdCluster; timelines with a different UID are never continued or pruned
+    #[arg(long, value_name = "UID")]
+    pub(crate) instance: Option<String>,
+    /// How long a change may wait before it is written to the store, from 1s to 5m
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = interval)]
+    pub(crate) interval: Duration,
+    /// How far back any revision can be restored; older changes are deleted
+    #[arg(long, value_name = "DURATION", default_value = "72h", value_parser = window)]
+    pub(crate) window: Duration,
+    /// Serve /readyz, /healthz, /metrics and /catalog here, without TLS or authentication
+    #[arg(long, value_name = "ADDR:PORT")]
+    pub(crate) listen: Option<SocketAddr>,
+    /// For tests: the time between the markers of an idle cluster
+    #[arg(long, hide = true, default_value = "5m", value_parser = interval)]
+    pub(crate) marker_interval: Duration,
+    /// For tests: the time between checks for compactions and for changes of users
+    #[arg(long, hide = true, default_value = "1m", value_parser = interval)]
+    pub(crate) check_interval: Duration,
+}
+
+fn interval(text: &str) -> Result<Duration, &'static str> {
+    let interval = duration::parse(text).filter(|it| INTERVALS.contains(it));
+    interval.ok_or("expected a duration from 1s to 5m, for example 10s")
+}
+
+fn window(text: &str) -> Result<Duration, &'static str> {
+    let window = duration::parse(text).filter(|it| WINDOWS.contains(it));
+    window.ok_or("expected a duration from 1m to 3650d, for example 72h or 7d")
 }
 
 /// The snapshots of the schedule that stay. Without any of these numbers, all do.
@@ -248,6 +303,8 @@ mod tests {
     #[test]
     fn what_cannot_be_meant_is_refused() {
         for line in [
+            "muster-backup archive --store s3://b --cluster prod/db --endpoints http://a:2379 --interval 0s",
+            "muster-backup archive --store s3://b --cluster prod/db --endpoints http://a:2379 --window 72",
             "muster-backup list --store /folder",
             "muster-backup list --store s3://b db",
             "muster-backup list --store s3://b ../db",

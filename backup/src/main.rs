@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   save      etcd ▶ check of its hash ▶ zstd ▶ age ▶ store
+//!   archive   etcd's watch ▶ segments ▶ zstd ▶ age ▶ store
 //!   restore   store ▶ age ▶ zstd ▶ check against the entry ▶ the founding seat's agent
 //! ```
 //!
@@ -9,6 +10,7 @@
 //! a snapshot without its entry does not exist, and the last bytes are passed on only when all others were right.
 
 mod age;
+mod archive;
 mod chosen;
 mod cli;
 mod error;
@@ -86,6 +88,7 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             let saved = save::run(&arguments, patience, &told).await;
             conclude(&arguments.result.file, saved.map(BackupResult::Saved))
         }
+        BackupCommand::Archive(arguments) => archive::run(arguments, patience, told).await,
         BackupCommand::Restore(arguments) => {
             let handed_in = unless(&told, restore::run(&arguments, patience)).await;
             conclude(&arguments.result.file, handed_in)

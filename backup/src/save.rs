@@ -26,13 +26,24 @@ pub(crate) async fn run(
     told: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let (first, plain) = match (save(&store, arguments, patience, told).await, store.without_checksums()) {
+    with_or_without_checksums(&store, async |store| save(store, arguments, patience, told).await).await
+}
+
+/// Saves a snapshot, and again without checksums if the store rejects them.
+///
+/// # Errors
+/// Those of `save`.
+pub(crate) async fn with_or_without_checksums(
+    store: &SnapshotStore,
+    save: impl AsyncFn(&SnapshotStore) -> Result<SavedSnapshot, BackupError>,
+) -> Result<SavedSnapshot, BackupError> {
+    let (first, plain) = match (save(store).await, store.without_checksums()) {
         (Err(error), Some(plain)) if error.rejected => (error, plain),
         (saved, _) => return saved,
     };
     // From the start, as some stores take a checksum for a small file and none for a part.
     tracing::warn!("trying again without checksums, which AWS_CHECKSUM_ALGORITHM=none does at once: {first}");
-    let saved = save(&plain, arguments, patience, told).await;
+    let saved = save(&plain).await;
     saved.map_err(|second| match second.rejected {
         true => BackupError::new(first.reason, format!("{first}. Without checksums: {second}")),
         false => second,
@@ -45,13 +56,37 @@ async fn save(
     patience: Duration,
     told: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
+    let choice = unless(told, choose(arguments, patience)).await?;
+    let mut snapshot = take(store, choice, None, arguments, patience, told).await?;
+    // The snapshot is there, whatever comes: a pod that is told to end says so in time.
+    let mut pruned = vec![];
+    tokio::select! {
+        () = tidy(store, &snapshot, arguments, &mut pruned) => {}
+        () = told.cancelled() => {}
+    }
+    snapshot.pruned = pruned;
+    Ok(snapshot)
+}
+
+/// Takes a snapshot of the chosen member, and writes its entry. The archiver has the `auth_revision` noted in that.
+///
+/// # Errors
+/// There is no new snapshot in the store.
+pub(crate) async fn take(
+    store: &SnapshotStore,
+    choice: SourceChoice,
+    auth_revision: Option<u64>,
+    arguments: &SaveArguments,
+    patience: Duration,
+    told: &CancellationToken,
+) -> Result<SavedSnapshot, BackupError> {
     let begin = Instant::now();
     let SourceChoice {
         source,
         revision,
         is_current,
         ..
-    } = unless(told, choose(arguments, patience)).await?;
+    } = choice;
     let trial = arguments.verify.as_deref().map(|folder| Trial::new(folder, revision));
     let trial = trial.transpose()?;
     let taken = store.take_key(&arguments.cluster, revision).await?;
@@ -75,25 +110,18 @@ async fn save(
             seconds: begin.elapsed().as_secs(),
             pruned: vec![],
         };
-        store.write_entry(&snapshot).await?;
+        store.write_entry(&snapshot, auth_revision).await?;
         Ok(snapshot)
     };
     let saved = saved.await;
     store.release_key(&taken.key).await;
-    let mut snapshot = saved?;
+    let snapshot = saved?;
     tracing::info!(
         "saved {}: {} bytes, {} in the store",
         snapshot.key,
         snapshot.size,
         snapshot.stored_size
     );
-    // The snapshot is there, whatever comes: a pod that is told to end says so in time.
-    let mut pruned = vec![];
-    tokio::select! {
-        () = tidy(store, &snapshot, arguments, &mut pruned) => {}
-        () = told.cancelled() => {}
-    }
-    snapshot.pruned = pruned;
     Ok(snapshot)
 }
 

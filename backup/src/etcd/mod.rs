@@ -6,7 +6,7 @@ mod source;
 
 pub(crate) use agreement::{agree, compare};
 pub(crate) use snapshot::{Received, receive};
-pub(crate) use source::{LiveMember, SourceChoice, ask, choose};
+pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, tls};
 
 /// A failed request to etcd in its own words, without what gRPC has to say around them.
 fn words(error: &etcd_client::Error) -> String {

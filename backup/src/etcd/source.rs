@@ -188,12 +188,16 @@ pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember
 }
 
 /// The member in an alarm such as `memberID:7 alarm:CORRUPT`.
-fn corrupt_member(alarm: &str) -> Option<u64> {
+pub(crate) fn corrupt_member(alarm: &str) -> Option<u64> {
     let mut words = alarm.split_whitespace().filter(|_| alarm.contains("alarm:CORRUPT"));
     words.find_map(|word| word.strip_prefix("memberID:")?.parse().ok())
 }
 
-fn tls(certificates: &CertificateArguments) -> Result<Option<TlsOptions>, BackupError> {
+/// Reads the certificates.
+///
+/// # Errors
+/// A file cannot be read.
+pub(crate) fn tls(certificates: &CertificateArguments) -> Result<Option<TlsOptions>, BackupError> {
     let (Some(folder), Some(name)) = (&certificates.folder, &certificates.server_name) else {
         return Ok(None);
     };

@@ -7,6 +7,7 @@ use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode};
+use serde::{Deserialize, Serialize};
 
 use super::refusal::{is_interrupted, is_rejected};
 use super::{ENTRY, KEY_TIME, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split, volume};
@@ -23,6 +24,17 @@ const UNWRITTEN: &str = "cannot write to the store";
 pub(crate) struct TakenKey {
     pub(crate) key: String,
     pub(crate) at: DateTime<Utc>,
+}
+
+/// An entry as it is stored.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Entry<S> {
+    #[serde(flatten)]
+    snapshot: S,
+    /// Of the archiver's own snapshots, if authentication is enabled: it shows a change of users during a restart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auth_revision: Option<u64>,
 }
 
 impl SnapshotStore {
@@ -64,8 +76,16 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// The store refuses, or there is such an entry.
-    pub(crate) async fn write_entry(&self, snapshot: &SavedSnapshot) -> Result<(), BackupError> {
-        let text = serde_json::to_vec_pretty(snapshot).map_err(|error| BackupError::setting(error.to_string()))?;
+    pub(crate) async fn write_entry(
+        &self,
+        snapshot: &SavedSnapshot,
+        auth_revision: Option<u64>,
+    ) -> Result<(), BackupError> {
+        let entry = Entry {
+            snapshot,
+            auth_revision,
+        };
+        let text = serde_json::to_vec_pretty(&entry).map_err(|error| BackupError::setting(error.to_string()))?;
         match self.create(entry_path(&snapshot.key), text).await? {
             true => Ok(()),
             // A request whose answer was lost is made again, and finds itself.
@@ -138,6 +158,18 @@ impl SnapshotStore {
                 ),
             )),
         }
+    }
+
+    /// The revision of users and roles that an entry notes.
+    ///
+    /// # Errors
+    /// The store refuses.
+    pub(crate) async fn auth_revision(&self, key: &str) -> Result<Option<u64>, BackupError> {
+        let path = entry_path(key);
+        let read = async { self.objects.get(&path).await?.bytes().await };
+        let text = self.found(&path, read.await).await?.unwrap_or_default();
+        let entry = serde_json::from_slice::<Entry<SavedSnapshot>>(&text);
+        Ok(entry.ok().and_then(|entry| entry.auth_revision))
     }
 
     /// Reads the entries of a cluster, or of all, the oldest first. One that cannot be read is left out, with a word.

@@ -1,0 +1,57 @@
+//! The archiver's time. Stamps come from the wall clock and never decrease; all durations come from the monotonic clock.
+
+use std::cell::Cell;
+use std::time::Instant;
+
+use chrono::{DateTime, SubsecRound as _, TimeDelta, Utc};
+
+/// One moment on both clocks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Moment {
+    /// In milliseconds, as it is stored.
+    pub(crate) stamp: DateTime<Utc>,
+    pub(crate) instant: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Clock {
+    latest: Cell<DateTime<Utc>>,
+    is_held: Cell<bool>,
+}
+
+impl Clock {
+    pub(crate) fn now(&self) -> Moment {
+        Moment {
+            stamp: self.stamp(Utc::now()),
+            instant: Instant::now(),
+        }
+    }
+
+    /// Continues after the last stamp of a timeline, or starts again for a new one.
+    pub(super) fn restart(&self, latest: DateTime<Utc>) {
+        self.latest.set(latest);
+    }
+
+    fn stamp(&self, wall: DateTime<Utc>) -> DateTime<Utc> {
+        let stamp = wall.trunc_subsecs(3).max(self.latest.get());
+        let is_held = stamp - wall > TimeDelta::seconds(1);
+        if !self.is_held.replace(is_held) && is_held {
+            tracing::warn!("the clock is behind the last archived time, {stamp}: revisions get that time until then");
+        }
+        self.latest.set(stamp);
+        stamp
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stamps_stand_still_while_the_clock_is_behind() {
+        let at = |seconds| DateTime::from_timestamp(seconds, 0).unwrap();
+        let clock = Clock::default();
+        clock.restart(at(10));
+        assert_eq!([5, 20, 15, 21].map(|it| clock.stamp(at(it))), [10, 20, 20, 21].map(at));
+    }
+}

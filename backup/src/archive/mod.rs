@@ -1,0 +1,131 @@
+//! `archive`: follows a watch, and writes what it shows as segments. docs/design/continuous-backup.md has the rules.
+//!
+//! ```text
+//!   source ▶ follow (recorder) ▶ queue ▶ upload ▶ store      bases ▶ store      upkeep ▶ store      server
+//! ```
+//!
+//! The tasks share only [`Progress`], and each has its own connections, so that none waits for another. None gives up after an
+//! error: it reports the cause and tries again, with certificates and store settings that it reads again.
+
+mod bases;
+mod clock;
+mod follow;
+mod pace;
+mod progress;
+mod recorder;
+mod server;
+mod source;
+mod start;
+mod upkeep;
+mod upload;
+
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use backon::{BackoffBuilder as _, ExponentialBuilder};
+use muster_api::Reason;
+use tokio::net::TcpListener;
+use tokio::sync::{mpsc, watch};
+use tokio::task::{LocalSet, spawn_local};
+use tokio_util::sync::CancellationToken;
+
+use crate::cli::ArchiveArguments;
+use crate::error::BackupError;
+use crate::store::SnapshotStore;
+use clock::Clock;
+use progress::{Part, Progress};
+
+/// The time for the last uploads after SIGTERM. The kubelet waits 30 s by default.
+const FLUSH: Duration = Duration::from_secs(20);
+
+/// What the tasks share.
+struct Context {
+    arguments: ArchiveArguments,
+    patience: Duration,
+    told: CancellationToken,
+    clock: Clock,
+    progress: watch::Sender<Progress>,
+}
+
+impl Context {
+    /// Opens the store with its present settings.
+    fn store(&self) -> Result<SnapshotStore, BackupError> {
+        SnapshotStore::open(&self.arguments.store, self.patience)
+    }
+
+    /// Notes why a part fails, or that it works. A failure that repeats is logged once a minute.
+    fn report(&self, part: Part, trouble: Option<String>) {
+        self.progress.send_modify(|it| it.report(part, trouble, Instant::now()));
+    }
+
+    fn report_store_error(&self, part: Part, error: &BackupError) {
+        self.progress.send_modify(|it| it.store_errors += 1);
+        self.report(part, Some(error.to_string()));
+    }
+
+    async fn wait_for(&self, is_met: impl FnMut(&Progress) -> bool) {
+        _ = self.progress.subscribe().wait_for(is_met).await;
+    }
+}
+
+/// The pauses between attempts, without end.
+fn pauses(longest: Duration) -> impl Iterator<Item = Duration> {
+    let pauses = ExponentialBuilder::new().with_min_delay(Duration::from_millis(100));
+    pauses.with_max_delay(longest).without_max_times().build()
+}
+
+/// Carries the command out, until the process is told to end.
+///
+/// # Errors
+/// The address cannot be listened on, or the last revisions could not be written.
+pub(crate) async fn run(
+    arguments: ArchiveArguments,
+    patience: Duration,
+    told: CancellationToken,
+) -> Result<(), BackupError> {
+    let listener = match arguments.listen {
+        Some(address) => Some(TcpListener::bind(address).await.map_err(|error| {
+            BackupError::setting(format!("cannot listen on {address}: {error}. Choose another --listen"))
+        })?),
+        None => None,
+    };
+    let (cluster, store) = (&arguments.cluster, &arguments.store.url);
+    tracing::info!(schedule = arguments.schedule, "archiving {cluster} to {store}");
+    let ctx = Rc::new(Context {
+        progress: watch::Sender::new(Progress::new(arguments.interval, Instant::now())),
+        clock: Clock::default(),
+        arguments,
+        patience,
+        told,
+    });
+    let work = async {
+        if let Some(listener) = listener {
+            spawn_local(server::serve(Rc::clone(&ctx), listener));
+        }
+        match ctx.told.run_until_cancelled(start::read(&ctx)).await {
+            Some(start) => archive(&ctx, start).await,
+            None => Ok(()),
+        }
+    };
+    LocalSet::new().run_until(work).await
+}
+
+async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupError> {
+    let (queue, queued) = mpsc::unbounded_channel();
+    let uploads = spawn_local(upload::run(Rc::clone(ctx), queued));
+    let bases = spawn_local(bases::run(Rc::clone(ctx), start.pace, start.auth_revision));
+    spawn_local(upkeep::run(Rc::clone(ctx)));
+    follow::run(ctx, start.head, start.newest, queue).await;
+    // A base that is under way has been told, too, and aborts its upload.
+    _ = tokio::time::timeout(FLUSH, futures::future::join(uploads, bases)).await;
+    let progress = ctx.progress.borrow();
+    if progress.queued == 0 {
+        tracing::info!("stopping; the archive reaches revision {}", progress.revision());
+        return Ok(());
+    }
+    let message = format!(
+        "stopping with segments that are not stored ({}). The next archiver fetches them again if etcd still has their revisions",
+        progress.causes()
+    );
+    Err(BackupError::new(Reason::BackupInterrupted, message))
+}

@@ -1,0 +1,125 @@
+//! The archiver's HTTP port: probes, metrics and the catalog. None of them needs etcd.
+
+use std::convert::Infallible;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use muster_http::{Answer, JSON, METRICS, StatusCode};
+use prometheus_client::metrics::counter::ConstCounter;
+use prometheus_client::metrics::gauge::ConstGauge;
+use prometheus_client::registry::Registry;
+use tokio::net::TcpListener;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use super::progress::Progress;
+use super::{Context, upload};
+use crate::error::BackupError;
+
+/// How long a catalog is reused at least.
+const CACHED: Duration = Duration::from_secs(2);
+/// It is also reused for this many times as long as it took, so that no client can keep a large store busy.
+const REST: u32 = 4;
+
+type CatalogRequest = oneshot::Sender<Answer>;
+
+pub(super) async fn serve(ctx: Rc<Context>, listener: TcpListener) -> Infallible {
+    let (requests, received) = mpsc::channel(1);
+    let progress = ctx.progress.subscribe();
+    let answer = move |path: &str| answer(path.to_owned(), progress.clone(), requests.clone());
+    tokio::select! {
+        never = muster_http::serve_in_time(listener, answer) => never,
+        never = catalogs(&ctx, received) => never,
+    }
+}
+
+async fn answer(path: String, progress: watch::Receiver<Progress>, catalogs: mpsc::Sender<CatalogRequest>) -> Answer {
+    let unavailable = |cause: &str| Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{cause}\n"));
+    match path.as_str() {
+        "/healthz" => Answer::text(StatusCode::OK, "ok\n"),
+        "/readyz" => match progress.borrow().readiness(Instant::now()) {
+            Ok(state) => Answer::text(StatusCode::OK, format!("{state}\n")),
+            Err(cause) => unavailable(&cause),
+        },
+        "/metrics" => metrics(&progress.borrow()),
+        "/catalog" => {
+            let (request, answer) = oneshot::channel();
+            _ = catalogs.send(request).await;
+            answer.await.unwrap_or_else(|_| unavailable("the archiver is stopping"))
+        }
+        _ => Answer::text(StatusCode::NOT_FOUND, "try /readyz, /healthz, /metrics or /catalog\n"),
+    }
+}
+
+/// Lists the store for one request at a time. A listing is finished and kept even if its client has gone.
+async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -> Infallible {
+    let mut cached: Option<(Answer, Instant)> = None;
+    while let Some(request) = requests.recv().await {
+        let (answer, expiry) = match cached.take().filter(|(_, expiry)| Instant::now() < *expiry) {
+            Some(fresh) => fresh,
+            None => {
+                let began = Instant::now();
+                match catalog(ctx).await {
+                    Ok(answer) => (answer, Instant::now() + CACHED.max(REST * began.elapsed())),
+                    Err(error) => {
+                        let answer = Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"));
+                        (answer, Instant::now() + CACHED)
+                    }
+                }
+            }
+        };
+        _ = request.send(answer.clone());
+        cached = Some((answer, expiry));
+    }
+    std::future::pending().await
+}
+
+async fn catalog(ctx: &Context) -> Result<Answer, BackupError> {
+    let catalog = upload::open(ctx)?.history(&ctx.arguments.cluster).await?.catalog();
+    Ok(Answer {
+        status: StatusCode::OK,
+        content_type: JSON,
+        body: serde_json::to_string(&catalog).map_err(|error| BackupError::setting(error.to_string()))?,
+    })
+}
+
+fn metrics(progress: &Progress) -> Answer {
+    let mut registry = Registry::with_prefix("muster_archive");
+    let lag = ConstGauge::new(progress.lag(Instant::now()).as_secs_f64());
+    registry.register(
+        "lag_seconds",
+        "Time since all revisions were last known to be in the store",
+        lag,
+    );
+    let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
+    for (name, help, value) in [
+        ("revision", "Last revision that can be restored", progress.revision()),
+        (
+            "buffered_bytes",
+            "Changes that wait for the store",
+            count(progress.queued + progress.open),
+        ),
+        ("gaps", "Gaps within the window", count(progress.gaps)),
+        (
+            "last_gap_timestamp_seconds",
+            "End of the latest gap within the window, or 0",
+            progress.last_gap,
+        ),
+    ] {
+        registry.register(name, help, ConstGauge::new(value));
+    }
+    for (name, help, value) in [
+        ("segments", "Segments written", progress.segments),
+        ("store_errors", "Failed operations on the store", progress.store_errors),
+        ("bases", "Base snapshots taken", progress.bases),
+    ] {
+        registry.register(name, help, ConstCounter::new(value));
+    }
+    let mut body = String::new();
+    // Writing to a string cannot fail.
+    _ = prometheus_client::encoding::text::encode(&mut body, &registry);
+    Answer {
+        status: StatusCode::OK,
+        content_type: METRICS,
+        body,
+    }
+}
