@@ -53,11 +53,13 @@ pub(super) async fn run(ctx: &Context, head: Option<Head>, newest: Option<Timeli
     };
     let mut recorder = head.map(|head| follower.recorder(head));
     let (mut checkpoints, mut backoff) = (Checkpoints::default(), pauses(LONGEST_PAUSE));
-    while let Some((member, first)) = ctx.told.run_until_cancelled(follower.connect()).await {
+    while let Some((member, mut first)) = ctx.told.run_until_cancelled(follower.connect()).await {
         let before = follower.newest;
         let continued = follower.continue_in(recorder.take(), member.cluster, first);
         if follower.newest != before {
             checkpoints = Checkpoints::default();
+            // The old timeline may have held the clock in the future.
+            first.at.stamp = first.at.stamp.min(ctx.clock.now().stamp);
         }
         let recorder = recorder.insert(continued);
         let end = follower.watch(recorder, &mut checkpoints, &member, first).await;

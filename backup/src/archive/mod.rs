@@ -24,7 +24,6 @@ use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use muster_api::Reason;
-use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{LocalSet, spawn_local};
 use tokio_util::sync::CancellationToken;
@@ -84,9 +83,7 @@ pub(crate) async fn run(
     told: CancellationToken,
 ) -> Result<(), BackupError> {
     let listener = match arguments.listen {
-        Some(address) => Some(TcpListener::bind(address).await.map_err(|error| {
-            BackupError::setting(format!("cannot listen on {address}: {error}. Choose another --listen"))
-        })?),
+        Some(address) => Some(server::listen(address).await?),
         None => None,
     };
     let (cluster, store) = (&arguments.cluster, &arguments.store.url);
@@ -119,7 +116,7 @@ async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupErr
     // A base that is under way has been told, too, and aborts its upload.
     _ = tokio::time::timeout(FLUSH, futures::future::join(uploads, bases)).await;
     let progress = ctx.progress.borrow();
-    if progress.queued == 0 {
+    if progress.queued == 0 && !progress.is_failing(Part::Store) {
         tracing::info!("stopping; the archive reaches revision {}", progress.revision());
         return Ok(());
     }

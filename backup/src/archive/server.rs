@@ -1,6 +1,7 @@
 //! The archiver's HTTP port: probes, metrics and the catalog. None of them needs etcd.
 
 use std::convert::Infallible;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -21,6 +22,18 @@ const CACHED: Duration = Duration::from_secs(2);
 const REST: u32 = 4;
 
 type CatalogRequest = oneshot::Sender<Answer>;
+
+/// Listens on an address. `[::]` stands for both families, or for IPv4 alone on a kernel without IPv6.
+///
+/// # Errors
+/// The address is taken, or not one of this machine.
+pub(super) async fn listen(address: SocketAddr) -> Result<TcpListener, BackupError> {
+    let mut bound = TcpListener::bind(address).await;
+    if bound.is_err() && address.ip() == Ipv6Addr::UNSPECIFIED {
+        bound = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await;
+    }
+    bound.map_err(|error| BackupError::setting(format!("cannot listen on {address}: {error}. Choose another --listen")))
+}
 
 pub(super) async fn serve(ctx: Rc<Context>, listener: TcpListener) -> Infallible {
     let (requests, received) = mpsc::channel(1);

@@ -177,6 +177,10 @@ impl Recorder {
         let digest = self.open.digest;
         let expects_nothing = digest.is_none_or(|digest| digest == self.head_digest(first.at, vec![]));
         self.watch = WatchState::new(first.at.instant, expects_nothing);
+        // What was committed between two watches has waited already.
+        if first.revision > self.open.after {
+            self.hasten_marker(first.at.instant);
+        }
         self.read(first)
     }
 
@@ -278,7 +282,7 @@ impl Recorder {
         })
     }
 
-    /// Has the next marker written as soon as there is a mark for it.
+    /// Has the next segment closed soon, even if it is only a marker.
     pub(crate) fn hasten_marker(&mut self, now: Instant) {
         self.marker_due = self.marker_due.min(now + FIRST);
     }

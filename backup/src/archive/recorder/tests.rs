@@ -113,12 +113,14 @@ fn revisions_that_may_be_old_are_a_catch_up_and_marks_wait_for_their_revision() 
     recorder.read(read(23, 16)).unwrap();
     recorder.arrive(put(24, 14, "a")).unwrap();
     recorder.arrive(put(24, 15, "a")).unwrap();
-    assert_eq!(recorder.due(), Some(at(30).instant));
+    assert_eq!(recorder.due(), Some(at(21).instant));
     let closed = recorder.close(at(30).instant).unwrap();
     let catch_up: Vec<_> = closed.segment.revisions.iter().map(|it| it.catch_up).collect();
     assert_eq!(catch_up, [true, false, true, false]);
     assert_eq!(marks(&closed), [(20, 12), (22, 14)]);
     assert_eq!(closed.complete_at, Some(at(22).instant));
+    recorder.arrive(put(31, 16, "a")).unwrap();
+    assert_eq!(recorder.due(), Some(at(41).instant));
 }
 
 #[test]
