@@ -125,7 +125,10 @@ async fn hashes(
 ) -> Infallible {
     loop {
         match checkpoints.next(member, arguments).await {
-            Ok(Some(checkpoint)) => _ = inputs.send(Input::Checkpoint(checkpoint)).await,
+            Ok(Some(checkpoint)) => {
+                tracing::debug!("checkpoint at revision {}", checkpoint.revision);
+                _ = inputs.send(Input::Checkpoint(checkpoint)).await;
+            }
             Ok(None) => {}
             Err(failure) => tracing::info!("skipping a checkpoint: {failure}"),
         }
