@@ -46,7 +46,7 @@ pub(crate) enum BackupCommand {
     },
     /// Download a saved snapshot to a file, in the format of `etcdctl snapshot save`
     Fetch(FetchArguments),
-    /// List the saved snapshots
+    /// List the saved snapshots, and the ranges and gaps of continuous backups
     List(ListArguments),
 }
 
@@ -258,6 +258,16 @@ pub(crate) struct ListArguments {
     /// List only the snapshots of this cluster
     #[arg(value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) cluster: Option<String>,
+    /// Output format; json requires NAMESPACE/NAME
+    #[arg(long, value_enum, default_value = "table", requires_if("json", "cluster"))]
+    pub(crate) output: ListOutput,
+}
+
+/// The forms in which `list` prints.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum ListOutput {
+    Table,
+    Json,
 }
 
 /// Reads the name of a cluster, which becomes two folders in the store.
@@ -307,6 +317,7 @@ mod tests {
             "muster-backup archive --store s3://b --cluster prod/db --endpoints http://a:2379 --window 72",
             "muster-backup list --store /folder",
             "muster-backup list --store s3://b db",
+            "muster-backup list --store s3://b --output json",
             "muster-backup list --store s3://b ../db",
             "muster-backup fetch --store s3://b file",
             "muster-backup fetch --store s3://b --key a --latest-of prod/db file",

@@ -1,72 +1,47 @@
-//! `list`: the snapshots of a store, as a table.
+//! `list`: the snapshots and the continuous backups of a store.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::Catalog;
 
-use crate::cli::ListArguments;
+use crate::cli::{ListArguments, ListOutput};
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
 
-const HEAD: [&str; 8] = [
-    "KEY",
-    "TAKEN AT",
-    "REVISION",
-    "SIZE",
-    "STORED",
-    "ETCD",
-    "CLUSTER ID",
-    "NOTE",
-];
-
-/// Carries the command out, and returns the table.
+/// Carries the command out, and returns its output.
 ///
 /// # Errors
 /// The store refuses.
 pub(crate) async fn run(arguments: &ListArguments, patience: Duration) -> Result<String, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let entries = store.entries(arguments.cluster.as_deref()).await?;
-    if entries.is_empty() {
+    let cluster = arguments.cluster.as_deref();
+    if let (ListOutput::Json, Some(cluster)) = (arguments.output, cluster) {
+        let catalog = serde_json::to_string_pretty(&store.history(cluster).await?.catalog());
+        return Ok(catalog.map_err(|error| BackupError::setting(error.to_string()))? + "\n");
+    }
+    let all = Catalog {
+        snapshots: store.entries(cluster).await?,
+        ..Catalog::default()
+    };
+    if all.snapshots.is_empty() {
         tracing::info!("{}", store.missing("no snapshots found"));
     }
-    Ok(table(&entries))
-}
-
-fn table(entries: &[SavedSnapshot]) -> String {
-    let row = |entry: &SavedSnapshot| {
-        [
-            entry.key.clone(),
-            entry.taken_at.clone(),
-            entry.revision.to_string(),
-            size(entry.size),
-            size(entry.stored_size),
-            entry.etcd_version.clone(),
-            entry.cluster_id.to_string(),
-            if entry.doubtful { "doubtful: no quorum" } else { "" }.to_owned(),
-        ]
-    };
-    let rows: Vec<_> = [HEAD.map(str::to_owned)]
-        .into_iter()
-        .chain(entries.iter().map(row))
-        .collect();
-    let mut text = String::new();
-    for row in &rows {
-        let cells = row.iter().enumerate().map(|(column, cell)| {
-            let width = rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
-            format!("{cell:width$}")
-        });
-        text.push_str(cells.collect::<Vec<_>>().join("   ").trim_end());
-        text.push('\n');
+    let mut clusters: BTreeMap<&str, Vec<SavedSnapshot>> = cluster.map(|name| (name, vec![])).into_iter().collect();
+    for snapshot in &all.snapshots {
+        if let Some((cluster, _)) = snapshot.key.rsplit_once('/') {
+            clusters.entry(cluster).or_default().push(snapshot.clone());
+        }
     }
-    text
-}
-
-/// A number of bytes for people.
-fn size(bytes: u64) -> String {
-    match bytes {
-        0..1_000 => format!("{bytes} B"),
-        1_000..1_000_000 => format!("{:.1} kB", bytes as f64 / 1e3),
-        1_000_000..1_000_000_000 => format!("{:.1} MB", bytes as f64 / 1e6),
-        _ => format!("{:.1} GB", bytes as f64 / 1e9),
+    let mut parts = vec![all.snapshot_table()];
+    for (cluster, snapshots) in clusters {
+        match store.history_with(cluster, snapshots).await.map(|it| it.catalog()) {
+            Ok(catalog) if catalog.timelines.is_empty() => {}
+            Ok(catalog) => parts.push(format!("Continuous backup of {cluster}:\n{}", catalog.timeline_table())),
+            // The snapshots can still be restored.
+            Err(error) => tracing::warn!("cannot show the continuous backup of {cluster}: {error}"),
+        }
     }
+    Ok(parts.join("\n"))
 }

@@ -6,13 +6,26 @@ use chrono::{DateTime, Utc};
 use muster_api::backup_result::SavedSnapshot;
 
 use crate::cli::Keep;
+use crate::history::History;
+
+/// The snapshots that a run of `new`'s schedule deletes: those that neither `keep` nor the continuous backup needs, and those that
+/// the archiver took for segments which are gone.
+pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now: DateTime<Utc>) -> Vec<SavedSnapshot> {
+    let needed = history.needed_bases();
+    let mut deletable = superfluous(history.snapshots.clone(), new, keep);
+    deletable.retain(|snapshot| !needed.contains(snapshot.key.as_str()));
+    let is_replaced = |it: &&SavedSnapshot| it.instance == new.instance && it.revision <= new.revision;
+    let replaced = history.snapshots.iter().filter(is_replaced);
+    deletable.extend(replaced.filter(|it| history.is_orphan(it, now)).cloned());
+    deletable
+}
 
 /// The snapshots of `new`'s schedule that nothing keeps, the oldest first. Doubtful ones are worth nothing once `new` has all writes, and
 /// take no place of another one. `new` stays, and so does one whose time cannot be read,
 /// or is later: a clock was wrong, and it must take no other's place. Snapshots of an earlier cluster of the same name may be
 /// the last that are left of it. A cluster whose volumes were copied or rolled back has the same cluster ID as the original,
 /// so snapshots of another EtcdCluster stay, too, and so do those with writes that `new` lacks.
-pub(crate) fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
+fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
     let ours = |entry: &SavedSnapshot| {
         // Entries of format version 2 name no instance.
         let same_instance = entry.instance.is_none() || entry.instance == new.instance;

@@ -179,9 +179,9 @@ async fn tidy(store: &SnapshotStore, new: &SavedSnapshot, arguments: &SaveArgume
     if arguments.keep == Keep::default() || new.doubtful {
         return;
     }
-    match store.entries(Some(&arguments.cluster)).await {
-        Ok(entries) => {
-            let superfluous = retention::superfluous(entries, new, arguments.keep);
+    match store.history(&arguments.cluster).await {
+        Ok(history) => {
+            let superfluous = retention::deletable(&history, new, arguments.keep, chrono::Utc::now());
             store.delete(&superfluous, gone).await;
         }
         Err(error) => tracing::warn!("skipping retention: {error}"),

@@ -6,14 +6,17 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
-use object_store::{ObjectStore as _, ObjectStoreExt as _, PutMode};
+use object_store::{ObjectMeta, ObjectStore as _, ObjectStoreExt as _, PutMode};
 use serde::{Deserialize, Serialize};
 
 use super::refusal::{is_interrupted, is_rejected};
-use super::{ENTRY, KEY_TIME, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split, volume};
+use super::{
+    ENTRY, KEY_TIME, SEGMENTS, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split, volume,
+};
 
 use crate::error::BackupError;
 use crate::latest;
+use crate::segment::TimelineId;
 
 /// Entries that are read at a time.
 const AT_A_TIME: usize = 8;
@@ -195,15 +198,10 @@ impl SnapshotStore {
 
     /// Lists the keys that have an entry, the oldest of each cluster first.
     async fn keys(&self, cluster: Option<&str>) -> Result<Vec<String>, BackupError> {
-        let listed = self.objects.list(cluster.map(Path::from).as_ref());
-        let paths: Vec<_> = listed
-            .map_ok(|file| file.location)
-            .try_collect()
-            .await
-            .map_err(refusal("cannot list the store"))?;
-        let mut keys: Vec<_> = paths
+        let files = self.files(cluster).await.map_err(refusal("cannot list the store"))?;
+        let mut keys: Vec<_> = files
             .iter()
-            .filter_map(split)
+            .filter_map(|file| split(&file.location))
             .filter(|(key, end)| *end == ENTRY && is_own(key))
             .map(|(key, _)| key.to_owned())
             .collect();
@@ -211,14 +209,38 @@ impl SnapshotStore {
         Ok(keys)
     }
 
+    /// Lists the files of a cluster, or of all, folder by folder: there can be thousands of segments for each snapshot.
+    pub(super) async fn files(&self, cluster: Option<&str>) -> object_store::Result<Vec<ObjectMeta>> {
+        let is_of_segments = |folder: &Path| folder.parts().count() > 2 && folder.filename() == Some(SEGMENTS);
+        let (mut files, mut folders) = (vec![], vec![cluster.map(Path::from)]);
+        while !folders.is_empty() {
+            let list = |folder: Option<Path>| async move { self.objects.list_with_delimiter(folder.as_ref()).await };
+            let mut listings = futures::stream::iter(std::mem::take(&mut folders))
+                .map(list)
+                .buffered(AT_A_TIME);
+            while let Some(listed) = listings.try_next().await? {
+                files.extend(listed.objects);
+                let below = listed.common_prefixes.into_iter();
+                folders.extend(below.filter(|folder| !is_of_segments(folder)).map(Some));
+            }
+        }
+        Ok(files)
+    }
+
     /// The newest snapshot of a cluster, if it is certainly the one to restore.
     ///
     /// # Errors
     /// There is none, another one may be better, or the store refuses.
     pub(crate) async fn latest(&self, cluster: &str) -> Result<SavedSnapshot, BackupError> {
-        let entries = self.entries(Some(cluster)).await?;
+        let mut entries = self.entries(Some(cluster)).await?;
         // An entry that cannot be read was left out above, and must not make an older snapshot the newest.
-        let keys = self.keys(Some(cluster)).await?;
+        let mut keys = self.keys(Some(cluster)).await?;
+        // The archiver's bases come and go with its window, so they count only where there is nothing else.
+        let is_base = |entry: &SavedSnapshot| TimelineId::of_base(entry).is_some();
+        if !entries.iter().all(is_base) {
+            keys.retain(|key| !entries.iter().any(|entry| entry.key == *key && is_base(entry)));
+            entries.retain(|entry| !is_base(entry));
+        }
         let newest = entries.last().map(|entry| &entry.key);
         if let Some(key) = keys.last().filter(|key| Some(*key) != newest) {
             self.entry(key).await?;

@@ -1,6 +1,5 @@
 //! Whether an object that cannot be read is missing.
 
-use futures::TryStreamExt as _;
 use muster_api::Reason;
 use object_store::path::Path;
 use object_store::{Error, ObjectStore as _};
@@ -35,9 +34,9 @@ impl SnapshotStore {
 
     async fn is_unlisted(&self, path: &Path) -> Result<bool, BackupError> {
         let folder: Path = path.parts().take(path.parts().count().saturating_sub(1)).collect();
-        let listed = self.objects.list(Some(&folder));
-        let unlisted = listed.try_all(|object| std::future::ready(object.location != *path));
-        unlisted.await.map_err(refusal("cannot read from the store or list it"))
+        let listed = self.objects.list_with_delimiter(Some(&folder)).await;
+        let listed = listed.map_err(refusal("cannot read from the store or list it"))?;
+        Ok(listed.objects.iter().all(|object| object.location != *path))
     }
 
     /// The error for a snapshot that is not there, with the cause that nobody sees in a bucket.

@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
-use futures::TryStreamExt as _;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
-use object_store::path::Path;
-use object_store::{ObjectStore as _, ObjectStoreExt as _};
+use object_store::ObjectStoreExt as _;
 
 use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, is_own, refusal, split};
 
@@ -42,8 +40,7 @@ impl SnapshotStore {
 
     /// Deletes what runs for this cluster left without an entry, if it is older than a day.
     pub(crate) async fn sweep(&self, cluster: &str) {
-        let listed: Result<Vec<_>, _> = self.objects.list(Some(&Path::from(cluster))).try_collect().await;
-        let files = match listed {
+        let files = match self.files(Some(cluster)).await {
             Ok(files) => files,
             Err(error) => return tracing::warn!(%error, "cannot list the store to clean up after failed backups"),
         };

@@ -1,6 +1,6 @@
 //! A store that speaks S3 and keeps its objects, with the peculiarities of real ones. It also answers as a proxy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -117,7 +117,7 @@ impl State {
         }
         let has = |name| parameter(request, name).is_some();
         match request.method.as_str() {
-            "GET" if key.is_empty() => return Ok(self.list(&parameter(request, "prefix").unwrap_or_default())),
+            "GET" if key.is_empty() => return Ok(self.list(request)),
             "GET" | "HEAD" => return self.objects.get(&key).cloned().ok_or((404, "NoSuchKey")),
             "PUT" if has("partNumber") => {
                 let number = parameter(request, "partNumber").unwrap().parse().unwrap();
@@ -141,12 +141,21 @@ impl State {
         Ok(Bytes::new())
     }
 
-    fn list(&self, prefix: &str) -> Bytes {
+    fn list(&self, request: &Parts) -> Bytes {
+        let prefix = parameter(request, "prefix").unwrap_or_default();
         let mut text = "<ListBucketResult>".to_owned();
-        for (key, data) in self.objects.iter().filter(|(key, _)| key.starts_with(prefix)) {
+        let mut folders = BTreeSet::new();
+        for (key, data) in self.objects.iter().filter(|(key, _)| key.starts_with(&prefix)) {
+            if let Some((folder, _)) = parameter(request, "delimiter").and(key[prefix.len()..].split_once('/')) {
+                folders.insert(format!(
+                    "<CommonPrefixes><Prefix>{prefix}{folder}/</Prefix></CommonPrefixes>"
+                ));
+                continue;
+            }
             let (size, time) = (data.len(), "<LastModified>2020-01-01T00:00:00Z</LastModified>");
             text += &format!("<Contents><Key>{key}</Key><Size>{size}</Size>{time}</Contents>");
         }
+        text.extend(folders);
         (text + "</ListBucketResult>").into()
     }
 }

@@ -31,6 +31,8 @@ mod save;
 #[cfg(test)]
 mod seat;
 #[cfg(test)]
+mod timelines;
+#[cfg(test)]
 mod volumes;
 #[cfg(test)]
 mod world;
