@@ -1,8 +1,12 @@
 //! What a store has of one cluster, from its listing alone. Nothing here does I/O.
 
 mod plan;
+#[cfg(test)]
+mod properties;
 mod prune;
 mod run;
+#[cfg(test)]
+mod tests;
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use muster_api::backup_result::SavedSnapshot;

@@ -109,7 +109,7 @@ impl Segment {
     }
 
     /// The name without size and checksum, if the segment keeps the rules of its type.
-    fn name(&self, timeline: TimelineId) -> Result<SegmentName, &'static str> {
+    pub(super) fn name(&self, timeline: TimelineId) -> Result<SegmentName, &'static str> {
         let mut numbered = self.revisions.iter().zip(1..);
         let is_whole = numbered.all(|(it, at)| self.after.checked_add(at) == Some(it.number) && !it.events.is_empty());
         if !is_whole || self.after < 0 || self.last() == i64::MAX {

@@ -5,6 +5,10 @@ mod body;
 mod digest;
 mod format;
 mod name;
+#[cfg(test)]
+pub(crate) mod samples;
+#[cfg(test)]
+mod tests;
 
 use chrono::{DateTime, Utc};
 

@@ -19,6 +19,8 @@ mod refusal;
 mod remains;
 mod segments;
 mod settings;
+#[cfg(test)]
+mod tests;
 mod upload;
 mod volume;
 
