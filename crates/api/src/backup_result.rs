@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::id::HexId;
+use crate::restore_point::RestorePoint;
 use crate::snapshot_source::SnapshotSource;
 
 /// Bytes that the kubelet passes on (`MaxContainerTerminationMessageLength`).
@@ -22,6 +23,10 @@ pub enum BackupResult {
     Imported(SnapshotSource),
     /// This is the snapshot that `--latest-of` stands for.
     Resolved(SavedSnapshot),
+    /// This is the point that `--until` stands for.
+    ResolvedPoint(RestorePoint),
+    /// The agent has a snapshot that was built for it, with `--until` or `--users-from`. It got this description too.
+    Replayed(SnapshotSource),
     /// Nothing that looks whole was left behind.
     Failed(BackupFailure),
 }

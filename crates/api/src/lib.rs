@@ -31,6 +31,7 @@ pub mod options;
 pub mod quantities;
 mod quantity;
 pub mod replacement;
+pub mod restore_point;
 mod rules;
 pub mod sha256;
 pub mod snapshot_hash;

@@ -31,6 +31,10 @@ pub struct SnapshotSource {
     /// a snapshot from another tool, because those do not record it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
+    /// Timeline of the continuous backup, after a restore with `until`. Then key is the
+    /// base snapshot, and takenAt is when the revision was archived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<String>,
     /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
@@ -56,6 +60,7 @@ impl SnapshotSource {
             self.taken_at.as_ref().map(|time| format!("taken at {time}")),
             self.revision.map(|revision| format!("revision {revision}")),
             self.cluster_id.map(|id| format!("cluster ID {id}")),
+            self.timeline.as_ref().map(|timeline| format!("timeline {timeline}")),
             self.doubtful.then(|| "not confirmed by a quorum".to_owned()),
         ];
         let facts: Vec<String> = facts.into_iter().flatten().collect();
@@ -74,6 +79,7 @@ impl From<&SavedSnapshot> for SnapshotSource {
             taken_at: Some(saved.taken_at.clone()),
             revision: Some(saved.revision),
             cluster_id: Some(saved.cluster_id),
+            timeline: None,
             doubtful: saved.doubtful,
         }
     }
