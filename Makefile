@@ -66,13 +66,14 @@ demo: ## a local Kubernetes, and a cluster of 3 scaled to 5 and back to 3 (Linux
 	@hack/demo.sh
 
 .PHONY: test
-test: ## verify, unit, users, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+test: ## verify, unit, users, replay, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
 	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
 	@$(MAKE) users
+	@$(MAKE) replay
 	@$(MAKE) faults-quick
 	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=3; } \
 		|| { $(testbed) down; exit 1; }
@@ -214,6 +215,16 @@ users: ## declared users and login tokens against real etcd 3.5, 3.6 and 3.7; 50
 		echo "etcd $$version"; \
 		MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
 			cargo test --locked -q --workspace --lib maintenance::users -- --ignored $$skip || exit 1; \
+	done
+
+.PHONY: replay
+replay: ## snapshots made from a base and later revisions, checked by bbolt and by real etcd 3.5, 3.6 and 3.7 (Linux)
+	$(call say,replay: real etcd)
+	@bbolt=$$(hack/bbolt.sh); for name in pinned newest-3.6 newest-3.7; do \
+		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
+		echo "etcd $$version"; \
+		MUSTER_BBOLT=$$bbolt MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
+			cargo test --locked -q --workspace --test etcd -- --ignored || exit 1; \
 	done
 
 .PHONY: model

@@ -1,0 +1,277 @@
+//! Reads a bbolt file. Every offset is checked, no page is visited twice and no elements overlap, so the work on a corrupt
+//! file is bounded by its size.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use super::{BRANCH, BUCKET, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META_LENGTH, VERSION, checksum};
+use crate::error::{ReplayError, Result};
+use crate::set::BitSet;
+
+/// The most levels of pages and nested buckets, which bounds the stack.
+const MAX_DEPTH: usize = 64;
+/// The page sizes are the powers of two with these exponents.
+const PAGE_SIZES: std::ops::RangeInclusive<u32> = 9..=24;
+
+/// An open bbolt file.
+#[derive(Debug)]
+pub(crate) struct Database {
+    file: File,
+    meta: Meta,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Meta {
+    page_size: u32,
+    /// The header of the root bucket.
+    root: [u8; HEADER],
+    pages: u64,
+    transaction: u64,
+}
+
+impl Meta {
+    /// The valid meta page at `offset`, if there is one.
+    fn read(file: &File, length: u64, offset: u64) -> Result<Option<Self>> {
+        let mut page = [0; HEADER + META_LENGTH + 8];
+        if offset + page.len() as u64 > length {
+            return Ok(None);
+        }
+        file.read_exact_at(&mut page, offset)?;
+        let meta = &page[HEADER..];
+        let page_size = u32_at(meta, 8)?;
+        let is_valid = (u32_at(meta, 0)?, u32_at(meta, 4)?) == (MAGIC, VERSION)
+            && u64_at(meta, META_LENGTH)? == checksum(&meta[..META_LENGTH])
+            && page_size.is_power_of_two()
+            && PAGE_SIZES.contains(&page_size.ilog2())
+            && (offset == 0 || offset == u64::from(page_size));
+        Ok(is_valid.then_some(Self {
+            page_size,
+            root: array(meta, 16)?,
+            pages: u64_at(meta, 40)?,
+            transaction: u64_at(meta, 48)?,
+        }))
+    }
+}
+
+impl Database {
+    pub(crate) fn open(path: &Path) -> Result<Self> {
+        let file = File::open(path)?;
+        let length = file.metadata()?.len();
+        let first = Meta::read(&file, length, 0)?;
+        let mut second = None;
+        // Without the first meta page, the page size is unknown.
+        for size in PAGE_SIZES.map(|exponent| 1 << exponent) {
+            if second.is_none() && first.is_none_or(|first| first.page_size == size) {
+                second = Meta::read(&file, length, size.into())?;
+            }
+        }
+        let meta = second.into_iter().chain(first).max_by_key(|meta| meta.transaction);
+        let meta = meta.ok_or_else(|| ReplayError::corrupt("it has no valid bbolt meta page"))?;
+        if meta.pages > length / u64::from(meta.page_size) {
+            let pages = meta.pages;
+            return Err(ReplayError::Corrupt(format!(
+                "its {length} bytes are too few for {pages} pages"
+            )));
+        }
+        Ok(Self { file, meta })
+    }
+
+    pub(crate) fn page_size(&self) -> u32 {
+        self.meta.page_size
+    }
+
+    /// Loads the top-level buckets. Those that are not `wanted` are left empty.
+    pub(crate) fn buckets(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Buckets> {
+        let mut buckets = Buckets::new();
+        Walk::new(self).bucket(&self.meta.root, &mut |walk, element| {
+            if !element.is_bucket {
+                return Err(ReplayError::corrupt("it has a value outside of any bucket"));
+            }
+            let bucket = if wanted(element.key()) {
+                walk.load(element.value())?
+            } else {
+                Bucket {
+                    sequence: u64_at(element.value(), 8)?,
+                    ..Bucket::default()
+                }
+            };
+            buckets.insert(element.key().to_vec(), bucket);
+            Ok(())
+        })?;
+        Ok(buckets)
+    }
+
+    /// Visits the top-level bucket `name` in the order of its keys. `visit` gets each key followed by its value, and the
+    /// length of the key.
+    pub(crate) fn scan(&self, name: &[u8], mut visit: impl FnMut(&[u8], usize) -> Result<()>) -> Result<()> {
+        Walk::new(self).bucket(&self.meta.root, &mut |walk, bucket| {
+            if bucket.key() != name {
+                return Ok(());
+            }
+            walk.bucket(bucket.value(), &mut |_, element| {
+                if element.is_bucket {
+                    return Err(ReplayError::corrupt("it has a bucket among its records"));
+                }
+                visit(element.bytes, element.key_length)
+            })
+        })
+    }
+}
+
+/// An element of a leaf page.
+#[derive(Clone, Copy)]
+struct Element<'a> {
+    is_bucket: bool,
+    /// The key, followed by the value.
+    bytes: &'a [u8],
+    key_length: usize,
+}
+
+impl<'a> Element<'a> {
+    fn key(self) -> &'a [u8] {
+        &self.bytes[..self.key_length]
+    }
+
+    fn value(self) -> &'a [u8] {
+        &self.bytes[self.key_length..]
+    }
+}
+
+type Visitor<'v, 'd> = &'v mut dyn FnMut(&mut Walk<'d>, Element<'_>) -> Result<()>;
+
+/// One traversal of a database.
+struct Walk<'d> {
+    database: &'d Database,
+    visited: BitSet,
+    depth: usize,
+}
+
+impl<'d> Walk<'d> {
+    fn new(database: &'d Database) -> Self {
+        Self {
+            database,
+            visited: BitSet::default(),
+            depth: 0,
+        }
+    }
+
+    fn load(&mut self, header: &[u8]) -> Result<Bucket> {
+        let mut bucket = Bucket {
+            sequence: u64_at(header, 8)?,
+            ..Bucket::default()
+        };
+        self.bucket(header, &mut |walk, element| {
+            let item = if element.is_bucket {
+                Item::Bucket(walk.load(element.value())?)
+            } else {
+                Item::Value(element.value().to_vec())
+            };
+            bucket.items.insert(element.key().to_vec(), item);
+            Ok(())
+        })?;
+        Ok(bucket)
+    }
+
+    /// Visits the elements of the bucket whose value is `header`.
+    fn bucket(&mut self, header: &[u8], visit: Visitor<'_, 'd>) -> Result<()> {
+        let mut page = Vec::new();
+        let root = match u64_at(header, 0)? {
+            0 => header.get(HEADER..).ok_or_else(out_of_bounds)?,
+            root => self.read(root, &mut page)?,
+        };
+        self.page(root, &mut Vec::new(), visit)
+    }
+
+    /// Visits the elements in and below `page`. `last` is the key that was visited last.
+    fn page(&mut self, page: &[u8], last: &mut Vec<u8>, visit: Visitor<'_, 'd>) -> Result<()> {
+        if self.depth == MAX_DEPTH {
+            return Err(ReplayError::corrupt("its pages are nested too deeply"));
+        }
+        self.depth += 1;
+        let count = usize::from(u16::from_le_bytes(array(page, 10)?));
+        let elements = (1..=count).map(|index| index * HEADER);
+        match u16::from_le_bytes(array(page, 8)?) {
+            BRANCH if count > 0 => {
+                let mut buffer = Vec::new();
+                for at in elements {
+                    let child = self.read(u64_at(page, at + 8)?, &mut buffer)?;
+                    self.page(child, last, visit)?;
+                }
+            }
+            LEAF => {
+                let mut used = (count + 1) * HEADER;
+                for at in elements {
+                    let element = element(page, at, &mut used)?;
+                    if element.key() <= last.as_slice() {
+                        return Err(ReplayError::corrupt("the keys of a bucket are out of order"));
+                    }
+                    element.key().clone_into(last);
+                    visit(self, element)?;
+                }
+            }
+            _ => return Err(ReplayError::corrupt("a page is neither a branch nor a leaf")),
+        }
+        self.depth -= 1;
+        Ok(())
+    }
+
+    /// Reads a page with its overflow pages into `buffer`.
+    fn read<'b>(&mut self, id: u64, buffer: &'b mut Vec<u8>) -> Result<&'b [u8]> {
+        let Database { file, meta } = self.database;
+        let size = meta.page_size as usize;
+        self.claim(id)?;
+        let offset = id * u64::from(meta.page_size);
+        buffer.resize(size, 0);
+        file.read_exact_at(buffer, offset)?;
+        if u64_at(buffer, 0)? != id {
+            return Err(ReplayError::Corrupt(format!("page {id} has another ID")));
+        }
+        let overflow = u32_at(buffer, 12)?;
+        (1..=overflow).try_for_each(|page| self.claim(id + u64::from(page)))?;
+        buffer.resize(size * (1 + overflow as usize), 0);
+        file.read_exact_at(&mut buffer[size..], offset + u64::from(meta.page_size))?;
+        Ok(buffer)
+    }
+
+    fn claim(&mut self, id: u64) -> Result<()> {
+        match u32::try_from(id) {
+            Ok(page) if (2..self.database.meta.pages).contains(&id) && !self.visited.contains(page) => {
+                self.visited.insert(page);
+                Ok(())
+            }
+            _ => Err(ReplayError::Corrupt(format!("page {id} is out of range or used twice"))),
+        }
+    }
+}
+
+/// The leaf element at offset `at`. Its data must not begin before `used`, which is moved to the end of that data.
+fn element<'a>(page: &'a [u8], at: usize, used: &mut usize) -> Result<Element<'a>> {
+    let length = |field: usize| u32_at(page, at + field).map(|length| length as usize);
+    let (start, key_length) = (at.saturating_add(length(4)?), length(8)?);
+    let end = start.saturating_add(key_length).saturating_add(length(12)?);
+    let bytes = page.get(start..end).filter(|_| start >= *used);
+    *used = end;
+    Ok(Element {
+        is_bucket: u32_at(page, at)? & BUCKET != 0,
+        bytes: bytes.ok_or_else(out_of_bounds)?,
+        key_length,
+    })
+}
+
+fn out_of_bounds() -> ReplayError {
+    ReplayError::corrupt("an element is out of bounds")
+}
+
+fn array<const N: usize>(bytes: &[u8], at: usize) -> Result<[u8; N]> {
+    let array = bytes.get(at..).and_then(<[u8]>::first_chunk);
+    array.copied().ok_or_else(out_of_bounds)
+}
+
+fn u32_at(bytes: &[u8], at: usize) -> Result<u32> {
+    array(bytes, at).map(u32::from_le_bytes)
+}
+
+fn u64_at(bytes: &[u8], at: usize) -> Result<u64> {
+    array(bytes, at).map(u64::from_le_bytes)
+}

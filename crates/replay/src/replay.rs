@@ -1,0 +1,232 @@
+//! Reads the base, takes the revisions after it, and decides what the snapshot holds.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
+
+use prost::Message as _;
+
+use crate::bolt::{Buckets, Database};
+use crate::error::{ReplayError, Result};
+use crate::folded::{Content, Folded};
+use crate::index::Index;
+use crate::record::{self, COMPACTIONS, KEY_BUCKET, KeyValue, META_BUCKET, Record};
+use crate::{Checkpoint, Event, Summary, hash, leases, scratch};
+
+/// The buckets with the authentication switch and its revision, the roles, and the users.
+const AUTH_BUCKETS: [&[u8]; 3] = [b"auth", b"authRoles", b"authUsers"];
+
+/// A base snapshot and the revisions that were applied to it so far.
+#[derive(Debug)]
+pub struct Replay {
+    base: Database,
+    base_revision: i64,
+    /// The revision up to which the base may lack history.
+    compacted: i64,
+    /// The base's buckets, with `key` left empty.
+    buckets: Buckets,
+    index: Index,
+    /// The records after the base, back to back. The ledger has their lengths.
+    spool: BufWriter<File>,
+    /// A buffer for one record.
+    record: Vec<u8>,
+    revision: i64,
+    /// True if the revision after `revision` was applied only in part.
+    is_torn: bool,
+    ttls: HashMap<i64, i64>,
+    checkpoints: Vec<Checkpoint>,
+}
+
+impl Replay {
+    /// Reads all of the unpacked snapshot `base`, whose SHA-256 the caller has checked. The file must not change until the
+    /// result is written. Revisions are spooled to unnamed files in the directory `scratch`.
+    ///
+    /// # Errors
+    /// The base is not an intact etcd database, or a file fails.
+    pub fn open(base: &Path, scratch: &Path) -> Result<Self> {
+        let base = Database::open(base)?;
+        let buckets = base.buckets(|name| name != KEY_BUCKET)?;
+        let meta = buckets.get(META_BUCKET).filter(|_| buckets.contains_key(KEY_BUCKET));
+        let meta = meta.ok_or_else(|| ReplayError::corrupt("it lacks etcd's bucket key or meta"))?;
+        let compacted = record::compacted(meta)?;
+        let mut index = Index::new(scratch)?;
+        base.scan(KEY_BUCKET, |bytes, key_length| {
+            let record = Record::parse(bytes, key_length)?;
+            let pair = KeyValue::decode(record.value()).map_err(|_| {
+                ReplayError::Corrupt(format!("a record of revision {} cannot be decoded", record.revision))
+            })?;
+            index.add(record, &pair)?;
+            Ok(())
+        })?;
+        let revision = index.revision().max(compacted).max(1);
+        Ok(Self {
+            base,
+            base_revision: revision,
+            compacted,
+            buckets,
+            index,
+            spool: scratch::create(scratch)?,
+            record: Vec::new(),
+            revision,
+            is_torn: false,
+            ttls: HashMap::new(),
+            checkpoints: Vec::new(),
+        })
+    }
+
+    /// The last revision: at first the base's, as read from the file.
+    #[must_use]
+    pub fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    /// Applies the revision after [`Self::revision`], with all its events in the order of the watch.
+    ///
+    /// # Errors
+    /// [`ReplayError::NotConsecutive`] changes nothing. After any other error, the replay cannot be continued or finished.
+    pub fn apply<'a>(&mut self, revision: i64, events: impl IntoIterator<Item = Event<'a>>) -> Result<()> {
+        self.check_not_torn()?;
+        let (expected, found) = (self.revision + 1, revision);
+        if found != expected {
+            return Err(ReplayError::NotConsecutive { expected, found });
+        }
+        self.is_torn = true;
+        for (position, event) in (0..).zip(events) {
+            self.append(revision, position, event)?;
+        }
+        if self.index.revision() != revision {
+            return Err(invalid(revision, "it has no events"));
+        }
+        (self.revision, self.is_torn) = (revision, false);
+        Ok(())
+    }
+
+    fn check_not_torn(&self) -> Result<()> {
+        if self.is_torn {
+            return Err(invalid(self.revision + 1, "it was applied only in part"));
+        }
+        Ok(())
+    }
+
+    /// Checks an event, and spools it.
+    fn append(&mut self, revision: i64, position: u64, event: Event<'_>) -> Result<()> {
+        let is_tombstone = matches!(event, Event::Delete(_));
+        let (pair, existed) = self.spool(revision, position, event)?;
+        let cause = match (existed, is_tombstone || pair.version > 1) {
+            _ if pair.key.is_empty() => "an event has no key",
+            _ if !is_tombstone && pair.mod_revision != revision => "a put belongs to another revision",
+            (false, true) => "it changes a key that does not exist, so the base has another history",
+            (true, false) => "it creates a key that exists, so the base has another history",
+            _ => return Ok(()),
+        };
+        Err(invalid(revision, cause))
+    }
+
+    /// Stores an event as a record. Returns its `KeyValue`, and whether the key existed before.
+    fn spool(&mut self, revision: i64, position: u64, event: Event<'_>) -> Result<(KeyValue, bool)> {
+        self.record.clear();
+        self.record.extend(record::encode_revision(revision, position));
+        let mut pair = KeyValue::default();
+        match event {
+            Event::Put(encoded) => {
+                let decoded = pair.merge(encoded);
+                decoded.map_err(|_| invalid(revision, "a put cannot be decoded"))?;
+                self.record.extend_from_slice(encoded);
+            }
+            Event::Delete(key) => {
+                pair.key = key.to_vec();
+                self.record.push(b't');
+                self.record.extend(pair.encode_to_vec());
+            }
+        }
+        let is_tombstone = matches!(event, Event::Delete(_));
+        let record = Record::parse(&self.record, record::key_length(is_tombstone));
+        let record = record.map_err(|_| invalid(revision, "it is out of range"))?;
+        self.spool.write_all(record.bytes)?;
+        let existed = self.index.add(record, &pair)?;
+        Ok((pair, existed))
+    }
+
+    /// Notes the granted TTL of a lease, in seconds. The last call for an ID counts. A TTL below 1, which is etcd's answer for
+    /// a lease that is gone, is ignored.
+    pub fn lease(&mut self, id: i64, ttl: i64) {
+        if ttl > 0 {
+            self.ttls.insert(id, ttl);
+        }
+    }
+
+    /// Notes a checkpoint, at any time. Those after the target are ignored.
+    pub fn checkpoint(&mut self, checkpoint: Checkpoint) {
+        self.checkpoints.push(checkpoint);
+    }
+
+    /// Takes users, roles and the authentication switch from the unpacked `snapshot`, and not from the base.
+    ///
+    /// # Errors
+    /// That snapshot is not an intact etcd database, or cannot be read.
+    pub fn users_from(&mut self, snapshot: &Path) -> Result<()> {
+        let mut buckets = Database::open(snapshot)?.buckets(|name| AUTH_BUCKETS.contains(&name))?;
+        buckets.retain(|name, _| AUTH_BUCKETS.contains(&name.as_slice()));
+        if buckets.len() < AUTH_BUCKETS.len() {
+            return Err(ReplayError::corrupt("it lacks etcd's buckets of users and roles"));
+        }
+        self.buckets.append(&mut buckets);
+        Ok(())
+    }
+
+    /// Makes the last revision the target: finds the live records, and verifies the newest checkpoint that the base permits.
+    ///
+    /// # Errors
+    /// The checkpoint differs, [`Self::apply`] has failed, or a file fails.
+    pub fn finish(mut self) -> Result<Folded> {
+        self.check_not_torn()?;
+        self.ensure_record_at_target()?;
+        let (revision, keys) = (self.revision, self.index.keys());
+        let (ledger, tombstones) = self.index.finish()?;
+        let verification = hash::verify(&ledger, self.checkpoints, self.compacted, revision)?;
+        let mut kept = ledger.live_at(revision)?;
+        let mut unknown_leases = 0;
+        if revision > self.base_revision {
+            let bucket = self.buckets.entry(leases::BUCKET.to_vec()).or_default();
+            unknown_leases = leases::fold(bucket, &self.ttls, &ledger, &kept, self.base_revision)?;
+        }
+        // As in etcd's compaction, the deletions of the last revision stay.
+        tombstones.for_each(|number| kept.insert(number));
+        let meta = self.buckets.entry(META_BUCKET.to_vec()).or_default();
+        for key in COMPACTIONS {
+            meta.put(key, record::encode_revision(revision, 0).to_vec());
+        }
+        let content = Content {
+            base: self.base,
+            spool: scratch::close(self.spool)?,
+            ledger,
+            kept,
+            buckets: self.buckets,
+        };
+        Folded::new(content, |size| Summary {
+            revision,
+            keys,
+            unknown_leases,
+            size,
+            verification,
+        })
+    }
+
+    /// `etcdutl` takes the revision from the last record, also to bump it. A compaction by etcd before 3.5.16 can have removed
+    /// all records of the base's revision. The tombstone of a key that does not exist replaces them, and changes no hash.
+    fn ensure_record_at_target(&mut self) -> Result<()> {
+        if self.revision > self.index.revision().max(1) {
+            let mut key = vec![0];
+            while self.index.contains(&key) {
+                key.push(0);
+            }
+            self.spool(self.revision, 0, Event::Delete(&key))?;
+        }
+        Ok(())
+    }
+}
+
+fn invalid(revision: i64, cause: &'static str) -> ReplayError {
+    ReplayError::InvalidRevision { revision, cause }
+}
