@@ -13,7 +13,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
-use self::server::{KeyValue, Server, is_3_5, program, run};
+use self::server::{KeyValue, Server, is_version, program, run};
 
 const BUMP: i64 = 1_000_000_000;
 const BUMP_FLAGS: &str = "--bump-revision=1000000000 --mark-compacted";
@@ -57,7 +57,7 @@ async fn delete(server: &mut Server, prefix: &str) {
 }
 
 /// Writes the snapshot, and checks it with the tools of bbolt and etcd.
-fn write(folded: &Folded) -> (NamedTempFile, Checkpoint) {
+fn write(folded: &Folded, has_leases: bool) -> (NamedTempFile, Checkpoint) {
     let file = NamedTempFile::new().unwrap();
     let hash = folded.write(file.as_file()).unwrap();
     let bbolt = std::env::var_os("MUSTER_BBOLT").expect("MUSTER_BBOLT must name bbolt: run make replay");
@@ -68,7 +68,8 @@ fn write(folded: &Folded) -> (NamedTempFile, Checkpoint) {
     // Revision 1 is that of an empty store, and has no record.
     let last_record = if hash.revision == 1 { 0 } else { hash.revision };
     assert_eq!(etcdutl("snapshot status -w json", &file)["revision"], last_record);
-    if !is_3_5() {
+    // etcdutl 3.5 has no `hashkv`, and that of 3.6 panics on any database in which a key has a lease.
+    if !(is_version("3.5") || (is_version("3.6") && has_leases)) {
         // This command changes its file.
         let copy = NamedTempFile::new().unwrap();
         std::fs::copy(&file, &copy).unwrap();
@@ -83,7 +84,7 @@ async fn restore(mut replay: Replay, pairs: &[KeyValue]) -> (Checkpoint, Server)
     (1..=4).for_each(|lease| replay.lease(lease, ttl(lease)));
     let folded = replay.finish().unwrap();
     assert_eq!(folded.summary().keys, pairs.len() as u64);
-    let (file, hash) = write(&folded);
+    let (file, hash) = write(&folded, pairs.iter().any(|pair| pair.lease != 0));
     let mut plain = Server::start(Some((file.path(), ""))).await;
     assert_eq!(plain.hash(0).await, Some(hash));
     assert!(plain.pairs().await == pairs, "revision {}", hash.revision);
@@ -234,7 +235,7 @@ async fn users_come_from_the_other_snapshot() {
 
     let mut replay = source.replay(&base, 2);
     replay.users_from(present.path()).unwrap();
-    let (file, _) = write(&replay.finish().unwrap());
+    let (file, _) = write(&replay.finish().unwrap(), false);
     let restored = Server::start(Some((file.path(), BUMP_FLAGS))).await;
     let as_root = |arguments, last| restored.etcdctl(&format!("--user=root:secret {arguments}"), last);
     assert_eq!(as_root("user", "list"), "root\n");

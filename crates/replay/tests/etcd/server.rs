@@ -58,8 +58,9 @@ pub(crate) fn run(program: impl AsRef<OsStr>, arguments: &str, file: &Path) -> S
     String::from_utf8(output.stdout).unwrap()
 }
 
-pub(crate) fn is_3_5() -> bool {
-    run(program("etcd"), "--log-level=error", Path::new("--version")).contains("Version: 3.5.")
+/// True if etcd has this minor version, such as `3.5`.
+pub(crate) fn is_version(minor: &str) -> bool {
+    run(program("etcd"), "--log-level=error", Path::new("--version")).contains(&format!("etcd Version: {minor}."))
 }
 
 pub(crate) struct Server {
@@ -96,7 +97,7 @@ impl Server {
             run(program("etcdutl"), arguments.trim_end(), snapshot);
         }
         // Small batches make a compaction last long enough for a snapshot in its middle.
-        let prefix = if is_3_5() { "experimental-" } else { "" };
+        let prefix = if is_version("3.5") { "experimental-" } else { "" };
         let flags = format!(
             "{member} --listen-client-urls={url} --advertise-client-urls={url} --listen-peer-urls={peer} \
              --unsafe-no-fsync --heartbeat-interval=20 --election-timeout=200 --{prefix}compaction-batch-limit=8"
