@@ -2,8 +2,11 @@
 //! file is bounded by its size.
 
 use std::fs::File;
+use std::num::NonZero;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
+
+use rustix::fs::{Advice, fadvise};
 
 use super::{BRANCH, BUCKET, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META_LENGTH, VERSION, checksum};
 use crate::error::{ReplayError, Result};
@@ -13,6 +16,10 @@ use crate::set::BitSet;
 const MAX_DEPTH: usize = 64;
 /// The page sizes are the powers of two with these exponents.
 const PAGE_SIZES: std::ops::RangeInclusive<u32> = 9..=24;
+/// Bytes that are prefetched of a page whose overflow is not known yet.
+const PREFETCH: u64 = 8 << 10;
+/// The length from which a run of pages is left to the kernel's read-ahead, which is faster for it.
+const SEQUENTIAL: usize = 16;
 
 /// An open bbolt file.
 #[derive(Debug)]
@@ -79,6 +86,25 @@ impl Database {
 
     pub(crate) fn page_size(&self) -> u32 {
         self.meta.page_size
+    }
+
+    /// Asks the kernel to read these pages in parallel. After some compactions the leaves of a database are scattered, which
+    /// defeats read-ahead, and a container's memory limit keeps the file out of the page cache.
+    fn prefetch(&self, pages: &[u64]) {
+        let size = u64::from(self.meta.page_size);
+        let offsets: Vec<_> = pages.iter().filter_map(|id| id.checked_mul(size)).collect();
+        let runs = offsets.chunk_by(|offset, next| next.checked_sub(*offset).is_some_and(|step| step <= PREFETCH));
+        for run in runs.filter(|run| run.len() < SEQUENTIAL) {
+            if let (Some(first), Some(last)) = (run.first(), run.last()) {
+                // Only advice: the read itself reports errors.
+                _ = fadvise(
+                    &self.file,
+                    *first,
+                    NonZero::new(last - first + PREFETCH),
+                    Advice::WillNeed,
+                );
+            }
+        }
     }
 
     /// Loads the top-level buckets. Those that are not `wanted` are left empty.
@@ -193,9 +219,11 @@ impl<'d> Walk<'d> {
         let elements = (1..=count).map(|index| index * HEADER);
         match u16::from_le_bytes(array(page, 8)?) {
             BRANCH if count > 0 => {
+                let children: Vec<_> = elements.map(|at| u64_at(page, at + 8)).collect::<Result<_>>()?;
+                self.database.prefetch(&children);
                 let mut buffer = Vec::new();
-                for at in elements {
-                    let child = self.read(u64_at(page, at + 8)?, &mut buffer)?;
+                for id in children {
+                    let child = self.read(id, &mut buffer)?;
                     self.page(child, last, visit)?;
                 }
             }
