@@ -27,8 +27,7 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// The segments to read for a base, in order. They include the base's own revision if the store has it, so that the two can be
-    /// compared, and the last ones may reach past the target.
+    /// The segments to read for a base, in order. The first ones may begin before it, and the last ones reach past the target.
     pub(crate) fn segments_for(&self, base: &SavedSnapshot) -> Vec<SegmentName> {
         let needed = self.segments.iter().filter(|name| name.last >= base.revision);
         needed.copied().collect()

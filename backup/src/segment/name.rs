@@ -148,11 +148,6 @@ impl SegmentName {
     fn file(&self) -> String {
         format!("{}-{}-{:016x}.seg{FORMAT}", self.stem(), self.size, self.checksum)
     }
-
-    /// True if it has no revision.
-    pub(crate) fn is_marker(&self) -> bool {
-        self.after == self.last
-    }
 }
 
 /// The path below the cluster's folder of segments.

@@ -1,4 +1,4 @@
-//! The segments of the continuous backup in a store: writing, listing, planning and pruning.
+//! The segments of the continuous backup in a store: writing, listing and pruning.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -6,7 +6,6 @@ use std::time::Duration;
 use chrono::{TimeDelta, Utc};
 use futures::{StreamExt as _, TryStreamExt as _};
 use muster_api::Reason;
-use muster_api::backup::RestoreTarget;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _};
@@ -14,7 +13,7 @@ use object_store::{ObjectStore as _, ObjectStoreExt as _};
 use super::refusal::is_rejected;
 use super::{SEGMENTS, SnapshotStore, refusal, remains, volume};
 use crate::error::BackupError;
-use crate::history::{History, Plan};
+use crate::history::History;
 use crate::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
 
 /// Segments that are deleted at a time.
@@ -125,31 +124,6 @@ impl SnapshotStore {
         }
         history.segments.sort_unstable();
         Ok(history)
-    }
-
-    /// Finds the way to a target. For a time it reads a segment or two, with the identity among the `settings`.
-    ///
-    /// # Errors
-    /// The target cannot be reached or is ambiguous, a segment is corrupt, or the store refuses.
-    pub(crate) async fn plan(
-        &self,
-        settings: Option<&std::path::Path>,
-        cluster: &str,
-        target: RestoreTarget,
-        timeline: Option<&str>,
-    ) -> Result<Plan, BackupError> {
-        let history = self.history(cluster).await?;
-        let mut search = match target {
-            RestoreTarget::End => return history.plan_end(timeline),
-            RestoreTarget::Revision(revision) => return history.plan_revision(revision, timeline),
-            RestoreTarget::Time(time) => history.search_time(time, timeline)?,
-        };
-        loop {
-            let segment = self.segment(cluster, &search.next()?).await?;
-            if let Some(revision) = search.take(&segment.decrypt(settings).await?.unpack()?) {
-                return history.plan_revision(revision, Some(&search.timeline.to_string()));
-            }
-        }
     }
 
     /// Deletes the segments and the archiver's own snapshots that the window no longer needs, and returns what is left. It may be

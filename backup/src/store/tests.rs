@@ -8,13 +8,12 @@ use http_body_util::{BodyExt as _, Empty};
 use hyper::body::{Bytes, Incoming};
 use hyper::{Request, Response};
 use muster_api::Reason;
-use muster_api::backup::RestoreTarget;
 use tempfile::TempDir;
 
 use super::*;
 use crate::cli::StoreArguments;
 use crate::error::BackupError;
-use crate::segment::samples::{CLUSTER, INSTANCE, at, base, segment, snapshot, timeline};
+use crate::segment::samples::{CLUSTER, INSTANCE, base, segment, snapshot, timeline};
 use crate::segment::{Segment, SegmentName};
 
 fn open(url: &str, settings: Option<PathBuf>) -> SnapshotStore {
@@ -53,8 +52,6 @@ async fn overlapping_segments_give_each_revision_once_and_must_agree() {
     segments.extend([segment(1, 30), segment(5, 5), segment(20, 45)]);
     let (_folder, store) = folder(&segments).await;
     assert_eq!(read_all(&store).await.unwrap(), (2..=45).collect::<Vec<_>>());
-    let plan = store.plan(None, CLUSTER, RestoreTarget::Time(at(33)), None).await;
-    assert_eq!(plan.unwrap().revision, 33);
     let mut forked = segment(43, 50);
     forked.revisions[1].events[0].value.push(0);
     write(&store, &forked).await.unwrap();
