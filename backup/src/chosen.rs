@@ -7,6 +7,7 @@ use hyper::body::Bytes;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::snapshot_source::SnapshotSource;
+use muster_api::version::Version;
 use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 use object_store::ObjectMeta;
 use tokio::sync::mpsc;
@@ -69,6 +70,26 @@ impl ChosenSnapshot {
         }
     }
 
+    /// Refuses a snapshot of a later minor version than the one that is to start with it: etcd makes the data all the same, and then
+    /// ends at each start, or cannot be upgraded any more.
+    ///
+    /// # Errors
+    /// It is too new. The version of another tool's snapshot is left to the seat, which reads it from the database.
+    pub(crate) fn is_readable_for(&self, version: Option<Version>) -> Result<(), BackupError> {
+        let Self::Own(snapshot) = self else { return Ok(()) };
+        let from = snapshot.etcd_version.parse::<Version>().ok();
+        match (from, version) {
+            (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
+                Reason::BackupTooNew,
+                format!(
+                    "snapshot {} is from etcd {from}, and etcd {to} cannot read it: create the cluster with spec.version {from} or later",
+                    snapshot.key
+                ),
+            )),
+            _ => Ok(()),
+        }
+    }
+
     /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it. The last part comes only if every check has passed.
     ///
     /// # Errors
@@ -112,7 +133,7 @@ fn unusable(object: &ObjectMeta, error: &UnpackError) -> BackupError {
 }
 
 /// Passes what is written from the unpacking thread to the runtime.
-struct PartWriter(mpsc::Sender<Bytes>);
+pub(crate) struct PartWriter(pub(crate) mpsc::Sender<Bytes>);
 
 impl Write for PartWriter {
     fn write(&mut self, part: &[u8]) -> io::Result<usize> {
@@ -122,5 +143,40 @@ impl Write for PartWriter {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::HexId;
+
+    use super::*;
+
+    #[test]
+    fn a_snapshot_goes_to_the_same_minor_version_or_a_later_one() {
+        let brought = |from: &str, to: Option<&str>| {
+            let snapshot = SavedSnapshot {
+                key: "prod/db/1-12".into(),
+                taken_at: String::new(),
+                revision: 12,
+                cluster_id: HexId(7),
+                etcd_version: from.into(),
+                size: 0,
+                stored_size: 0,
+                sha256: String::new(),
+                encrypted: false,
+                verified: false,
+                doubtful: false,
+                schedule: None,
+                instance: None,
+                seconds: 0,
+                pruned: vec![],
+            };
+            ChosenSnapshot::Own(snapshot)
+                .is_readable_for(to.map(|to| to.parse().unwrap()))
+                .is_ok()
+        };
+        assert!(brought("3.6.16", Some("3.6.1")) && brought("3.5.35", Some("3.7.3")) && brought("3.7.3", None));
+        assert!(!brought("3.7.3", Some("3.6.16")) && !brought("3.6.0", Some("v3.5.35")));
     }
 }

@@ -5,10 +5,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use muster_api::backup::RestoreTarget;
 use muster_api::backup::continuous::{INTERVALS, WINDOWS};
 use muster_api::duration;
 use muster_api::version::Version;
 use url::Url;
+
+use crate::segment::TimelineId;
 
 /// The file that the kubelet reads when a container has ended.
 pub(crate) const TERMINATION_LOG: &str = "/dev/termination-log";
@@ -36,7 +39,7 @@ pub(crate) enum BackupCommand {
     Archive(ArchiveArguments),
     /// Send a saved snapshot to the agent that bootstraps a new cluster
     Restore(RestoreArguments),
-    /// Print the key of the snapshot that --latest-of selects
+    /// Print the key of the snapshot that --latest-of selects, or REVISION@TIMELINE for --until
     Resolve(ResolveArguments),
     /// Copy muster-backup and age to a directory, so that `save --verify` can run in the etcd image
     Install {
@@ -90,11 +93,22 @@ pub(crate) struct ResultArguments {
 #[group(required = true, multiple = false)]
 pub(crate) struct Choice {
     /// Key of a snapshot as shown by `list`, or the path of a snapshot from another tool
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["until", "timeline"])]
     pub(crate) key: Option<String>,
     /// Use the latest snapshot of this cluster
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: Option<String>,
+}
+
+/// A point in the continuous backup of the cluster that `--latest-of` names.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct PointArguments {
+    /// Use the continuous backup up to this target: a time with its zone (2027-01-01T03:00:00Z), a revision, or `end`
+    #[arg(long, value_name = "TARGET")]
+    pub(crate) until: Option<RestoreTarget>,
+    /// Timeline as shown by `list`; needed only if several contain the target
+    #[arg(long, value_name = "ID", requires = "until")]
+    pub(crate) timeline: Option<TimelineId>,
 }
 
 /// The arguments of `save`.
@@ -209,6 +223,14 @@ pub(crate) struct RestoreArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
+    #[command(flatten)]
+    pub(crate) point: PointArguments,
+    /// Keep the users, roles and authentication setting of the running cluster with these client URLs
+    #[arg(long, value_name = "URL,URL,…", value_delimiter = ',')]
+    pub(crate) users_from: Vec<Url>,
+    /// Directory for the unencrypted base snapshot and revisions of --until and --users-from [default: $TMPDIR or /tmp]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) scratch: Option<PathBuf>,
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
@@ -233,6 +255,8 @@ pub(crate) struct ResolveArguments {
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: String,
     #[command(flatten)]
+    pub(crate) point: PointArguments,
+    #[command(flatten)]
     pub(crate) result: ResultArguments,
 }
 
@@ -243,6 +267,11 @@ pub(crate) struct FetchArguments {
     pub(crate) store: StoreArguments,
     #[command(flatten)]
     pub(crate) choice: Choice,
+    #[command(flatten)]
+    pub(crate) point: PointArguments,
+    /// Directory for the unencrypted base snapshot and revisions of --until [default: that of the output file]
+    #[arg(long, value_name = "DIR", requires = "until")]
+    pub(crate) scratch: Option<PathBuf>,
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
@@ -320,6 +349,11 @@ mod tests {
             "muster-backup list --store s3://b --output json",
             "muster-backup list --store s3://b ../db",
             "muster-backup fetch --store s3://b file",
+            "muster-backup fetch --store s3://b --until end file",
+            "muster-backup fetch --store s3://b --key a --until end file",
+            "muster-backup fetch --store s3://b --latest-of prod/db --until 2027-01-01T03:00:00 file",
+            "muster-backup fetch --store s3://b --latest-of prod/db --until end --timeline 7 file",
+            "muster-backup fetch --store s3://b --latest-of prod/db --scratch /s file",
             "muster-backup fetch --store s3://b --key a --latest-of prod/db file",
             "muster-backup save --store s3://b --cluster prod/db --endpoints http://a:2379 --keep-last 3",
             "muster-backup save --store s3://b --cluster prod/db --endpoints http://a:2379 --certificates /c",

@@ -9,7 +9,9 @@ use muster_api::snapshot_source::SnapshotSource;
 use crate::chosen::ChosenSnapshot;
 use crate::cli::FetchArguments;
 use crate::error::BackupError;
+use crate::payload::Payload;
 use crate::store::SnapshotStore;
+use crate::until::{Rebuild, Wanted};
 
 /// Carries the command out.
 ///
@@ -19,14 +21,28 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
     let path = &arguments.file;
     let unwritten = |error: io::Error| BackupError::setting(format!("cannot write {}: {error}", path.display()));
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let snapshot = ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?;
     if path.exists() {
         return Err(unwritten(io::ErrorKind::AlreadyExists.into()));
     }
     let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+    let folder = folder.unwrap_or(Path::new("."));
     // Only its owner may read it: it has all keys and values.
-    let mut file = tempfile::NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).map_err(unwritten)?;
+    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritten)?;
     let settings = arguments.store.settings.as_deref();
+    let snapshot = match Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
+        None => Payload::Stored(ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?),
+        Some(wanted) => {
+            let rebuild = Rebuild {
+                store: &store,
+                settings,
+                scratch: arguments.scratch.as_deref().unwrap_or(folder),
+                etcd_version: None,
+                users: None,
+                patience,
+            };
+            Payload::Rebuilt(rebuild.until(&wanted).await?)
+        }
+    };
     snapshot
         .pass_on(&store, settings, async |part| file.write_all(&part).map_err(unwritten))
         .await?;

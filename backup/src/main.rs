@@ -6,7 +6,7 @@
 //!   restore   store ▶ age ▶ zstd ▶ check against the entry ▶ the founding seat's agent
 //! ```
 //!
-//! Nothing is written to a disk on the way, unless the snapshot is to be tried, and memory does not grow with it. What breaks off never looks whole:
+//! Nothing is written to a disk on the way, unless the snapshot is to be tried or [rebuilt](until), and memory does not grow with it. What breaks off never looks whole:
 //! a snapshot without its entry does not exist, and the last bytes are passed on only when all others were right.
 
 mod age;
@@ -21,6 +21,8 @@ mod install;
 mod interrupt;
 mod latest;
 mod list;
+mod payload;
+mod resolve;
 mod restore;
 mod retention;
 mod save;
@@ -29,6 +31,7 @@ mod segment;
 mod store;
 mod stored;
 mod trial;
+mod until;
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -45,7 +48,6 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use cli::{BackupCommand, Invocation, TERMINATION_LOG};
 use error::BackupError;
 use interrupt::unless;
-use store::SnapshotStore;
 
 fn main() -> ExitCode {
     let options = match Invocation::try_parse() {
@@ -94,15 +96,8 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             conclude(&arguments.result.file, handed_in)
         }
         BackupCommand::Resolve(arguments) => {
-            let latest = async {
-                let store = SnapshotStore::open(&arguments.store, patience)?;
-                store.latest(&arguments.latest_of).await
-            };
-            let latest = unless(&told, latest).await;
-            if let Ok(snapshot) = &latest {
-                _ = writeln!(io::stdout(), "{}", snapshot.key);
-            }
-            conclude(&arguments.result.file, latest.map(BackupResult::Resolved))
+            let resolved = unless(&told, resolve::run(&arguments, patience)).await;
+            conclude(&arguments.result.file, resolved)
         }
         BackupCommand::Install { folder } => install::run(&folder),
         BackupCommand::Fetch(arguments) => {

@@ -12,14 +12,15 @@ use http_body_util::{BodyExt as _, Empty};
 use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
-use muster_api::backup_result::{BackupResult, SavedSnapshot};
-use muster_api::version::Version;
+use muster_api::backup_result::BackupResult;
 
 use crate::chosen::ChosenSnapshot;
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
+use crate::payload::Payload;
 use crate::seat::{Body, Broken, FoundingSeat};
 use crate::store::SnapshotStore;
+use crate::until::{Rebuild, Users, Wanted};
 
 /// Pause before the seat is asked again.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -45,14 +46,15 @@ enum Setback {
 pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
-    let snapshot = ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?;
+    if !arguments.users_from.is_empty() {
+        // The users are to be those of now, however long the seat takes.
+        wait_for(&seat, patience).await?;
+    }
+    let snapshot = prepare(&store, arguments, patience).await?;
     let result = match &snapshot {
-        ChosenSnapshot::Own(saved) => {
-            is_readable_for(saved, arguments.etcd_version)?;
-            BackupResult::HandedIn(saved.clone())
-        }
-        // The seat reads its version from the database.
-        ChosenSnapshot::Foreign { .. } => BackupResult::Imported(snapshot.source()),
+        Payload::Stored(ChosenSnapshot::Own(saved)) => BackupResult::HandedIn(saved.clone()),
+        Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
+        Payload::Rebuilt(_) => BackupResult::Replayed(snapshot.source()),
     };
     let key = snapshot.source().key.unwrap_or_default();
     tracing::info!("sending snapshot {key} to {}", arguments.to);
@@ -72,19 +74,32 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     }
 }
 
-/// Refuses a snapshot of a later minor version than the one that is to start with it: etcd makes the data all the same, and then
-/// ends at each start, or cannot be upgraded any more.
-fn is_readable_for(snapshot: &SavedSnapshot, version: Option<Version>) -> Result<(), BackupError> {
-    let from = snapshot.etcd_version.parse::<Version>().ok();
-    match (from, version) {
-        (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
-            Reason::BackupTooNew,
-            format!(
-                "snapshot {} is from etcd {from}, and etcd {to} cannot read it: create the cluster with spec.version {from} or later",
-                snapshot.key
-            ),
-        )),
-        _ => Ok(()),
+/// Finds or builds the snapshot, once for all attempts, and before a seat waits for its bytes.
+async fn prepare(
+    store: &SnapshotStore,
+    arguments: &RestoreArguments,
+    patience: Duration,
+) -> Result<Payload, BackupError> {
+    let users = Users {
+        endpoints: &arguments.users_from,
+        certificates: &arguments.certificates,
+    };
+    let rebuild = Rebuild {
+        store,
+        settings: arguments.store.settings.as_deref(),
+        scratch: &arguments.scratch.clone().unwrap_or_else(std::env::temp_dir),
+        etcd_version: arguments.etcd_version,
+        users: Some(users).filter(|users| !users.endpoints.is_empty()),
+        patience,
+    };
+    if let Some(wanted) = Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
+        return rebuild.until(&wanted).await.map(Payload::Rebuilt);
+    }
+    let snapshot = ChosenSnapshot::find(store, &arguments.choice, arguments.skip_hash_check).await?;
+    snapshot.is_readable_for(arguments.etcd_version)?;
+    match rebuild.users {
+        Some(_) => rebuild.with_users(&snapshot).await.map(Payload::Rebuilt),
+        None => Ok(Payload::Stored(snapshot)),
     }
 }
 
@@ -118,7 +133,7 @@ async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupE
 async fn hand_in(
     seat: &FoundingSeat,
     store: &SnapshotStore,
-    snapshot: &ChosenSnapshot,
+    snapshot: &Payload,
     arguments: &RestoreArguments,
     patience: Duration,
 ) -> Result<(), Setback> {
@@ -163,37 +178,4 @@ async fn hand_in(
 
 fn not_taken(why: &str) -> BackupError {
     BackupError::new(Reason::SnapshotNotTaken, why)
-}
-
-#[cfg(test)]
-mod tests {
-    use muster_api::HexId;
-
-    use super::*;
-
-    #[test]
-    fn a_snapshot_goes_to_the_same_minor_version_or_a_later_one() {
-        let brought = |from: &str, to: Option<&str>| {
-            let snapshot = SavedSnapshot {
-                key: "prod/db/1-12".into(),
-                taken_at: String::new(),
-                revision: 12,
-                cluster_id: HexId(7),
-                etcd_version: from.into(),
-                size: 0,
-                stored_size: 0,
-                sha256: String::new(),
-                encrypted: false,
-                verified: false,
-                doubtful: false,
-                schedule: None,
-                instance: None,
-                seconds: 0,
-                pruned: vec![],
-            };
-            is_readable_for(&snapshot, to.map(|to| to.parse().unwrap())).is_ok()
-        };
-        assert!(brought("3.6.16", Some("3.6.1")) && brought("3.5.35", Some("3.7.3")) && brought("3.7.3", None));
-        assert!(!brought("3.7.3", Some("3.6.16")) && !brought("3.6.0", Some("v3.5.35")));
-    }
 }

@@ -19,9 +19,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use url::Url;
 
-use crate::chosen::ChosenSnapshot;
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
+use crate::payload::Payload;
 
 /// Time for a connection.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -122,7 +122,7 @@ impl SeatConnection {
     pub(crate) async fn ask(
         &mut self,
         method: Method,
-        snapshot: Option<&ChosenSnapshot>,
+        snapshot: Option<&Payload>,
         body: Body,
     ) -> Result<(StatusCode, String), Broken> {
         let mut request = Request::builder()
@@ -132,7 +132,7 @@ impl SeatConnection {
         if let Some(snapshot) = snapshot {
             request = request.header(SOURCE_HEADER, snapshot.source().to_header());
         }
-        if let Some(length) = snapshot.and_then(ChosenSnapshot::size) {
+        if let Some(length) = snapshot.and_then(Payload::size) {
             request = request.header(CONTENT_LENGTH, length);
         }
         let answer = self

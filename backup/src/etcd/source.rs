@@ -29,7 +29,7 @@ pub(crate) struct SourceStatus {
     pub(crate) cluster: HexId,
     pub(crate) version: String,
     /// Bytes of the database.
-    pub(super) size: u64,
+    pub(crate) size: u64,
     applied: u64,
     leads: bool,
     learner: bool,

@@ -31,6 +31,7 @@ use std::sync::atomic::AtomicBool;
 use object_store::ObjectStore;
 use object_store::path::Path;
 
+pub(crate) use reader::SegmentReader;
 pub(crate) use refusal::refusal;
 
 /// The end of an entry's name.
