@@ -25,7 +25,7 @@ fn open(url: &str, settings: Option<PathBuf>) -> SnapshotStore {
 async fn folder(segments: &[Segment]) -> (TempDir, SnapshotStore) {
     let folder = tempfile::tempdir().unwrap();
     let store = open(&format!("file://{}", folder.path().display()), None);
-    store.write_entry(&base(timeline(0), 1, 1)).await.unwrap();
+    store.write_entry(&base(timeline(0), 1, 1), None).await.unwrap();
     for segment in segments {
         write(&store, segment).await.unwrap();
     }
@@ -83,7 +83,7 @@ async fn a_repeated_write_replaces_what_an_interrupted_one_left() {
 async fn pruning_deletes_what_a_later_base_replaces() {
     let segments: Vec<_> = (0..9).map(|at| segment(at * 10 + 1, at * 10 + 11)).collect();
     let (_folder, store) = folder(&segments).await;
-    store.write_entry(&snapshot(45, 45)).await.unwrap();
+    store.write_entry(&snapshot(45, 45), None).await.unwrap();
     let left = store.prune(CLUSTER, INSTANCE, Duration::from_secs(20)).await.unwrap();
     assert_eq!(left, store.history(CLUSTER).await.unwrap());
     assert_eq!(left.snapshots, [snapshot(45, 45)]);
@@ -94,8 +94,8 @@ async fn pruning_deletes_what_a_later_base_replaces() {
 async fn the_latest_snapshot_is_the_archivers_only_if_there_is_no_other() {
     let (_folder, store) = folder(&[]).await;
     assert_eq!(store.latest(CLUSTER).await.unwrap().revision, 1);
-    store.write_entry(&snapshot(5, 5)).await.unwrap();
-    store.write_entry(&base(timeline(0), 9, 9)).await.unwrap();
+    store.write_entry(&snapshot(5, 5), None).await.unwrap();
+    store.write_entry(&base(timeline(0), 9, 9), None).await.unwrap();
     assert_eq!(store.latest(CLUSTER).await.unwrap().revision, 5);
 }
 
