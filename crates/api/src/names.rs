@@ -21,6 +21,8 @@ pub const REPLACEMENT_MANAGER: &str = "muster-replacement";
 pub const USERS_REPORT_MANAGER: &str = "muster-auth-users";
 /// The field manager with which the operator publishes the last backup.
 pub const BACKUP_MANAGER: &str = "muster-backup";
+/// The field manager with which the operator publishes the condition `Archiving`.
+pub const ARCHIVE_MANAGER: &str = "muster-archive";
 
 /// etcd's client port.
 pub const CLIENT_PORT: u16 = 2379;
@@ -54,6 +56,8 @@ pub const BACKUP_OF: &str = "etcd.etcd.io/backup-of";
 pub const BACKUP_SCHEDULE: &str = "etcd.etcd.io/backup-schedule";
 /// Label of an archiver's Deployment and pod, with the value `true`. Both also have [`BACKUP_OF`] and [`BACKUP_SCHEDULE`].
 pub const ARCHIVER_LABEL: &str = "etcd.etcd.io/archiver";
+/// Label of the pods that mount a store's PVC: a digest of its name, which may be too long for a label.
+pub const STORE_CLAIM: &str = "etcd.etcd.io/store-claim";
 /// Label of an EtcdBackup that a user created from a schedule's template. It has [`BACKUP_SCHEDULE`] only so that the
 /// schedule's selector finds it: the schedule neither reports nor prunes it.
 pub const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";

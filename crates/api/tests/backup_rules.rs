@@ -106,3 +106,64 @@ fn a_cluster_is_restored_from_one_snapshot_for_ever() {
     let without = json!({ "size": 3, "version": "3.6.16", "storage": {} });
     is_refused::<EtcdCluster>(&without, Some(&first), "bootstrap cannot change");
 }
+
+#[test]
+fn a_restore_has_one_target_in_a_continuous_backup_for_ever() {
+    let cluster = |mut restore: Value| {
+        restore["store"] = json!({ "url": "s3://b" });
+        json!({ "size": 3, "version": "3.6.16", "storage": {}, "bootstrap": { "restore": restore } })
+    };
+    let until = |until: Value| cluster(json!({ "latestOf": "prod/db", "until": until }));
+    for good in [
+        json!({ "time": "2027-01-01T03:00:00Z" }),
+        json!({ "time": "2027-01-01 04:00:00.5+01:00" }),
+        json!({ "revision": 7, "end": false }),
+        json!({ "end": true }),
+    ] {
+        let good = until(good);
+        assert_eq!(said::<EtcdCluster>("db", &good, Some(&good)), [""; 0], "{good}");
+    }
+    for (bad, sentence) in [
+        (until(json!({ "end": false })), "exactly one of time"),
+        (until(json!({ "revision": 7, "end": true })), "exactly one of time"),
+        (until(json!({ "time": "2027-01-01T03:00:00" })), "2027-01-01T03:00:00Z"),
+        (
+            cluster(json!({ "key": "k", "until": { "end": true } })),
+            "until requires",
+        ),
+        (
+            cluster(json!({ "latestOf": "a/b", "timeline": "t" })),
+            "timeline requires",
+        ),
+    ] {
+        is_refused::<EtcdCluster>(&bad, None, sentence);
+    }
+    let (before, plain) = (
+        until(json!({ "revision": 7 })),
+        cluster(json!({ "latestOf": "prod/db" })),
+    );
+    for changed in [until(json!({ "revision": 8 })), plain] {
+        is_refused::<EtcdCluster>(&changed, Some(&before), "cannot change");
+    }
+}
+
+#[test]
+fn the_rules_and_the_operator_agree_on_interval_and_window() {
+    let intervals: [&[&str]; 2] = [&["1s", "1m30s", "5m"], &["0s", "5m1s", "10", "1d", ""]];
+    let windows: [&[&str]; 2] = [&["1m", "72h", "7d", "1d12h"], &["59s", "0d", "-1h", "3 days"]];
+    for (field, [good, bad]) in [("interval", intervals), ("window", windows)] {
+        for text in good.iter().chain(bad) {
+            let template = backup(json!({ "url": "s3://a" }));
+            let spec = json!({ "schedule": "@daily", "template": template, "continuous": { field: text } });
+            let parsed: muster_api::backup::continuous::Continuous =
+                serde_json::from_value(spec["continuous"].clone()).unwrap();
+            let problem = parsed.interval().and(parsed.window()).err();
+            assert_eq!(problem.is_none(), good.contains(text), "{text}");
+            assert_eq!(
+                said::<EtcdBackupSchedule>("b", &spec, None),
+                Vec::from_iter(problem),
+                "{text}"
+            );
+        }
+    }
+}

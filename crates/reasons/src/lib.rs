@@ -92,7 +92,7 @@ reasons! {
     ChangingPeerUrl: Seat, "The member's peer URL is being updated.";
     ClockSkew: Condition OperatorEvent, "The clock on a member's node differs from the API server's clock.";
     ClusterLost: Seat AgentEvent Condition OperatorEvent, "None of the wanted seats has a volume with the cluster's data.";
-    ClusterNotRunning: Backup, "The EtcdCluster does not exist, or has no pods yet.";
+    ClusterNotRunning: Condition Backup, "The EtcdCluster does not exist, or has no pods yet.";
     ContainerNotReady: Condition OperatorEvent, "An added or injected container, or a readiness gate, keeps a pod from starting or from becoming ready.";
     CorruptData: Seat, "etcd cannot open the data on the volume.";
     CorruptDataSetAside: AgentEvent, "Data that etcd could not open was archived.";

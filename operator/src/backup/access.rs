@@ -29,6 +29,8 @@ pub(crate) struct Access {
     differing: Vec<String>,
     /// The UID of the EtcdCluster.
     pub(crate) instance: String,
+    /// True once the cluster has bootstrapped.
+    pub(crate) is_formed: bool,
     /// True if the members have certificates and want one.
     pub(crate) tls: bool,
     /// The image of the members' etcd.
@@ -50,6 +52,10 @@ impl Access {
                 .flat_map(|status| status.differing_seats())
                 .collect(),
             instance: cluster.uid().unwrap_or_default(),
+            is_formed: cluster
+                .status
+                .as_ref()
+                .is_some_and(|status| status.cluster_id.is_some() || status.bootstrapped),
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),

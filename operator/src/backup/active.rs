@@ -21,13 +21,26 @@ pub(crate) async fn schedules(
     namespace: &str,
     cluster: &str,
 ) -> Result<Vec<EtcdBackupSchedule>, ReconcileError> {
+    let mut found = all_schedules(context, namespace, cluster).await?;
+    found.retain(|schedule| !schedule.spec.suspend);
+    Ok(found)
+}
+
+/// Lists all schedules of a cluster, by name.
+///
+/// # Errors
+/// The request failed.
+pub(super) async fn all_schedules(
+    context: &Context,
+    namespace: &str,
+    cluster: &str,
+) -> Result<Vec<EtcdBackupSchedule>, ReconcileError> {
     let stored = objects::<EtcdBackupSchedule>(&context.client, namespace);
     let all = ListParams::default();
     let found = response_limits::list(&stored, &all, |schedule| {
         let schedule = schedule.into_inner();
         let spec = decode::<EtcdBackupScheduleSpec>("spec", &schedule.data["spec"]).ok()?;
-        let active = spec.template.cluster_name == cluster && !spec.suspend;
-        active.then(|| EtcdBackupSchedule {
+        (spec.template.cluster_name == cluster).then(|| EtcdBackupSchedule {
             metadata: schedule.metadata,
             spec,
             status: decode::<EtcdBackupScheduleStatus>("status", &schedule.data["status"]).ok(),

@@ -3,6 +3,7 @@
 //! ```text
 //!   a Job of a backup       ─▶ its EtcdBackup; none yet: its schedule, which makes one
 //!   a pod of such a Job     ─▶ its EtcdBackup
+//!   an archiver's pod       ─▶ its schedule
 //!   a Job that has ended    ─▶ also its schedule
 //!   a StatefulSet's spec    ─▶ the schedules of that cluster, and the backups that wait for it
 //!   a CronJob's spec        ─▶ its schedule
@@ -24,12 +25,12 @@ use kube::runtime::watcher::Event;
 use kube::runtime::{Controller, WatchStreamExt, reflector};
 use kube::{Client, Resource, ResourceExt};
 use muster_api::backup::EtcdBackup;
-use muster_api::names::{BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
+use muster_api::names::{ARCHIVER_LABEL, BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::feed::{BackupFeed, Generations, ObjectPlace, place};
-use super::{BackupKey, ScheduleKey, reconcile, report, revive, schedule};
+use super::{BackupKey, ScheduleKey, archiver, reconcile, report, revive, schedule};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::ownership::controller;
 use crate::runtime::context::Context;
@@ -124,15 +125,19 @@ fn left_cluster(known: &Store<ScheduleKey>, event: &Event<ScheduleKey>) -> Optio
     (!stays).then(|| (place(schedule).0, cluster.clone()))
 }
 
-/// Takes back what a cluster says of a blocked schedule that it has lost.
+/// Takes back what a cluster says of a schedule that it has lost: that it is blocked, or archives.
 async fn unblock(context: Arc<Context>, (namespace, cluster): ObjectPlace) {
     let mut backoff = Backoff::default();
     for _ in 0..ATTEMPTS {
-        let Err(error) = report::blocked(&context, &namespace, &cluster, false).await else {
+        let updated = async {
+            report::blocked(&context, &namespace, &cluster, false).await?;
+            archiver::mirror::update(&context, &namespace, &cluster, false).await
+        };
+        let Err(error) = updated.await else {
             return;
         };
         if !error.is_conflict() {
-            tracing::warn!(namespace, cluster, %error, "cannot update the condition BackedUp");
+            tracing::warn!(namespace, cluster, %error, "cannot update the conditions BackedUp and Archiving");
         }
         let pause = backoff.after_failure(&error, rand::random());
         tokio::time::sleep(pause).await;
@@ -250,10 +255,17 @@ impl Queues {
     }
 
     fn pod(&self, event: Event<PartialObjectMeta<Pod>>) {
-        if let Event::InitApply(pod) | Event::Apply(pod) | Event::Delete(pod) = event
-            && let Some(job) = controller(&pod.metadata)
+        let (Event::InitApply(pod) | Event::Apply(pod) | Event::Delete(pod)) = event else {
+            return;
+        };
+        let (namespace, labels) = (place(&pod).0, pod.labels());
+        if let Some(schedule) = labels
+            .get(BACKUP_SCHEDULE)
+            .filter(|_| labels.contains_key(ARCHIVER_LABEL))
         {
-            self.backup(&place(&pod).0, &job.name);
+            self.schedule((namespace, schedule.clone()));
+        } else if let Some(job) = controller(&pod.metadata) {
+            self.backup(&namespace, &job.name);
         }
     }
 

@@ -1,4 +1,4 @@
-//! The Jobs that run `muster-backup`. No client.
+//! The Jobs that run `muster-backup`, and their pod, which the archiver has too. No client.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,14 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::backup::restore::Restore;
 use muster_api::backup::store::{BackupRetention, BackupStore};
-use muster_api::backup::{BackupJob, EtcdBackupSpec};
+use muster_api::backup::{BackupJob, EtcdBackupSpec, RestoreTarget};
 use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Certificate, Names};
+use muster_api::restore_point::PinnedPoint;
 use muster_api::version::Version;
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
-use super::resources::ResourceBounds;
+use super::colocation;
+use super::resources::{Load, ResourceBounds};
 use crate::k8s::container::{confined, field, mount, unprivileged, value};
 use crate::k8s::platform::Users;
 use crate::pki::key;
@@ -29,8 +31,8 @@ const AZURE_IDENTITY: &str = "azure.workload.identity/use";
 const STORE_DIR: &str = "/backups";
 /// The folder with the Secret of a store.
 const SETTINGS_DIR: &str = "/etc/muster/store";
-/// The folder in which etcd starts with a new snapshot, with the programs for it.
-const TRIAL_DIR: &str = "/trial";
+/// The scratch folder. There etcd starts with a new snapshot, with the programs for it, or a replay builds its snapshot.
+pub(super) const TRIAL_DIR: &str = "/trial";
 /// The folder with the certificate for the cluster.
 const CERTIFICATES_DIR: &str = "/etc/muster/certificates";
 /// Time for which a Job that has ended stays, with its pod's log.
@@ -50,6 +52,14 @@ const RESOLVE: &str = "resolve";
 pub(crate) enum RestoreStep {
     /// Find the key of a cluster's newest snapshot.
     Resolve { latest_of: String },
+    /// Find the timeline and the revision that a target in a cluster's continuous backup stands for.
+    ResolvePoint { latest_of: String, target: RestoreTarget },
+    /// Build the snapshot of that point, and send it to the founding seat.
+    Replay {
+        latest_of: String,
+        point: PinnedPoint,
+        version: Version,
+    },
     /// Send a snapshot to the founding seat, which runs this version of etcd.
     Send { key: String, version: Version },
 }
@@ -73,21 +83,9 @@ impl JobSettings<'_> {
 
     /// The spec of a Job that makes a backup; with the name and the retention of its schedule, if it has one.
     pub(crate) fn save(&self, spec: &EtcdBackupSpec, schedule: Option<(&str, Option<&BackupRetention>)>) -> JobSpec {
-        let names = &self.access.names;
-        let mut arguments = vec![
-            "--cluster".to_owned(),
-            format!("{OWN_NAMESPACE}/{names}"),
-            "--endpoints".to_owned(),
-            self.access.endpoints(),
-            "--instance".to_owned(),
-            self.access.instance.clone(),
-        ];
+        let mut arguments = self.source(spec);
         arguments.extend(self.access.is_in_doubt().then(|| "--doubtful".to_owned()));
-        for recipient in &spec.recipients {
-            arguments.extend(["--recipient".to_owned(), recipient.clone()]);
-        }
-        let etcd_image = spec.verify.then_some(self.access.etcd_image.as_str());
-        if etcd_image.is_some() {
+        if spec.verify {
             arguments.extend(["--verify", TRIAL_DIR].map(str::to_owned));
         }
         if let Some((schedule, retention)) = schedule {
@@ -99,7 +97,7 @@ impl JobSettings<'_> {
             arguments,
             store: &spec.store,
             settings: spec.job.clone().unwrap_or_default(),
-            etcd_image,
+            load: if spec.verify { Load::Verify } else { Load::Stream },
         };
         JobSpec {
             backoff_limit: Some(RETRIES),
@@ -110,6 +108,22 @@ impl JobSettings<'_> {
         }
     }
 
+    /// The arguments for the cluster that is backed up, and for encryption.
+    pub(super) fn source(&self, spec: &EtcdBackupSpec) -> Vec<String> {
+        let mut arguments = vec![
+            "--cluster".to_owned(),
+            format!("{OWN_NAMESPACE}/{}", self.access.names),
+            "--endpoints".to_owned(),
+            self.access.endpoints(),
+            "--instance".to_owned(),
+            self.access.instance.clone(),
+        ];
+        for recipient in &spec.recipients {
+            arguments.extend(["--recipient".to_owned(), recipient.clone()]);
+        }
+        arguments
+    }
+
     /// The Job for one step of a restore from `store`.
     pub(crate) fn restore(
         &self,
@@ -118,15 +132,35 @@ impl JobSettings<'_> {
         store: &BackupStore,
         step: &RestoreStep,
     ) -> Job {
-        let (task, arguments) = match step {
-            RestoreStep::Resolve { latest_of } => (RESOLVE, vec!["--latest-of".to_owned(), latest_of.clone()]),
+        let founder = |version: &Version| {
+            let (version, to) = (version.to_string(), self.access.snapshot_url());
+            ["--etcd-version".to_owned(), version, "--to".to_owned(), to]
+        };
+        let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
+        let (task, load, arguments) = match step {
+            RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
+            RestoreStep::ResolvePoint { latest_of, target } => {
+                let mut arguments = flag("--latest-of", latest_of);
+                arguments.push(format!("--until={target}"));
+                arguments.extend(restore.timeline.iter().map(|id| format!("--timeline={id}")));
+                (RESOLVE, Load::Stream, arguments)
+            }
+            RestoreStep::Replay {
+                latest_of,
+                point,
+                version,
+            } => {
+                let mut arguments = flag("--latest-of", latest_of);
+                arguments.extend(point.flags());
+                arguments.extend(flag("--scratch", TRIAL_DIR));
+                arguments.extend(founder(version));
+                ("restore", Load::Replay, arguments)
+            }
             RestoreStep::Send { key, version } => {
-                let (version, to) = (version.to_string(), self.access.snapshot_url());
-                let mut arguments = ["--key", key, "--etcd-version", &version, "--to", &to]
-                    .map(str::to_owned)
-                    .to_vec();
+                let mut arguments = flag("--key", key);
+                arguments.extend(founder(version));
                 arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
-                ("restore", arguments)
+                ("restore", Load::Stream, arguments)
             }
         };
         let work = Work {
@@ -134,7 +168,7 @@ impl JobSettings<'_> {
             arguments,
             store,
             settings: restore.job.clone().unwrap_or_default(),
-            etcd_image: None,
+            load,
         };
         let spec = JobSpec {
             backoff_limit: Some(ENDLESS),
@@ -173,7 +207,8 @@ impl JobSettings<'_> {
         }
     }
 
-    fn pod(&self, work: Work<'_>, restart: &str) -> PodTemplateSpec {
+    /// The pod for a run of `muster-backup`, with this restart policy.
+    pub(super) fn pod(&self, work: Work<'_>, restart: &str) -> PodTemplateSpec {
         let (mut volumes, mut mounts) = work.volumes();
         let mut arguments = vec![work.task.to_owned(), "--store".to_owned(), work.url()];
         if work.store.secret_name.is_some() {
@@ -189,11 +224,13 @@ impl JobSettings<'_> {
         let added = work.settings.env.iter().map(|added| value(&added.name, &added.value));
         let variables = added.chain(work.store.settings.iter().map(|(name, text)| value(name, text)));
         let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
-        let install = work.etcd_image.map(|_| self.install(&work));
+        // Only etcd's image has the programs to try a snapshot with.
+        let etcd_image = (work.load == Load::Verify).then_some(self.access.etcd_image.as_str());
+        let install = etcd_image.map(|_| self.install(&work));
         let container = Container {
             name: CONTAINER.into(),
-            image: Some(work.etcd_image.unwrap_or(self.image).to_owned()),
-            command: work.etcd_image.map(|_| vec![format!("{TRIAL_DIR}/muster-backup")]),
+            image: Some(etcd_image.unwrap_or(self.image).to_owned()),
+            command: etcd_image.map(|_| vec![format!("{TRIAL_DIR}/muster-backup")]),
             args: Some(arguments),
             env: Some(variables.collect()),
             resources: Some(work.resources(&self.bounds)),
@@ -201,7 +238,7 @@ impl JobSettings<'_> {
             volume_mounts: Some(mounts),
             ..Container::default()
         };
-        let metadata = pod_metadata(&self.access.names, &work);
+        let mut metadata = pod_metadata(&self.access.names, &work);
         let mut spec = PodSpec {
             init_containers: install.map(|container| vec![container]),
             containers: vec![container],
@@ -213,7 +250,11 @@ impl JobSettings<'_> {
             security_context: Some(unprivileged(self.users)),
             ..PodSpec::default()
         };
+        let claim = work.claim().cloned();
         spec.merge_from(additions(work.settings));
+        if let Some(claim) = claim {
+            colocation::share(&claim, &mut metadata, &mut spec);
+        }
         PodTemplateSpec {
             metadata: Some(metadata),
             spec: Some(spec),
@@ -245,14 +286,13 @@ fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
 }
 
 /// A run of `muster-backup`.
-struct Work<'a> {
-    task: &'static str,
+pub(super) struct Work<'a> {
+    pub(super) task: &'static str,
     /// The arguments beside those for store and certificates.
-    arguments: Vec<String>,
-    store: &'a BackupStore,
-    settings: BackupJob,
-    /// The image that has the programs to try a snapshot with; none if it is not tried.
-    etcd_image: Option<&'a str>,
+    pub(super) arguments: Vec<String>,
+    pub(super) store: &'a BackupStore,
+    pub(super) settings: BackupJob,
+    pub(super) load: Load,
 }
 
 impl Work<'_> {
@@ -260,10 +300,15 @@ impl Work<'_> {
         self.store.url.clone().unwrap_or_else(|| format!("file://{STORE_DIR}"))
     }
 
+    /// The PVC that is the store.
+    fn claim(&self) -> Option<&String> {
+        self.store.claim_name.as_ref().filter(|_| self.store.url.is_none())
+    }
+
     /// The volumes of the store, and their places.
     fn volumes(&self) -> (Vec<Volume>, Vec<VolumeMount>) {
         let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
-        if let Some(pvc) = self.store.claim_name.as_ref().filter(|_| self.store.url.is_none()) {
+        if let Some(pvc) = self.claim() {
             volumes.push(Volume {
                 name: "store".into(),
                 persistent_volume_claim: Some(PersistentVolumeClaimVolumeSource {
@@ -285,7 +330,7 @@ impl Work<'_> {
             });
             mounts.push(mount("settings", SETTINGS_DIR, Some(true)));
         }
-        if self.etcd_image.is_some() {
+        if matches!(self.load, Load::Verify | Load::Replay) {
             volumes.push(Volume {
                 name: "trial".into(),
                 empty_dir: Some(EmptyDirVolumeSource::default()),
@@ -298,7 +343,7 @@ impl Work<'_> {
 
     fn resources(&self, bounds: &ResourceBounds) -> ResourceRequirements {
         let resources = self.settings.resources.clone();
-        resources.unwrap_or_else(|| bounds.defaults(self.etcd_image.is_some()))
+        resources.unwrap_or_else(|| bounds.defaults(self.load))
     }
 
     fn security(&self) -> SecurityContext {

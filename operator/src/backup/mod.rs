@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   EtcdBackupSchedule ─▶ CronJob ─▶ Job ─▶ an EtcdBackup of the Job's name
+//!   EtcdBackupSchedule with `continuous` ─▶ also the Deployment of an archiver
 //!   EtcdBackup ─▶ observe ─▶ plan ─▶ job ─▶ status          ended: it gets a label, and is not watched any more
 //! ```
 //!
@@ -19,7 +20,9 @@ use crate::k8s::diagnose::Obstacle;
 
 pub(crate) mod access;
 pub(crate) mod active;
+pub(crate) mod archiver;
 mod blocked;
+mod colocation;
 pub(crate) mod controller;
 pub(crate) mod cron_job;
 mod ended;
@@ -59,6 +62,12 @@ impl BackupCause {
             reason: reason.name().to_owned(),
             message: message.into(),
         }
+    }
+
+    /// The reason, or `Unknown` for that of another release.
+    fn known_reason(&self) -> Reason {
+        let known = Reason::ALL.iter().find(|reason| reason.name() == self.reason);
+        known.copied().unwrap_or(Reason::Unknown)
     }
 }
 

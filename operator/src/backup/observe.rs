@@ -132,22 +132,7 @@ pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Resul
     let of = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={name}"));
     let owned = |pod: Lenient<Pod>| {
         let owner = pod.meta().owner_references.iter().flatten().next()?;
-        // Anybody may make a Job with hundreds of large pods: only what is read of them stays.
-        (Some(&owner.uid) == job.metadata.uid.as_ref()).then(|| {
-            let pod = pod.into_inner();
-            Pod {
-                metadata: ObjectMeta {
-                    name: pod.metadata.name,
-                    namespace: pod.metadata.namespace,
-                    uid: pod.metadata.uid,
-                    creation_timestamp: pod.metadata.creation_timestamp,
-                    deletion_timestamp: pod.metadata.deletion_timestamp,
-                    ..ObjectMeta::default()
-                },
-                spec: None,
-                status: pod.status,
-            }
-        })
+        (Some(&owner.uid) == job.metadata.uid.as_ref()).then(|| pods::slim(pod.into_inner()))
     };
     let mut pods = response_limits::list(&pods, &of, owned)
         .await

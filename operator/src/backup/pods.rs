@@ -2,9 +2,10 @@
 //! termination messages are not the result. No client.
 
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup_result::BackupResult;
+use muster_api::backup_result::{BackupFailure, BackupResult};
 
 use super::job::CONTAINER;
 use crate::k8s::diagnose::Obstacle;
@@ -13,6 +14,22 @@ use crate::k8s::diagnose::Obstacle;
 const INITIALIZING: SignedDuration = SignedDuration::from_secs(30);
 /// How long Muster's container may wait beside others before they are reported. Images are pulled in this time.
 const STARTING: SignedDuration = SignedDuration::from_mins(2);
+
+/// The part of a pod that is read. Anybody may make hundreds of large pods with the same labels.
+pub(super) fn slim(pod: Pod) -> Pod {
+    Pod {
+        metadata: ObjectMeta {
+            name: pod.metadata.name,
+            namespace: pod.metadata.namespace,
+            uid: pod.metadata.uid,
+            creation_timestamp: pod.metadata.creation_timestamp,
+            deletion_timestamp: pod.metadata.deletion_timestamp,
+            ..ObjectMeta::default()
+        },
+        spec: None,
+        status: pod.status,
+    }
+}
 
 fn containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     pod.status
@@ -58,6 +75,14 @@ pub(super) fn last_result(pod: &Pod) -> Option<BackupResult> {
     states
         .filter_map(|state| state.as_ref()?.terminated.as_ref())
         .find_map(result)
+}
+
+/// That result, if it is a failure.
+pub(super) fn last_failure(pod: &Pod) -> Option<BackupFailure> {
+    match last_result(pod)? {
+        BackupResult::Failed(failure) => Some(failure),
+        _ => None,
+    }
 }
 
 /// Whether Muster's container has done its work, even if it was killed after it had said so.

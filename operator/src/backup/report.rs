@@ -164,7 +164,11 @@ fn with_schedules(cluster: &EtcdCluster, schedules: &[EtcdBackupSchedule], now: 
     Some(finding.condition(cluster, now))
 }
 
-async fn find(context: &Context, namespace: &str, cluster: &str) -> Result<Option<EtcdCluster>, ReconcileError> {
+pub(super) async fn find(
+    context: &Context,
+    namespace: &str,
+    cluster: &str,
+) -> Result<Option<EtcdCluster>, ReconcileError> {
     let found = decode::clusters(&context.client, namespace).get_opt(cluster).await;
     let found = found.map_err(ReconcileError::reading("EtcdCluster"))?;
     Ok(found.map(|found| match decode::read(found.into_inner()) {

@@ -36,11 +36,37 @@ const MEMORY: Wanted = Wanted {
     floor: 64.0,
     reserve: 1024.0,
 };
-/// With `verify`, etcd runs in the container.
+/// With `verify`, etcd runs in the container. A replay holds an index of all keys, as etcd does.
 const TRIAL_MEMORY: Wanted = Wanted {
     limit: 4096.0,
     ..MEMORY
 };
+
+/// No quota lowers an archiver's limits. Its own pod uses the quota, so that each new limit would lead to another.
+const ARCHIVER_CPU: Wanted = Wanted {
+    limit: 1000.0,
+    floor: 1000.0,
+    ..CPU
+};
+const ARCHIVER_MEMORY: Wanted = Wanted {
+    request: 96.0,
+    limit: 256.0,
+    floor: 256.0,
+    ..MEMORY
+};
+
+/// The work of a container, as far as its resources and its scratch volume depend on it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Load {
+    /// Passes a snapshot through.
+    Stream,
+    /// Also starts etcd from it.
+    Verify,
+    /// Builds a snapshot from another one and from segments.
+    Replay,
+    /// Follows a cluster's changes.
+    Archive,
+}
 
 /// What a namespace allows a container. The default allows everything.
 #[derive(Debug, Clone, Copy, Default)]
@@ -58,9 +84,13 @@ impl ResourceBounds {
     }
 
     /// The resources of a container whose spec names none.
-    pub(super) fn defaults(&self, verifies: bool) -> ResourceRequirements {
-        let cpu = self.cpu.fit(CPU);
-        let memory = self.memory.fit(if verifies { TRIAL_MEMORY } else { MEMORY });
+    pub(super) fn defaults(&self, load: Load) -> ResourceRequirements {
+        let (cpu, memory) = match load {
+            Load::Stream => (CPU, MEMORY),
+            Load::Verify | Load::Replay => (CPU, TRIAL_MEMORY),
+            Load::Archive => (ARCHIVER_CPU, ARCHIVER_MEMORY),
+        };
+        let (cpu, memory) = (self.cpu.fit(cpu), self.memory.fit(memory));
         let written = |cpu, memory| quantities(&text(cpu, 1000.0, ["m", ""]), &text(memory, 1024.0, ["Mi", "Gi"]));
         ResourceRequirements {
             requests: Some(written(cpu.0, memory.0)),
@@ -185,7 +215,7 @@ mod tests {
     fn fitted(limits: Value, quota: Value, verifies: bool) -> String {
         let range = serde_json::from_value(json!({ "spec": { "limits": limits } })).unwrap();
         let bounds = ResourceBounds::new(&[range], &[serde_json::from_value(quota).unwrap()]);
-        let found = json!(bounds.defaults(verifies));
+        let found = json!(bounds.defaults(if verifies { Load::Verify } else { Load::Stream }));
         let both = |resource: &str| ["requests", "limits"].map(|part| found[part][resource].as_str().unwrap());
         [both("cpu"), both("memory")].concat().join(" ")
     }
@@ -195,6 +225,14 @@ mod tests {
         let storage = json!([{ "type": "PersistentVolumeClaim", "max": { "storage": "1Gi" } }]);
         assert_eq!(fitted(storage, json!({}), false), "10m 2 64Mi 256Mi");
         assert_eq!(fitted(json!([]), json!({}), true), "10m 2 64Mi 4Gi");
+    }
+
+    #[test]
+    fn the_use_of_a_quota_does_not_change_an_archiver() {
+        let hard = json!({ "limits.cpu": "1", "limits.memory": "256Mi", "memory": "96Mi" });
+        let full = serde_json::from_value(json!({ "spec": { "hard": hard }, "status": { "used": hard } })).unwrap();
+        let unbounded = ResourceBounds::default().defaults(Load::Archive);
+        assert_eq!(ResourceBounds::new(&[], &[full]).defaults(Load::Archive), unbounded);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! One look at one schedule: its CronJob, and an EtcdBackup for each Job that this has begun. Client required.
+//! One look at one schedule: its CronJob, an EtcdBackup for each Job that this has begun, and its archiver. Client required.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::access::Reachability;
 use super::blocked::{self, BLOCKED};
 use super::feed::place;
-use super::{BackupCause, ScheduleKey, cron_job, ended, observe, overdue, report};
+use super::{BackupCause, ScheduleKey, archiver, cron_job, ended, observe, overdue, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -51,6 +51,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     let before = decode::<EtcdBackupScheduleStatus>("status", &data["status"]).unwrap_or_default();
     let (begun, refusal) = record(context, &namespace, &name).await?;
     let generation = metadata.generation;
+    let (mut conditions, mut poll) = (before.conditions.clone(), None);
     let (cause, next) = match decode::<EtcdBackupScheduleSpec>("spec", &data["spec"]) {
         Err((_, problem)) => (
             Some(BackupCause::new(
@@ -66,7 +67,10 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
                 status: Some(before.clone()),
             };
             let active = begun.as_ref().map(|(job, _)| job.as_str());
-            time(context, &namespace, &schedule, active).await?
+            let timed = time(context, &namespace, &schedule, active).await?;
+            let archiving = archiver::reconcile(context, &schedule).await?;
+            (conditions, poll) = (Vec::from_iter(archiving.condition), archiving.poll);
+            timed
         }
     };
     let cause = cause.or(refusal.map(|message| BackupCause::new(Reason::RefusedByKubernetes, message)));
@@ -76,7 +80,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     let next = match is_blocked {
         true if message != before.message => Action::requeue(PAUSES[0]),
         true => Action::requeue(PAUSES[1]),
-        false => next,
+        false => poll.map_or(next, Action::requeue),
     };
     let mut status = json!({});
     if (generation, &reason, &message) != (before.observed_generation, &before.reason, &before.message) {
@@ -86,11 +90,15 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
         status["lastBackup"] = backup.into();
         status["lastScheduledAt"] = json!(at);
     }
+    if conditions != before.conditions {
+        status["conditions"] = json!((!conditions.is_empty()).then_some(&conditions));
+    }
     if status != json!({}) {
         ended::tell(context, &namespace, &name, status).await?;
     }
     let cluster = key.labels().get(CLUSTER_LABEL).map_or("", String::as_str);
     report::blocked(context, &namespace, cluster, is_blocked).await?;
+    archiver::mirror::update(context, &namespace, cluster, !conditions.is_empty()).await?;
     Ok(next)
 }
 

@@ -2,12 +2,13 @@
 
 mod statuses;
 
-use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::PodSpec;
-use muster_api::backup::EtcdBackupSpec;
+use muster_api::backup::continuous::{DEFAULT_INTERVAL, DEFAULT_WINDOW};
 use muster_api::backup::restore::Restore;
 use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
+use muster_api::backup::{EtcdBackupSpec, RestoreTarget};
 use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::tls::Tls;
 use serde_json::{Value, json};
@@ -100,6 +101,17 @@ fn customized() -> CronJob {
     with_setting(|setting| cron_job::build(&schedule, &setting))
 }
 
+/// The archiver of a schedule with every setting of a Job, and a PVC as its store.
+pub(crate) fn archiver() -> Deployment {
+    let mut schedule = schedule();
+    let template = json!({
+        "clusterName": "db", "store": { "claimName": "backups", "secretName": "keys" }, "recipients": ["age1x"],
+        "verify": true, "job": job_settings(),
+    });
+    schedule.spec.template = serde_json::from_value(template).unwrap();
+    with_setting(|setting| super::archiver::deployment::build(&schedule, &setting, (DEFAULT_INTERVAL, DEFAULT_WINDOW)))
+}
+
 fn restore() -> Job {
     let store = serde_json::from_value(json!({ "claimName": "backups" })).unwrap();
     let step = RestoreStep::Send {
@@ -110,7 +122,7 @@ fn restore() -> Job {
 }
 
 /// A Job of each sort, with the name of its resource.
-pub(crate) fn made() -> [(&'static str, Value); 5] {
+pub(crate) fn made() -> [(&'static str, Value); 6] {
     [
         (
             "jobs",
@@ -120,6 +132,7 @@ pub(crate) fn made() -> [(&'static str, Value); 5] {
         ("jobs", json!(restore())),
         ("cronjobs", json!(scheduled())),
         ("cronjobs", json!(customized())),
+        ("deployments", json!(archiver())),
     ]
 }
 
@@ -306,4 +319,48 @@ fn aks_is_asked_for_a_token_only_where_no_secret_is_meant_to_log_in() {
     let off =
         json!({ "serviceAccountName": "a", "metadata": { "labels": { "azure.workload.identity/use": "false" } } });
     assert_eq!(label(with_secret(), off), "false");
+}
+
+#[test]
+fn a_target_is_resolved_and_then_replayed_on_a_scratch_volume() {
+    let restore = Restore {
+        timeline: Some("a".into()),
+        ..Restore::default()
+    };
+    let store = schedule().spec.template.store;
+    let pod = |step| {
+        let job = with_setting(|setting| setting.restore(Default::default(), &restore, &store, &step));
+        job.spec.unwrap().template.spec.unwrap()
+    };
+    let resolve = pod(RestoreStep::ResolvePoint {
+        latest_of: "prod/db".into(),
+        target: RestoreTarget::End,
+    });
+    let expected = "resolve --store s3://bucket/etcd --latest-of prod/db --until=end --timeline=a";
+    assert_eq!(arguments(&resolve), expected);
+    let replay = pod(RestoreStep::Replay {
+        latest_of: "prod/db".into(),
+        point: "12@a".parse().unwrap(),
+        version: "3.6.16".parse().unwrap(),
+    });
+    let expected = "restore --store s3://bucket/etcd --latest-of prod/db --until=12 --timeline=a --scratch /trial \
+                    --etcd-version 3.6.16 --to https://db-0.";
+    assert!(arguments(&replay).starts_with(expected), "{}", arguments(&replay));
+    let container = &json!(replay)["containers"][0];
+    assert_eq!(container["volumeMounts"][0]["mountPath"], "/trial");
+    assert_eq!(container["resources"]["limits"]["memory"], "4Gi");
+    assert_eq!(container["image"], "backup:1");
+}
+
+#[test]
+fn a_job_prefers_the_node_of_the_archiver_that_has_its_volume() {
+    let labels = &json!(archiver())["spec"]["template"]["metadata"]["labels"];
+    let selects = |job: Job| {
+        let affinity = &json!(job)["spec"]["template"]["spec"]["affinity"]["podAffinity"];
+        let term = &affinity["preferredDuringSchedulingIgnoredDuringExecution"][0]["podAffinityTerm"];
+        let wanted = term["labelSelector"]["matchLabels"].as_object();
+        wanted.is_some_and(|wanted| wanted.iter().all(|(key, value)| labels[key] == *value))
+    };
+    assert!(selects(restore()) && selects(backup(json!({ "claimName": "backups" }))));
+    assert!(!selects(backup(json!({ "claimName": "other" }))));
 }

@@ -16,6 +16,7 @@ use super::operator::{NAME, everywhere};
 use super::{crd, manifest, yaml};
 
 mod agents;
+mod archivers;
 mod owners;
 mod pod_annotations;
 mod pods;
@@ -63,7 +64,7 @@ pub(super) fn unbound_objects() -> anyhow::Result<Vec<String>> {
 }
 
 fn policies() -> anyhow::Result<Vec<ValidatingAdmissionPolicy>> {
-    let [jobs, cron_jobs] = pods::of_jobs();
+    let [jobs, cron_jobs, deployments] = pods::of_jobs();
     Ok(vec![
         of_clusters(),
         of_deletions(),
@@ -74,6 +75,8 @@ fn policies() -> anyhow::Result<Vec<ValidatingAdmissionPolicy>> {
         pod_annotations::of_running_pods(),
         jobs,
         cron_jobs,
+        deployments,
+        archivers::of_archivers(),
         of_backups(),
         of_new_claims(),
         of_claims(),
@@ -189,7 +192,7 @@ fn is_legacy_claim() -> String {
 fn of_objects() -> ValidatingAdmissionPolicy {
     let kinds = vec![
         writes("", &["configmaps", "secrets", "services", "serviceaccounts"]),
-        writes("apps", &["statefulsets"]),
+        writes("apps", &["statefulsets", "deployments"]),
         of("batch", &["jobs", "cronjobs"], &["CREATE", "UPDATE", "DELETE"]),
         writes("cert-manager.io", &["certificates"]),
         writes("policy", &["poddisruptionbudgets"]),

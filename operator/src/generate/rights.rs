@@ -94,6 +94,8 @@ fn of_backups() -> Vec<PolicyRule> {
             &["get", "list", "watch", "create", "patch", "delete"],
         ),
         rule("batch", &["cronjobs"], &["get", "list", "watch", "create", "patch"]),
+        // The archivers of continuous backups. Their pods are watched instead of them.
+        rule("apps", &["deployments"], &["get", "create", "patch", "delete"]),
         // The default resources of a Job are fitted to them.
         rule("", &["limitranges", "resourcequotas"], &["list"]),
     ]

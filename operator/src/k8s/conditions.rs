@@ -23,6 +23,10 @@ pub(crate) const STALLED: &str = "Stalled";
 pub(crate) const PAUSED: &str = "Paused";
 /// The last backup succeeded. Only clusters with backups have this condition, which `backup::report` writes.
 pub(crate) const BACKED_UP: &str = "BackedUp";
+/// The archiver keeps up. Only clusters with a continuous backup have this condition, which `backup::archiver` writes.
+pub(crate) const ARCHIVING: &str = muster_api::backup::continuous::ARCHIVING;
+/// The conditions that the backup controller writes, with field managers of their own.
+pub(crate) const OF_BACKUPS: [&str; 2] = [BACKED_UP, ARCHIVING];
 /// A member's node seems to be gone. The reason says whether the member is going to be replaced.
 pub(crate) const HEALING: &str = muster_api::healing::CONDITION;
 /// Warning: some agents are from an older release than the operator.
@@ -74,6 +78,7 @@ const TYPES: &[&str] = &[
     STALLED,
     PAUSED,
     BACKED_UP,
+    ARCHIVING,
     HEALING,
     AGENTS_OUTDATED,
     CA_ROTATION,
@@ -172,18 +177,24 @@ impl Finding {
 
     /// Builds the condition. Keeps the stored `lastTransitionTime` if the condition's status has not changed.
     pub(crate) fn condition(self, cluster: &EtcdCluster, now: &Time) -> Condition {
+        let before = previous(cluster, self.kind);
+        self.after(before, cluster.metadata.generation, now)
+    }
+
+    /// Builds the condition for an object of any kind, which has this generation and the stored condition `before`.
+    pub(crate) fn after(self, before: Option<&Condition>, generation: Option<i64>, now: &Time) -> Condition {
         let status = match self.holds {
             Some(true) => "True",
             Some(false) => "False",
             None => "Unknown",
         };
-        let before = previous(cluster, self.kind).filter(|before| before.status == status);
+        let before = before.filter(|before| before.status == status);
         Condition {
             type_: self.kind.to_owned(),
             status: status.to_owned(),
             reason: self.reason.name().to_owned(),
             message: self.message,
-            observed_generation: cluster.metadata.generation,
+            observed_generation: generation,
             last_transition_time: before.map_or_else(|| now.clone(), |before| before.last_transition_time.clone()),
         }
     }

@@ -27,6 +27,8 @@ pub(crate) struct Objects {
     applied: BTreeMap<String, Value>,
     /// The messages with which writes to some objects are rejected.
     pub(crate) rejected: BTreeMap<&'static str, &'static str>,
+    /// The resources for which the client has no RBAC permission.
+    pub(crate) forbidden: Vec<&'static str>,
     /// The objects that were deleted or evicted, with the requests' delete options. They stay, as with a finalizer.
     pub(crate) removals: Vec<(String, Value)>,
 }
@@ -84,6 +86,9 @@ impl Objects {
         let path = uri.path().split_once("/namespaces/ns/").map_or("", |(_, path)| path);
         let mut parts = path.split('/');
         let resource = parts.next().unwrap_or_default();
+        if self.forbidden.contains(&resource) {
+            return failure(403, "Forbidden", "forbidden");
+        }
         let Some(name) = parts.next().or(body["metadata"]["name"].as_str()) else {
             let prefix = format!("{resource}/");
             let items = self.stored.iter().filter(|(key, _)| key.starts_with(&prefix));

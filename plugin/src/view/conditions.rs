@@ -2,6 +2,7 @@
 
 use anstyle::Style;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use muster_api::backup::continuous::{ARCHIVING, is_failing};
 
 use crate::text::{BAD, GOOD, WARN};
 
@@ -31,6 +32,7 @@ pub(crate) fn is_complaint(condition: &Condition) -> bool {
     match condition.type_.as_str() {
         READY | AVAILABLE | RECONCILING | PROGRESSING => false,
         BACKED_UP => condition.status == "False",
+        ARCHIVING => is_failing(condition),
         _ => holds(condition),
     }
 }
@@ -38,7 +40,8 @@ pub(crate) fn is_complaint(condition: &Condition) -> bool {
 /// The style of a condition's status.
 pub(crate) fn style(condition: &Condition) -> Style {
     match (condition.type_.as_str(), holds(condition)) {
-        (READY | AVAILABLE | BACKED_UP, true) => GOOD,
+        (READY | AVAILABLE | BACKED_UP | ARCHIVING, true) => GOOD,
+        (ARCHIVING, false) if is_failing(condition) => WARN,
         (kind, true) if TROUBLES.contains(&kind) => BAD,
         (READY | AVAILABLE | BACKED_UP, false) | (_, true) => WARN,
         (_, false) => Style::new(),

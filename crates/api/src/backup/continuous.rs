@@ -5,10 +5,12 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::KubeSchema;
 use kube::core::Rule;
 use serde::{Deserialize, Serialize};
 
+use crate::Reason;
 use crate::duration::{self, DAY, HOUR, MINUTE};
 use crate::rules::rule;
 
@@ -71,6 +73,13 @@ fn within(text: Option<&str>, default: Duration, allowed: &RangeInclusive<Durati
 #[must_use]
 pub fn archiver_name(schedule: &str) -> String {
     format!("{schedule}-archiver")
+}
+
+/// Whether a condition [`ARCHIVING`] is false although the archiver is meant to run.
+#[must_use]
+pub fn is_failing(condition: &Condition) -> bool {
+    let stopped = [Reason::ArchiveSuspended, Reason::ClusterNotRunning, Reason::Hibernated];
+    condition.status == "False" && !stopped.iter().any(|reason| condition.reason == reason.name())
 }
 
 fn interval_range() -> Rule {

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::store::BackupStore;
-use super::target::Until;
+use super::target::{RestoreTarget, Until};
 use super::{BackupJob, rules};
 use crate::migration::Migration;
 
@@ -100,6 +100,22 @@ impl Bootstrap {
 pub const AWAITED_FILE: &str = "a file, which you bring with `kubectl muster restore NAME FILE`";
 
 impl Restore {
+    /// The target of `until`; none for a restore of a snapshot alone.
+    ///
+    /// # Errors
+    /// A message that names the field, if `until` is invalid or goes with other fields than `store` and `latestOf`.
+    pub fn target(&self) -> Result<Option<RestoreTarget>, String> {
+        let names_snapshot = self.backup_name.is_some() || self.key.is_some() || self.from_file;
+        match &self.until {
+            None if self.timeline.is_none() => Ok(None),
+            Some(until) if self.store.is_some() && self.latest_of.is_some() && !names_snapshot => until
+                .target()
+                .map(Some)
+                .map_err(|error| format!("spec.bootstrap.restore.until: {error}")),
+            _ => Err(rules::UNTIL_OF_CLUSTER.to_owned()),
+        }
+    }
+
     fn name(&self) -> String {
         if let Some(backup) = &self.backup_name {
             return format!("EtcdBackup {backup}");
@@ -108,9 +124,18 @@ impl Restore {
             return AWAITED_FILE.to_owned();
         }
         let store = self.store.as_ref().map(BackupStore::name).unwrap_or_default();
-        match (&self.key, &self.latest_of) {
+        let cluster = self.latest_of.as_deref().unwrap_or_default();
+        match (&self.key, self.target()) {
             (Some(key), _) => format!("{store} {key}"),
-            (None, cluster) => format!("{store}, the newest of {}", cluster.as_deref().unwrap_or_default()),
+            (None, Ok(Some(target))) => {
+                let timeline = self.timeline.as_ref().map(|id| format!(" in timeline {id}"));
+                format!(
+                    "{store}, {cluster} until {}{}",
+                    target.describe(),
+                    timeline.unwrap_or_default()
+                )
+            }
+            (None, _) => format!("{store}, the newest of {cluster}"),
         }
     }
 }

@@ -30,6 +30,10 @@ const SNAPSHOT_FIELDS: [&str; 8] = [
     "fromFile",
 ];
 
+/// The operator checks this, too.
+pub(super) const UNTIL_OF_CLUSTER: &str =
+    "spec.bootstrap.restore.until requires store and latestOf, and timeline requires until";
+
 /// The Job has the same name.
 pub(crate) fn backup_name() -> Rule {
     name("EtcdBackup", LONGEST_JOB)
@@ -131,7 +135,7 @@ pub(crate) fn hash_check_of_key() -> Rule {
 pub(crate) fn until_of_cluster() -> Rule {
     rule(
         "has(self.until) ? has(self.latestOf) : !has(self.timeline)",
-        "spec.bootstrap.restore.until requires store and latestOf, and timeline requires until",
+        UNTIL_OF_CLUSTER,
     )
 }
 

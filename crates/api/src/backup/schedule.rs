@@ -3,7 +3,6 @@
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
-use kube::core::ListMerge;
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +49,8 @@ pub struct EtcdBackupScheduleSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub time_zone: Option<String>,
-    /// Suspends the schedule, so that no new backups start. Default: false.
+    /// Suspends the schedule, so that no new backups start and continuous backup
+    /// stops. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspend: bool,
     /// Deadline in seconds for starting a backup that missed its scheduled time, for

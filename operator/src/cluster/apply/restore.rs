@@ -3,6 +3,7 @@
 //! The founder's agent waits for the Job, because the birth record names a snapshot. The Job is retried until it
 //! succeeds, so a corrected Secret takes effect in the next attempt. With `latestOf`, a first Job resolves the
 //! snapshot's key. The operator writes the key to the birth record, so that every attempt restores the same snapshot.
+//! With `until`, it resolves and records a timeline and a revision instead.
 
 use std::time::Duration;
 
@@ -82,10 +83,7 @@ pub(crate) async fn advance(
             if restore.from_file {
                 return Ok(None);
             }
-            let resolved = observed
-                .record
-                .as_ref()
-                .and_then(|record| record.data.as_ref()?.get(key::RESOLVED));
+            let resolved = resolved(cluster, observed.record.as_ref());
             let wanted = match wanted(context, cluster, set, (restore, resolved), version).await? {
                 Ok(wanted) => wanted,
                 Err(why) => return Ok(Some(waits(&why))),
@@ -103,7 +101,15 @@ pub(crate) async fn advance(
     }
 }
 
-/// Records the key that the Job has resolved, and deletes an outdated or finished Job so that the next can start.
+/// What a Job has resolved for this spec. The record may have been read before the answer for an earlier spec was removed.
+fn resolved<'a>(cluster: &EtcdCluster, record: Option<&'a ConfigMap>) -> Option<&'a String> {
+    let data = record?.data.as_ref()?;
+    let wanted = cluster.spec.bootstrap.as_ref()?.snapshot();
+    data.get(key::RESOLVED)
+        .filter(|_| data.get(key::RESTORE) == wanted.as_ref())
+}
+
+/// Records the key or the point that the Job has resolved, and deletes an outdated or finished Job so that the next can start.
 /// Returns a message if something blocks the Job.
 async fn follow(
     context: &Context,
@@ -114,8 +120,14 @@ async fn follow(
     let namespace = observed.cluster.namespace().unwrap_or_default();
     let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(SPEC_DIGEST).cloned();
     let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
-    if let (true, Some(BackupResult::Resolved(snapshot)), Some(record)) = (is_current, &job.result, &observed.record) {
-        let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: snapshot.key } });
+    let found = match &job.result {
+        Some(BackupResult::Resolved(snapshot)) => Some(snapshot.key.clone()),
+        Some(BackupResult::ResolvedPoint(point)) => Some(point.pinned().to_string()),
+        _ => None,
+    };
+    if let (true, Some(found), Some(record)) = (is_current, found, &observed.record) {
+        let patch =
+            json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { key::RESOLVED: found } });
         let records: Api<Lenient<ConfigMap>> = Api::namespaced(context.client.clone(), &namespace);
         let noted = records
             .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
@@ -183,7 +195,7 @@ fn problem(job: &JobView) -> Option<String> {
     Some(waits(&why))
 }
 
-/// The Job for the next step, or a message about why the snapshot is unknown. `resolved` is the key for `latestOf`.
+/// The Job for the next step, or a message about why the snapshot is unknown. `resolved` is the key or the point for `latestOf`.
 async fn wanted(
     context: &Context,
     cluster: &EtcdCluster,
@@ -202,11 +214,9 @@ async fn wanted(
             restore.key.as_ref().or(resolved).cloned(),
         ),
     };
-    let step = match key {
-        Some(key) => RestoreStep::Send { key, version },
-        None => RestoreStep::Resolve {
-            latest_of: restore.latest_of.clone().unwrap_or_default(),
-        },
+    let step = match step(restore, key, version) {
+        Ok(step) => step,
+        Err(problem) => return Ok(Err(format!("{problem}."))),
     };
     let access = Access::new(cluster, set);
     let setting = observe::settings(context, &access, restore.job.as_ref()).await?;
@@ -221,6 +231,24 @@ async fn wanted(
     let order = digest(&serde_json::to_vec(&(spec, set.annotations().get(POD_PLAN))).unwrap_or_default());
     job.annotations_mut().insert(SPEC_DIGEST.to_owned(), order);
     Ok(Ok(job))
+}
+
+/// The next step. `known` is the snapshot's key, or with `until` the point, if there is one yet.
+fn step(restore: &Restore, known: Option<String>, version: Version) -> Result<RestoreStep, String> {
+    let latest_of = restore.latest_of.clone().unwrap_or_default();
+    Ok(match (restore.target()?, known) {
+        (None, Some(key)) => RestoreStep::Send { key, version },
+        (None, None) => RestoreStep::Resolve { latest_of },
+        // A key that an earlier release has recorded is no point.
+        (Some(target), known) => match known.and_then(|point| point.parse().ok()) {
+            Some(point) => RestoreStep::Replay {
+                latest_of,
+                point,
+                version,
+            },
+            None => RestoreStep::ResolvePoint { latest_of, target },
+        },
+    })
 }
 
 /// The store and key of an EtcdBackup's snapshot, or a message about why it has none.
@@ -272,6 +300,48 @@ mod tests {
         assert_eq!(stage(BirthRecord::unclaimed("1", true)), Stage::Unknown);
         assert_eq!(stage(BirthRecord::formed("1", HexId(7))), Stage::Formed);
         assert_eq!(Stage::of(None), Stage::Unknown);
+    }
+
+    fn until(until: &serde_json::Value) -> Restore {
+        let restore = json!({ "store": { "url": "s3://b" }, "latestOf": "prod/db", "until": until });
+        serde_json::from_value(restore).unwrap()
+    }
+
+    #[test]
+    fn a_restore_with_a_target_never_sends_a_plain_snapshot() {
+        let version = "3.6.16".parse().unwrap();
+        let next = |restore: &Restore, known: Option<&str>| step(restore, known.map(str::to_owned), version);
+        let (end, key) = (until(&json!({ "end": true })), Some("prod/db/20270101T000000Z-12"));
+        for known in [None, key] {
+            assert!(matches!(next(&end, known), Ok(RestoreStep::ResolvePoint { .. })));
+        }
+        assert!(matches!(next(&end, Some("12@a")), Ok(RestoreStep::Replay { point, .. }) if point.revision == 12));
+        let with_key = Restore {
+            key: key.map(str::to_owned),
+            ..end
+        };
+        for invalid in [
+            with_key,
+            until(&json!({})),
+            until(&json!({ "time": "2027-02-30T03:00:00Z" })),
+        ] {
+            assert!(
+                next(&invalid, key)
+                    .unwrap_err()
+                    .starts_with("spec.bootstrap.restore.until")
+            );
+        }
+    }
+
+    #[test]
+    fn the_point_of_another_target_is_not_restored() {
+        let data = json!({ key::RESTORE: "s3://b, prod/db until revision 12", key::RESOLVED: "12@a" });
+        let record: ConfigMap = serde_json::from_value(json!({ "data": data })).unwrap();
+        for (revision, expected) in [(12, Some("12@a")), (11, None)] {
+            let spec = json!({ "size": 1, "bootstrap": { "restore": until(&json!({ "revision": revision })) } });
+            let cluster = EtcdCluster::new("db", serde_json::from_value(spec).unwrap());
+            assert_eq!(resolved(&cluster, Some(&record)).map(String::as_str), expected);
+        }
     }
 
     #[test]

@@ -87,6 +87,9 @@ pub(crate) enum Invalid {
     /// A duration of `spec.healing` is invalid.
     #[error(transparent)]
     Healing(#[from] HealingError),
+    /// The target of a restore is invalid. Holds the message.
+    #[error("{0}. spec.bootstrap cannot change, so delete this EtcdCluster and create it again")]
+    Until(String),
     /// Both `image` and `repository` are set.
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,

@@ -161,6 +161,9 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
     let network = spec.network.clone().unwrap_or_default();
     network::check(&network)?;
     let bootstrap = spec.bootstrap.clone().unwrap_or_default();
+    if let Some(restore) = &bootstrap.restore {
+        restore.target().map_err(Invalid::Until)?;
+    }
     let template = spec.pod_template.clone().unwrap_or_default();
     let agent = spec.agent.clone().unwrap_or_default();
     let budget = spec.pod_disruption_budget.as_ref();

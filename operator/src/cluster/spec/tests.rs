@@ -282,3 +282,15 @@ fn volumes_become_larger_ones_however_their_sizes_are_written() {
     assert!(pvc("1G").can_become(&pvc("1Gi")));
     assert!(!pvc("1Gi").can_become(&pvc("1G")));
 }
+
+#[test]
+fn a_restore_to_a_time_without_a_zone_is_refused_with_an_example() {
+    let restore =
+        json!({ "store": { "url": "s3://b" }, "latestOf": "a/b", "until": { "time": "2027-01-01 03:00:00" } });
+    let refused = check(|spec| spec.bootstrap = serde_json::from_value(json!({ "restore": restore })).unwrap());
+    let message = refused.unwrap_err().to_string();
+    assert!(
+        message.contains("has no time zone") && message.contains("2027-01-01T03:00:00Z"),
+        "{message}"
+    );
+}

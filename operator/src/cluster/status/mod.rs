@@ -19,9 +19,9 @@ use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::origin::endpoints;
 use crate::cluster::spec::Invalid;
 use crate::k8s::conditions::{
-    AGENTS_OUTDATED, AVAILABLE, BACKED_UP, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL,
-    DEGRADED, EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, PAUSED, PLAIN_TEXT, PROGRESSING, Phase, QUORUM_LOST,
-    READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
+    AGENTS_OUTDATED, AVAILABLE, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
+    EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, PROGRESSING, Phase,
+    QUORUM_LOST, READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
 use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
@@ -376,8 +376,7 @@ impl Blocker {
 pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> bool {
     let Some(stored) = &cluster.status else { return false };
     let mut stored_conditions = stored.conditions.clone();
-    // The backup controller writes this condition.
-    stored_conditions.retain(|condition| condition.type_ != BACKED_UP);
+    stored_conditions.retain(|condition| !OF_BACKUPS.contains(&condition.type_.as_str()));
     stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     stored.observed_generation == status.observed_generation
         && stored.phase == status.phase

@@ -15,7 +15,7 @@ use super::{Outcome, is_current, render, render_unreadable};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::status::events;
-use crate::k8s::conditions::{BACKED_UP, STALLED};
+use crate::k8s::conditions::{OF_BACKUPS, STALLED};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::patch::apply_status;
@@ -78,7 +78,7 @@ pub(crate) async fn report_released(context: &Context, observed: &ObservedCluste
     if !told || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
         return Ok(());
     }
-    let own = |condition: &Condition| condition.type_ != BACKED_UP;
+    let own = |condition: &Condition| !OF_BACKUPS.contains(&condition.type_.as_str());
     let status = EtcdClusterStatus {
         when_deleted: Some(Retention::Retain.name().to_owned()),
         conditions: stored

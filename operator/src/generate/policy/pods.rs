@@ -6,7 +6,7 @@ use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, Val
 
 use super::{list, policy, validation, writes};
 
-/// The place of the pod template in a StatefulSet or a Job, and in a CronJob.
+/// The place of the pod template in a StatefulSet, a Deployment or a Job, and in a CronJob.
 const TEMPLATE: &str = "object.spec.template";
 const REPEATED: &str = "object.spec.jobTemplate.spec.template";
 /// Annotations of pods with the AppArmor profile of a container. Kubernetes 1.30 has fields for it, too.
@@ -63,14 +63,19 @@ pub(super) fn of_pods() -> ValidatingAdmissionPolicy {
     policy("pods", vec![sets], checked(TEMPLATE, "etcd", own))
 }
 
-/// The pods of backups and restores. They may run under any account, which stores know them by, and get no token of it.
-pub(super) fn of_jobs() -> [ValidatingAdmissionPolicy; 2] {
-    [("jobs", TEMPLATE), ("cronjobs", REPEATED)].map(|(kind, template)| {
+/// The pods of backups, restores and archivers. They may run under any account, which stores know them by, and get no token of it.
+pub(super) fn of_jobs() -> [ValidatingAdmissionPolicy; 3] {
+    let kinds = [
+        ("batch", "jobs", TEMPLATE),
+        ("batch", "cronjobs", REPEATED),
+        ("apps", "deployments", TEMPLATE),
+    ];
+    kinds.map(|(group, kind, template)| {
         let pod = format!("{template}.spec");
         let token = format!("has({pod}.automountServiceAccountToken) && !{pod}.automountServiceAccountToken");
         let volumes = absent_or(&pod, "volumes", &format!("{pod}.volumes.all(it, !has(it.projected))"));
         let own = (format!("{token} && {volumes}"), "not mount a service account token");
-        policy(kind, vec![writes("batch", &[kind])], checked(template, "backup", own))
+        policy(kind, vec![writes(group, &[kind])], checked(template, "backup", own))
     })
 }
 

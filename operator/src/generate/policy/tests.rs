@@ -45,11 +45,12 @@ fn escaped(expression: &str) -> String {
         key.replace('-', "__dash__")
     };
     let keys = [BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, APP_ARMOR].into_iter();
+    let keys = keys.chain([muster_api::names::ARCHIVER_LABEL]);
     let text = expression.replace(".namespace", ".__namespace__");
     keys.fold(text, |text, key| text.replace(key, &escape(key)))
 }
 
-fn written(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value) -> Vec<String> {
+pub(super) fn written(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value) -> Vec<String> {
     refused(policy, old, new, AdmissionRequest::default())
 }
 
@@ -57,7 +58,7 @@ fn written(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value) -> Vec<
 static ALL: LazyLock<Vec<ValidatingAdmissionPolicy>> = LazyLock::new(|| policies().unwrap());
 
 /// The sentences with which all the policies refuse a new object of that resource.
-fn created(resource: &str, new: &Value) -> Vec<String> {
+pub(super) fn created(resource: &str, new: &Value) -> Vec<String> {
     let about = |policy: &ValidatingAdmissionPolicy| {
         let matched = policy.spec.as_ref().and_then(|spec| spec.match_constraints.as_ref());
         let rules = matched.and_then(|matched| matched.resource_rules.as_ref());
@@ -106,8 +107,8 @@ fn the_jobs_of_backups_pass_and_get_no_token() {
     for (resource, job) in crate::backup::tests::made() {
         assert_eq!(created(resource, &job), [""; 0], "{job}");
         let path = match resource {
-            "jobs" => "/spec/template/spec",
-            _ => "/spec/jobTemplate/spec/template/spec",
+            "cronjobs" => "/spec/jobTemplate/spec/template/spec",
+            _ => "/spec/template/spec",
         };
         for (field, value, sentence) in [
             ("automountServiceAccountToken", json!(true), "service account token"),

@@ -4,6 +4,7 @@
 //! Kubernetes retries with a growing backoff, and drops Events of an object that has many. An old Event may therefore
 //! be the only one, and its age alone means nothing.
 
+use k8s_openapi::api::apps::v1::DeploymentStatus;
 use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
@@ -78,6 +79,14 @@ pub(crate) fn no_pod_of_job(events: &[Event]) -> Option<Obstacle> {
     let words = words(failed);
     let cause = words.strip_prefix("Error creating: ").unwrap_or(words);
     let clause = introduced("Kubernetes cannot create the pod", cause);
+    Some(Obstacle::new(Reason::FailedCreate, clause))
+}
+
+/// Finds why a Deployment has no pod. Its status repeats the Event of its ReplicaSet.
+pub(crate) fn no_pod_of_deployment(status: &DeploymentStatus) -> Option<Obstacle> {
+    let mut conditions = status.conditions.iter().flatten();
+    let failed = conditions.find(|it| it.type_ == "ReplicaFailure" && it.status == "True")?;
+    let clause = introduced("Kubernetes cannot create the pod", failed.message.as_deref()?);
     Some(Obstacle::new(Reason::FailedCreate, clause))
 }
 

@@ -66,6 +66,7 @@ const OF_OPERATOR: &[&str] = &[
     "controllerrevisions.apps [] [get]",
     "cronjobs.batch [] [create get list patch watch]",
     "cronjobs.batch [] [delete]",
+    "deployments.apps [] [create delete get patch]",
     "endpointslices.discovery.k8s.io [] [get list watch]",
     "etcdbackups.etcd.etcd.io [] [create delete get list patch watch]",
     "etcdbackups.etcd.etcd.io/finalizers [] [update]",

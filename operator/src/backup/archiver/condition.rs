@@ -1,0 +1,116 @@
+//! Derives a schedule's condition `Archiving` from the archiver's pod, which is ready while its lag is small. No client.
+
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use muster_api::Reason;
+use muster_api::backup::continuous::is_failing;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+
+use crate::backup::pods;
+use crate::k8s::conditions::{ARCHIVING, Finding};
+use crate::k8s::diagnose::{Obstacle, pod};
+
+/// How long a new archiver may take to get a node and its volumes, and to store its first snapshot.
+const PATIENCE: SignedDuration = SignedDuration::from_mins(5);
+/// Obstacles that an ordinary start passes through, as when a node is added or the previous pod still has the volume.
+const PASSING: [Reason; 4] = [
+    Reason::Unschedulable,
+    Reason::FailedAttachVolume,
+    Reason::FailedMount,
+    Reason::FailedCreatePodSandBox,
+];
+/// The failures that keep the operator from writing the Deployment.
+const UNDEPLOYED: [Reason; 5] = [
+    Reason::ForeignObject,
+    Reason::InvalidSpec,
+    Reason::Paused,
+    Reason::RefusedByKubernetes,
+    Reason::UnreadableObject,
+];
+
+/// The condition in a schedule's stored status.
+pub(super) fn stored(schedule: &EtcdBackupSchedule) -> Option<&Condition> {
+    let conditions = &schedule.status.as_ref()?.conditions;
+    conditions.iter().find(|condition| condition.type_ == ARCHIVING)
+}
+
+pub(super) fn not_archiving(reason: Reason, message: String) -> Finding {
+    Finding::new(ARCHIVING, false, reason, message)
+}
+
+/// An archiver that is meant to run.
+pub(super) struct ArchiverView<'a> {
+    /// The name of its Deployment.
+    pub(super) name: &'a str,
+    /// Its pod with the present settings.
+    pub(super) pod: Option<&'a Pod>,
+    pub(super) obstacle: Option<Obstacle>,
+}
+
+impl ArchiverView<'_> {
+    pub(super) fn finding(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> Finding {
+        let name = self.name;
+        if self.pod.is_some_and(pod::is_ready) {
+            let message = format!("Changes are being written to {}.", schedule.spec.template.store.name());
+            return Finding::new(ARCHIVING, true, Reason::Archiving, message);
+        }
+        let passes = |obstacle: &Obstacle| PASSING.contains(&obstacle.reason);
+        if self.obstacle.as_ref().is_none_or(passes) && self.is_starting(schedule, now) {
+            let detail = self.obstacle.as_ref().map(|obstacle| format!(": {}", obstacle.clause));
+            let message = format!(
+                "The pod of Deployment {name} is starting{}.",
+                detail.unwrap_or_default()
+            );
+            return Finding::new(ARCHIVING, None, Reason::ArchiverStarting, message);
+        }
+        match (&self.obstacle, self.pod) {
+            (Some(obstacle), pod) => {
+                // The archiver's own termination message is JSON.
+                let failure = pod.and_then(pods::last_failure);
+                let failure = failure.filter(|_| obstacle.reason == Reason::CrashLoopBackOff);
+                let cause = failure.map_or_else(|| obstacle.clause.clone(), |failure| failure.message);
+                let message = format!(
+                    "The pod of Deployment {name} is not running: {}.",
+                    cause.trim_end_matches('.')
+                );
+                not_archiving(obstacle.reason, message)
+            }
+            (None, Some(_)) => not_archiving(
+                Reason::ArchiveBehind,
+                format!(
+                    "Recent changes are not in the store: the archiver cannot reach the store or etcd, or is catching up. \
+                     Find the cause with: kubectl logs deployment/{name}"
+                ),
+            ),
+            (None, None) => not_archiving(
+                Reason::ArchiveBehind,
+                format!("Deployment {name} has no pod. Find the cause with: kubectl describe deployment {name}"),
+            ),
+        }
+    }
+
+    /// Whether it is too early to complain. The time counts across pods, so that pods which keep being replaced are no
+    /// endless start. A failure stands until a pod is ready or the spec changes.
+    fn is_starting(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> bool {
+        let is_recent = |time: &Time| now.duration_since(time.0) < PATIENCE;
+        let created = self.pod.and_then(|pod| pod.metadata.creation_timestamp.as_ref());
+        let allows = |before: &Condition| match before.status.as_str() {
+            "Unknown" => is_recent(&before.last_transition_time),
+            "True" => !self.pod.is_some_and(|pod| was_ready(pod, before)),
+            _ => !is_of_pod(before) || before.observed_generation != schedule.metadata.generation,
+        };
+        created.is_none_or(is_recent) && stored(schedule).is_none_or(allows)
+    }
+}
+
+/// Whether a condition reports a failure of the archiver itself, and not that the operator could not deploy it.
+fn is_of_pod(condition: &Condition) -> bool {
+    is_failing(condition) && !UNDEPLOYED.iter().any(|reason| condition.reason == reason.name())
+}
+
+/// Whether this is the pod for which `archiving` became true.
+fn was_ready(pod: &Pod, archiving: &Condition) -> bool {
+    let created = pod.metadata.creation_timestamp.as_ref();
+    created.is_some_and(|created| *created <= archiving.last_transition_time)
+}

@@ -1,0 +1,131 @@
+//! The Deployment of a schedule's archiver. Its pod is that of a backup Job, with probes. No client.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
+use k8s_openapi::api::core::v1::{ContainerPort, HTTPGetAction, PodSpec, Probe, Toleration};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use kube::{Resource, ResourceExt};
+use muster_api::backup::continuous::archiver_name;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE};
+
+use crate::backup::job::{JobSettings, Work, labels, metadata};
+use crate::backup::resources::Load;
+
+/// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
+pub(crate) const PORT_NAME: &str = "archiver";
+/// The taints of a node that is down. Kubernetes would leave a pod there for 5 minutes, and etcd may compact by then.
+const NODE_DOWN: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+const NODE_DOWN_SECONDS: i64 = 15;
+
+/// The labels that select the archiver's pod. A selector is immutable, so the cluster is not among them.
+pub(super) fn selector(schedule: &EtcdBackupSchedule) -> BTreeMap<String, String> {
+    BTreeMap::from([
+        (ARCHIVER_LABEL.to_owned(), "true".to_owned()),
+        (BACKUP_SCHEDULE.to_owned(), schedule.name_any()),
+    ])
+}
+
+pub(crate) fn build(
+    schedule: &EtcdBackupSchedule,
+    setting: &JobSettings<'_>,
+    (interval, window): (Duration, Duration),
+) -> Deployment {
+    let (name, spec) = (schedule.name_any(), &schedule.spec.template);
+    let mut arguments = setting.source(spec);
+    let own = [
+        ["--schedule".to_owned(), name.clone()],
+        ["--interval".to_owned(), format!("{}s", interval.as_secs())],
+        ["--window".to_owned(), format!("{}s", window.as_secs())],
+        ["--listen".to_owned(), format!("[::]:{ARCHIVER_PORT}")],
+    ];
+    arguments.extend(own.into_iter().flatten());
+    let work = Work {
+        task: "archive",
+        arguments,
+        store: &spec.store,
+        settings: spec.job.clone().unwrap_or_default(),
+        load: Load::Archive,
+    };
+    let mut template = setting.pod(work, "Always");
+    let pod_labels = template.metadata.get_or_insert_default().labels.get_or_insert_default();
+    pod_labels.extend(selector(schedule));
+    keep_running(template.spec.get_or_insert_default());
+    let mut own_labels = labels(&setting.access.names, None);
+    own_labels.extend(selector(schedule));
+    Deployment {
+        metadata: ObjectMeta {
+            name: Some(archiver_name(&name)),
+            namespace: schedule.namespace(),
+            owner_references: schedule.controller_owner_ref(&()).map(|owner| vec![owner]),
+            ..metadata(spec.job.as_ref(), own_labels)
+        },
+        spec: Some(DeploymentSpec {
+            replicas: Some(1),
+            revision_history_limit: Some(0),
+            selector: LabelSelector {
+                match_labels: Some(selector(schedule)),
+                ..LabelSelector::default()
+            },
+            strategy: Some(strategy()),
+            template,
+            ..DeploymentSpec::default()
+        }),
+        status: None,
+    }
+}
+
+/// Stops the old pod without waiting for the new one, which may need its volume. `Recreate` would wait forever for a pod on
+/// an unreachable node. An overlap is harmless, and the new pod reads what was written in between from etcd's history.
+fn strategy() -> DeploymentStrategy {
+    DeploymentStrategy {
+        type_: Some("RollingUpdate".into()),
+        rolling_update: Some(RollingUpdateDeployment {
+            max_surge: Some(IntOrString::Int(0)),
+            max_unavailable: Some(IntOrString::Int(1)),
+        }),
+    }
+}
+
+/// Adds the port, the probes, and the tolerations that the user has not set.
+fn keep_running(pod: &mut PodSpec) {
+    for container in &mut pod.containers {
+        container.ports = Some(vec![ContainerPort {
+            name: Some(PORT_NAME.into()),
+            container_port: ARCHIVER_PORT.into(),
+            protocol: Some("TCP".into()),
+            ..ContainerPort::default()
+        }]);
+        container.readiness_probe = Some(probe("/readyz", 5, 2));
+        // A restart loses what is buffered while the store is down.
+        container.liveness_probe = Some(probe("/healthz", 10, 6));
+    }
+    let theirs = pod.tolerations.take().unwrap_or_default();
+    let is_unset = |key: &&str| !theirs.iter().any(|found| found.key.as_deref() == Some(*key));
+    let brief = NODE_DOWN.into_iter().filter(is_unset).map(|key| Toleration {
+        key: Some(key.into()),
+        operator: Some("Exists".into()),
+        effect: Some("NoExecute".into()),
+        toleration_seconds: Some(NODE_DOWN_SECONDS),
+        ..Toleration::default()
+    });
+    // The first toleration that matches a taint counts, and the user's may match all.
+    pod.tolerations = Some(brief.chain(theirs.iter().cloned()).collect());
+}
+
+fn probe(path: &str, period: i32, failures: i32) -> Probe {
+    Probe {
+        http_get: Some(HTTPGetAction {
+            path: Some(path.into()),
+            port: IntOrString::Int(ARCHIVER_PORT.into()),
+            ..HTTPGetAction::default()
+        }),
+        period_seconds: Some(period),
+        timeout_seconds: Some(5),
+        failure_threshold: Some(failures),
+        ..Probe::default()
+    }
+}

@@ -1,0 +1,89 @@
+//! Copies the condition `Archiving` from a cluster's schedules to the EtcdCluster. It has a field manager of its own there,
+//! and no other condition depends on it. Client required.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::jiff::Timestamp;
+use kube::runtime::events::EventType;
+use kube::{Resource, ResourceExt};
+use muster_api::backup::continuous::is_failing;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::cluster::EtcdCluster;
+use muster_api::names::ARCHIVE_MANAGER;
+use serde_json::json;
+
+use super::condition::stored;
+use crate::backup::{active, report};
+use crate::k8s::conditions::{ARCHIVING, previous};
+use crate::k8s::error::ReconcileError;
+use crate::k8s::events::named_event;
+use crate::k8s::patch::apply_status;
+use crate::runtime::context::Context;
+
+/// Brings the cluster's condition up to date, if the cluster exists. `is_archived` is whether the caller knows of a schedule
+/// that has the condition.
+///
+/// # Errors
+/// A request failed, or the cluster changed meanwhile.
+pub(crate) async fn update(
+    context: &Context,
+    namespace: &str,
+    cluster: &str,
+    is_archived: bool,
+) -> Result<(), ReconcileError> {
+    if cluster.is_empty() {
+        return Ok(());
+    }
+    let Some(cluster) = report::find(context, namespace, cluster).await? else {
+        return Ok(());
+    };
+    let before = previous(&cluster, ARCHIVING);
+    if !is_archived && before.is_none() {
+        return Ok(());
+    }
+    let schedules = active::all_schedules(context, namespace, &cluster.name_any()).await?;
+    let condition = of_schedules(&schedules, before, Timestamp::now());
+    if condition.as_ref() == before {
+        return Ok(());
+    }
+    let patch = json!({
+        "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster",
+        "metadata": { "resourceVersion": cluster.resource_version() },
+        "status": { "conditions": Vec::from_iter(&condition) },
+    });
+    let written = apply_status(&context.client, &cluster, ARCHIVE_MANAGER, &patch).await;
+    written.map_err(ReconcileError::writing("update the condition Archiving"))?;
+    if let Some(condition) = condition.filter(|now| before.is_none_or(|before| before.reason != now.reason))
+        && let Some(type_) = event_type(&condition)
+    {
+        let event = named_event(type_, &condition.reason, &condition.message);
+        context.events.publish(&cluster, &[event]).await;
+    }
+    Ok(())
+}
+
+fn event_type(condition: &Condition) -> Option<EventType> {
+    match is_failing(condition) {
+        true => Some(EventType::Warning),
+        false => (condition.status == "True").then_some(EventType::Normal),
+    }
+}
+
+/// The condition of the schedule that matters most: one that fails, then one that starts, runs, or is stopped on purpose.
+pub(super) fn of_schedules(
+    schedules: &[EtcdBackupSchedule],
+    before: Option<&Condition>,
+    now: Timestamp,
+) -> Option<Condition> {
+    let present = schedules.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
+    let conditions = present.filter_map(|schedule| Some((schedule, stored(schedule)?)));
+    let (schedule, condition) =
+        conditions.min_by_key(|(_, it)| (!is_failing(it), it.status != "Unknown", it.status != "True"))?;
+    let before = before.filter(|before| before.status == condition.status);
+    Some(Condition {
+        message: format!("EtcdBackupSchedule {}: {}", schedule.name_any(), condition.message),
+        // It is not rewritten for each generation of the cluster, and `kubectl wait` ignores a condition of an earlier one.
+        observed_generation: None,
+        last_transition_time: before.map_or(Time(now), |before| before.last_transition_time.clone()),
+        ..condition.clone()
+    })
+}

@@ -1,0 +1,267 @@
+//! The archiver of a schedule with `spec.continuous`: its Deployment, and the condition `Archiving`. Client required.
+//!
+//! Deployments are not watched. Each change that matters shows in the archiver's pod, which the watch of the Jobs' pods
+//! sees, and an archiver that is not ready is polled.
+
+use std::time::Duration;
+
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{ListParams, Patch, PatchParams};
+use kube::{Api, ResourceExt};
+use muster_api::backup::continuous::{self, archiver_name};
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::names::{BACKUP_SCHEDULE, Names, OPERATOR_MANAGER, selector_text};
+use muster_api::{Reason, quantities};
+use serde_json::json;
+
+use self::condition::{ArchiverView, not_archiving};
+use super::access::{Access, Reachability};
+use super::{observe, pods};
+use crate::k8s::conditions::Finding;
+use crate::k8s::diagnose::read::{Events, of_pod};
+use crate::k8s::diagnose::{self, Obstacle};
+use crate::k8s::error::{ReconcileError, named};
+use crate::k8s::lenient::Lenient;
+use crate::k8s::ownership::belongs_to;
+use crate::k8s::patch::{delete_preconditions, merging};
+use crate::k8s::response_limits;
+use crate::runtime::context::Context;
+
+mod condition;
+pub(crate) mod deployment;
+pub(super) mod mirror;
+#[cfg(test)]
+mod tests;
+
+/// The interval of polls while an archiver starts, or waits for its cluster's members to start or stop.
+const SOON: Duration = Duration::from_secs(5);
+/// The interval of polls while an archiver fails.
+const LATER: Duration = Duration::from_secs(30);
+
+/// The state of a schedule's archiver.
+#[derive(Debug, Default)]
+pub(super) struct Outcome {
+    /// `Archiving`; none without `spec.continuous`.
+    pub(super) condition: Option<Condition>,
+    /// The time until the next reconciliation, if no watch would lead to it.
+    pub(super) poll: Option<Duration>,
+}
+
+/// Creates, updates, stops or deletes a schedule's archiver. A request that the API server rejects, as it does under the RBAC
+/// rules of an older release, is reported in the condition and holds nothing else up.
+///
+/// # Errors
+/// A request failed for another cause.
+pub(super) async fn reconcile(context: &Context, schedule: &EtcdBackupSchedule) -> Result<Outcome, ReconcileError> {
+    let namespace = schedule.namespace().unwrap_or_default();
+    let archiver = Archiver {
+        context,
+        schedule,
+        name: archiver_name(&schedule.name_any()),
+        deployments: Api::namespaced(context.client.clone(), &namespace),
+        pods: Api::namespaced(context.client.clone(), &namespace),
+        namespace,
+    };
+    let result = match &schedule.spec.continuous {
+        Some(settings) => archiver.run(settings).await,
+        None => archiver.remove().await.map(|()| Outcome::default()),
+    };
+    let is_expected = schedule.spec.continuous.is_some() || condition::stored(schedule).is_some();
+    match result {
+        Err(error) if error.refused().is_none() && !error.is_rejected_write() => Err(error),
+        Err(error) if is_expected => {
+            let message = format!(
+                "Deployment {}: {error}. If the operator lacks the permission, apply the RBAC rules of this release.",
+                archiver.name
+            );
+            Ok(archiver.outcome(not_archiving(Reason::RefusedByKubernetes, message)))
+        }
+        other => Ok(other.unwrap_or_default()),
+    }
+}
+
+struct Archiver<'a> {
+    context: &'a Context,
+    schedule: &'a EtcdBackupSchedule,
+    namespace: String,
+    /// The name of the Deployment.
+    name: String,
+    deployments: Api<Lenient<Deployment>>,
+    pods: Api<Lenient<Pod>>,
+}
+
+impl Archiver<'_> {
+    async fn run(&self, settings: &continuous::Continuous) -> Result<Outcome, ReconcileError> {
+        let found = self.find().await?;
+        let found = found.as_ref();
+        if found.is_some_and(|found| !self.owns(found)) {
+            let message = format!(
+                "Deployment {} exists and does not belong to this schedule. Delete the Deployment, or use a different \
+                 schedule name.",
+                self.name
+            );
+            return Ok(self.outcome(not_archiving(Reason::ForeignObject, message)));
+        }
+        if self.schedule.spec.suspend {
+            let message = "The archiver is stopped because spec.suspend is true.";
+            return self.stop(found, Reason::ArchiveSuspended, message.into()).await;
+        }
+        let cluster = &self.schedule.spec.template.cluster_name;
+        match observe::reach(self.context, &self.namespace, cluster).await? {
+            Reachability::Open(access) if access.is_formed => self.apply(&access, settings).await,
+            // Until then it could only prune the segments that the cluster may be restoring.
+            Reachability::Open(_) => {
+                let message = format!("The archiver starts once EtcdCluster {cluster} has bootstrapped.");
+                let stopped = self.stop(found, Reason::ClusterNotRunning, message).await?;
+                Ok(stopped.polled())
+            }
+            Reachability::Closed(cause) => self.keep_or_stop(found, cause.known_reason(), cause.message).await,
+        }
+    }
+
+    async fn apply(&self, access: &Access, settings: &continuous::Continuous) -> Result<Outcome, ReconcileError> {
+        let template = &self.schedule.spec.template;
+        let timing = settings
+            .interval()
+            .and_then(|interval| Ok((interval, settings.window()?)));
+        let timing = match quantities::fatal("spec.template", template) {
+            Some(problem) => Err(problem),
+            None => timing.map_err(str::to_owned),
+        };
+        let timing = match timing {
+            Ok(timing) => timing,
+            Err(problem) => return Ok(self.outcome(not_archiving(Reason::InvalidSpec, format!("{problem}.")))),
+        };
+        let setting = observe::settings(self.context, access, template.job.as_ref()).await?;
+        let wanted = Patch::Apply(deployment::build(self.schedule, &setting, timing));
+        let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
+        let applied = self.deployments.patch(&self.name, &parameters, &wanted).await;
+        let applied = applied.map_err(ReconcileError::writing("apply the Deployment"))?;
+        self.judge(&applied.into_inner()).await
+    }
+
+    /// For a cluster that no backup can start for. The archiver stays as it is while the cluster is paused, and otherwise
+    /// for as long as a member may still accept writes.
+    async fn keep_or_stop(
+        &self,
+        found: Option<&Deployment>,
+        reason: Reason,
+        message: String,
+    ) -> Result<Outcome, ReconcileError> {
+        let Some(running) = found.filter(|found| is_running(found)) else {
+            return Ok(self.outcome(not_archiving(reason, message)));
+        };
+        if !matches!(reason, Reason::Hibernated | Reason::ClusterNotRunning) {
+            return self.judge(running).await;
+        }
+        let members = Names::new(&self.schedule.spec.template.cluster_name).selector_text();
+        let members = ListParams::default().labels(&members);
+        let members = response_limits::list(&self.pods, &members, |_| Some(())).await;
+        match members.map_err(ReconcileError::reading("pods"))?.is_empty() {
+            true => self.stop(found, reason, message).await,
+            false => Ok(self.judge(running).await?.polled()),
+        }
+    }
+
+    async fn stop(
+        &self,
+        found: Option<&Deployment>,
+        reason: Reason,
+        message: String,
+    ) -> Result<Outcome, ReconcileError> {
+        if found.is_some_and(is_running) {
+            let patch = Patch::Merge(json!({ "spec": { "replicas": 0 } }));
+            let stopped = self.deployments.patch(&self.name, &merging(), &patch).await;
+            stopped.map_err(ReconcileError::writing("scale the Deployment to 0"))?;
+        }
+        Ok(self.outcome(not_archiving(reason, message)))
+    }
+
+    async fn remove(&self) -> Result<(), ReconcileError> {
+        let Some(found) = self.find().await?.filter(|found| self.owns(found)) else {
+            return Ok(());
+        };
+        let parameters = delete_preconditions(&found.uid().unwrap_or_default(), None);
+        match self.deployments.delete(&self.name, &parameters).await {
+            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
+            deleted => deleted
+                .map(drop)
+                .map_err(ReconcileError::writing("delete the Deployment")),
+        }
+    }
+
+    async fn find(&self) -> Result<Option<Deployment>, ReconcileError> {
+        let found = self.deployments.get_opt(&self.name).await;
+        Ok(found
+            .map_err(ReconcileError::reading("Deployment"))?
+            .map(Lenient::into_inner))
+    }
+
+    fn owns(&self, found: &Deployment) -> bool {
+        belongs_to(&found.metadata, &self.schedule.metadata, BACKUP_SCHEDULE)
+    }
+
+    /// Judges a Deployment that is to have a pod.
+    async fn judge(&self, deployment: &Deployment) -> Result<Outcome, ReconcileError> {
+        let now = Timestamp::now();
+        let status = deployment.status.clone().unwrap_or_default();
+        // Until then, a pod that is ready has the previous settings.
+        let is_current =
+            status.observed_generation >= deployment.metadata.generation && status.updated_replicas > Some(0);
+        let pod = match is_current {
+            true => self.newest_pod().await?,
+            false => None,
+        };
+        let obstacle: Option<Obstacle> = match &pod {
+            Some(pod) if diagnose::pod::is_ready(pod) => None,
+            Some(pod) => {
+                let events = Events::new(&self.context.client, &self.namespace, named(deployment));
+                of_pod(&events, pod, None, now).await
+            }
+            None => diagnose::event::no_pod_of_deployment(&status),
+        };
+        let view = ArchiverView {
+            name: &self.name,
+            pod: pod.as_ref(),
+            obstacle,
+        };
+        Ok(self.outcome(view.finding(self.schedule, now)))
+    }
+
+    async fn newest_pod(&self) -> Result<Option<Pod>, ReconcileError> {
+        let own = ListParams::default().labels(&selector_text(&deployment::selector(self.schedule)));
+        let active = |pod: Lenient<Pod>| Some(pods::slim(pod.into_inner())).filter(pods::is_active);
+        let found = response_limits::list(&self.pods, &own, active).await;
+        let found = found.map_err(ReconcileError::reading("pods"))?;
+        Ok(found.into_iter().max_by_key(ResourceExt::creation_timestamp))
+    }
+
+    fn outcome(&self, finding: Finding) -> Outcome {
+        let before = condition::stored(self.schedule);
+        let condition = finding.after(before, self.schedule.metadata.generation, &Time(Timestamp::now()));
+        let poll = match condition.status.as_str() {
+            "Unknown" => Some(SOON),
+            _ => continuous::is_failing(&condition).then_some(LATER),
+        };
+        Outcome {
+            condition: Some(condition),
+            poll,
+        }
+    }
+}
+
+impl Outcome {
+    fn polled(self) -> Self {
+        Self {
+            poll: Some(SOON),
+            ..self
+        }
+    }
+}
+
+fn is_running(deployment: &Deployment) -> bool {
+    deployment.spec.as_ref().is_some_and(|spec| spec.replicas != Some(0))
+}

@@ -1,0 +1,31 @@
+//! Draws the pods that mount one store PVC to one node. An archiver keeps its PVC mounted, and a `ReadWriteOnce` volume
+//! cannot be attached to a second node meanwhile. No client.
+
+use k8s_openapi::api::core::v1::{PodAffinityTerm, PodSpec, WeightedPodAffinityTerm};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use muster_api::digest;
+use muster_api::names::STORE_CLAIM;
+
+/// Labels a pod that mounts `claim`, and has it prefer a node with another such pod. A requirement would block pods whose
+/// volume is `ReadWriteMany`, and that could run elsewhere.
+pub(super) fn share(claim: &str, metadata: &mut ObjectMeta, pod: &mut PodSpec) {
+    let label = (STORE_CLAIM.to_owned(), digest(claim.as_bytes()));
+    metadata.labels.get_or_insert_default().extend([label.clone()]);
+    let affinity = pod
+        .affinity
+        .get_or_insert_default()
+        .pod_affinity
+        .get_or_insert_default();
+    let preferred = &mut affinity.preferred_during_scheduling_ignored_during_execution;
+    preferred.get_or_insert_default().push(WeightedPodAffinityTerm {
+        weight: 100,
+        pod_affinity_term: PodAffinityTerm {
+            label_selector: Some(LabelSelector {
+                match_labels: Some([label].into()),
+                ..LabelSelector::default()
+            }),
+            topology_key: "kubernetes.io/hostname".into(),
+            ..PodAffinityTerm::default()
+        },
+    });
+}
