@@ -153,7 +153,7 @@ crds:
   keep: true
 
 monitoring:
-  # Create PodMonitors for etcd, the agents and the operator. Requires the Prometheus Operator's
+  # Create PodMonitors for etcd, agents, archivers and the operator. Requires the Prometheus Operator's
   # CRDs.
   podMonitors: false
   # Create a PrometheusRule with the alerts. Requires the Prometheus Operator's CRDs.

@@ -86,7 +86,9 @@ fn queries_of(dashboard: &Value, found: &mut Vec<String>) {
 #[test]
 fn each_query_asks_for_metrics_that_are_exported() {
     let exported = |program| read(&format!("tests/monitoring/exported/{program}.txt"));
-    let own = exported("muster-agent") + &exported("muster-operator");
+    let own = ["muster-agent", "muster-archiver", "muster-operator"]
+        .map(exported)
+        .concat();
     let releases = ["etcd-3.5", "etcd-3.6", "etcd-3.7"].map(exported);
     let is_known = |name: &str| {
         let has = |names: &String| names.lines().any(|line| line == name);

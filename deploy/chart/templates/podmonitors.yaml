@@ -53,4 +53,35 @@ spec:
       relabelings:
         - targetLabel: job
           replacement: muster-operator
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: muster-archivers
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- toYaml .Values.monitoring.labels | nindent 4 }}
+spec:
+  namespaceSelector:
+    {{- with .Values.watchNamespaces }}
+    matchNames:
+      {{- toYaml . | nindent 6 }}
+    {{- else }}
+    any: true
+    {{- end }}
+  selector:
+    matchExpressions:
+      - key: etcd.etcd.io/archiver
+        operator: Exists
+  podMetricsEndpoints:
+    - port: archiver
+      relabelings:
+        - targetLabel: job
+          replacement: muster-archiver
+        - targetLabel: cluster
+          sourceLabels:
+            - __meta_kubernetes_pod_label_etcd_etcd_io_backup_of
+        - targetLabel: schedule
+          sourceLabels:
+            - __meta_kubernetes_pod_label_etcd_etcd_io_backup_schedule
 {{- end }}

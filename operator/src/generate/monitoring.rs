@@ -7,17 +7,18 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::names::{ARCHIVER_LABEL, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
 use serde_json::{Value, json};
 
 use super::operator::{NAME, NAMESPACE};
 use super::{manifest, yaml};
+use crate::backup::archiver::deployment::PORT_NAME;
 
 const API: &str = "monitoring.coreos.com/v1";
 
 const POD_MONITORS: &str = "\
-Generated. Prometheus Operator PodMonitors that scrape etcd, the agents and the operator, with the labels that the
-alerts and dashboards expect:
+Generated. Prometheus Operator PodMonitors that scrape etcd, the agents, the operator and the archivers, with the labels
+that the alerts and dashboards expect:
   kubectl apply --server-side -f pod-monitors.yaml -f prometheus-rule.yaml";
 
 const ALERTS: &str = "\
@@ -40,14 +41,11 @@ pub(super) fn alerts(dir: &Path) -> anyhow::Result<String> {
 
 /// The manifest with the PodMonitors.
 pub(super) fn pod_monitors() -> anyhow::Result<String> {
-    let meta = format!(
-        "__meta_kubernetes_pod_label_{}",
-        CLUSTER_LABEL.replace(['.', '/', '-'], "_")
-    );
+    let meta = |label: &str| format!("__meta_kubernetes_pod_label_{}", label.replace(['.', '/', '-'], "_"));
     let endpoint = |port: &str, job: &str| {
         json!({ "port": port, "relabelings": [
                 { "targetLabel": "job", "replacement": job },
-                { "sourceLabels": [meta], "targetLabel": "cluster" },
+                { "sourceLabels": [meta(CLUSTER_LABEL)], "targetLabel": "cluster" },
             ] })
     };
     let clusters = json!({
@@ -64,11 +62,24 @@ pub(super) fn pod_monitors() -> anyhow::Result<String> {
             "relabelings": [{ "targetLabel": "job", "replacement": NAME }],
         }],
     });
+    let archivers = json!({
+        "namespaceSelector": { "any": true },
+        "selector": { "matchExpressions": [{ "key": ARCHIVER_LABEL, "operator": "Exists" }] },
+        "podMetricsEndpoints": [{ "port": PORT_NAME, "relabelings": [
+            { "targetLabel": "job", "replacement": "muster-archiver" },
+            { "sourceLabels": [meta(BACKUP_OF)], "targetLabel": "cluster" },
+            { "sourceLabels": [meta(BACKUP_SCHEDULE)], "targetLabel": "schedule" },
+        ] }],
+    });
     let object = |(name, spec)| {
         let object = json!({ "apiVersion": API, "kind": "PodMonitor", "metadata": metadata(name), "spec": spec });
         yaml(&object)
     };
-    let monitors = vec![object(("muster-clusters", clusters))?, object((NAME, operator))?];
+    let monitors = vec![
+        object(("muster-clusters", clusters))?,
+        object((NAME, operator))?,
+        object(("muster-archivers", archivers))?,
+    ];
     Ok(manifest(POD_MONITORS, monitors))
 }
 

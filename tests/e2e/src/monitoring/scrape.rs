@@ -98,12 +98,12 @@ fn both_ways_to_find_the_pods_can_be_read() {
     let monitors = of_pod_monitors(monitors, Path::new("out"), "here").unwrap();
     let document = include_str!("../../../../docs/guides/monitoring.md");
     let document = of_document(document, Path::new("out"), &["here"]).unwrap();
-    assert_eq!((monitors.len(), document.len()), (3, 3));
+    assert_eq!((monitors.len(), document.len()), (4, 4));
     let cluster =
         json!({ "source_labels": ["__meta_kubernetes_pod_label_etcd_etcd_io_cluster"], "target_label": "cluster" });
     for configs in [&monitors, &document] {
         let rules = |config: &Value| config["relabel_configs"].as_array().unwrap().contains(&cluster);
         let found: Vec<_> = configs.iter().map(rules).collect();
-        assert_eq!(found, [true, true, false]);
+        assert_eq!(found, [true, true, false, false]);
     }
 }

@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+use super::backups::volume;
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
@@ -52,6 +53,7 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
     let writer = Writer::start(&cluster).await?;
     cluster.scale(5, By::Patch).await?;
     cluster.scale(3, By::Patch).await?;
+    archive(cx).await?;
     until("each query of the dashboards to have data", secs(120), async || {
         each_query_has_data(cx, &prometheus, span(from)?, false).await
     })
@@ -65,8 +67,8 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
         let (one, two) = (targets(&prometheus).await?, targets(&other).await?);
         ensure!(one == two, "by the PodMonitors {one:?}, by the document {two:?}");
         ensure!(
-            one.len() == 7,
-            "not three pods with two ports each, and the operator: {one:?}"
+            one.len() == 8,
+            "not three pods with two ports each, the archiver and the operator: {one:?}"
         );
         Ok(())
     })
@@ -94,6 +96,18 @@ async fn dashboards(cx: &Ctx) -> Result<()> {
         each_query_has_data(cx, &prometheus, span(from)?, true).await
     })
     .await
+}
+
+/// Turns continuous backup on, for its panels.
+async fn archive(cx: &Ctx) -> Result<()> {
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    let template = json!({ "clusterName": CLUSTER, "store": { "claimName": "backups" } });
+    let schedule = json!({
+        "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdBackupSchedule", "metadata": { "name": "yearly" },
+        "spec": { "schedule": "@yearly", "continuous": {}, "template": template },
+    });
+    cx.kubectl.apply(&schedule).await?;
+    Ok(())
 }
 
 /// The time since the scenario began.
