@@ -7,6 +7,9 @@ use super::*;
 /// The reasons that need no failure mode: nothing is wrong, or the message and the reason's meaning are enough.
 const WITHOUT_MODE: &[Reason] = &[
     R::AgentsOutdated,
+    R::ArchiveSuspended,
+    R::ArchiverStarting,
+    R::Archiving,
     R::AsExpected,
     R::AwaitingMembers,
     R::AwaitingNewVolume,
