@@ -35,6 +35,10 @@ pub(super) fn stored(schedule: &EtcdBackupSchedule) -> Option<&Condition> {
     conditions.iter().find(|condition| condition.type_ == ARCHIVING)
 }
 
+pub(super) fn reports_start(condition: &Condition) -> bool {
+    condition.reason == Reason::ArchiverStarting.name()
+}
+
 pub(super) fn not_archiving(reason: Reason, message: String) -> Finding {
     Finding::new(ARCHIVING, false, reason, message)
 }
@@ -96,7 +100,7 @@ impl ArchiverView<'_> {
         let is_recent = |time: &Time| now.duration_since(time.0) < PATIENCE;
         let created = self.pod.and_then(|pod| pod.metadata.creation_timestamp.as_ref());
         let allows = |before: &Condition| match before.status.as_str() {
-            "Unknown" => is_recent(&before.last_transition_time),
+            _ if reports_start(before) => is_recent(&before.last_transition_time),
             "True" => !self.pod.is_some_and(|pod| was_ready(pod, before)),
             _ => !is_of_pod(before) || before.observed_generation != schedule.metadata.generation,
         };

@@ -11,7 +11,7 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::names::ARCHIVE_MANAGER;
 use serde_json::json;
 
-use super::condition::stored;
+use super::condition::{reports_start, stored};
 use crate::backup::{active, report};
 use crate::k8s::conditions::{ARCHIVING, previous};
 use crate::k8s::error::ReconcileError;
@@ -77,7 +77,7 @@ pub(super) fn of_schedules(
     let present = schedules.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
     let conditions = present.filter_map(|schedule| Some((schedule, stored(schedule)?)));
     let (schedule, condition) =
-        conditions.min_by_key(|(_, it)| (!is_failing(it), it.status != "Unknown", it.status != "True"))?;
+        conditions.min_by_key(|(_, it)| (!is_failing(it), !reports_start(it), it.status != "True"))?;
     let before = before.filter(|before| before.status == condition.status);
     Some(Condition {
         message: format!("EtcdBackupSchedule {}: {}", schedule.name_any(), condition.message),

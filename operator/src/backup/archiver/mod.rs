@@ -242,9 +242,9 @@ impl Archiver<'_> {
     fn outcome(&self, finding: Finding) -> Outcome {
         let before = condition::stored(self.schedule);
         let condition = finding.after(before, self.schedule.metadata.generation, &Time(Timestamp::now()));
-        let poll = match condition.status.as_str() {
-            "Unknown" => Some(SOON),
-            _ => continuous::is_failing(&condition).then_some(LATER),
+        let poll = match condition::reports_start(&condition) {
+            true => Some(SOON),
+            false => continuous::is_failing(&condition).then_some(LATER),
         };
         Outcome {
             condition: Some(condition),
