@@ -75,3 +75,16 @@ func TestTheAuditFindsLostWritesAndFailedOnesThatWereApplied(t *testing.T) {
 	want := audit{2, []string{"lost"}, map[string]int{"read tcp ADDRESS->ADDRESS: reset": 1}}
 	equal(t, auditOf(writes, map[string]bool{"kept": true, "applied": true}), want)
 }
+
+func TestANumberIsReadFromMetricsAndFromProc(t *testing.T) {
+	text := "# HELP a_total 7\na_total_more 1\na_total{kind=\"x\"} 2.5e3\nVmHWM:\t  12 kB\n"
+	equal(t, []float64{number(text, "a_total"), number(text, "VmHWM:"), number(text, "b")}, []float64{2500, 12, 0})
+}
+
+func TestTheChangesWriteEachKeyTwiceWithDifferentValues(t *testing.T) {
+	names, values := map[string]bool{}, map[string]bool{}
+	for n := range 1000 {
+		names[string(change(n).KeyBytes())], values[string(change(n).ValueBytes())] = true, true
+	}
+	equal(t, []int{len(names), len(values)}, []int{500, 1000})
+}

@@ -1,8 +1,9 @@
-// Command client-load drives etcd with etcd's own Go client, for the scenarios of `make bench-clients`.
+// Command client-load drives etcd with etcd's own Go client, for the scenarios of `make bench-clients` and
+// `make bench-backup`.
 //
-// usage: client-load throughput|steady
+// usage: client-load throughput|steady|archive
 //
-// The first line of the standard input is the plan as JSON: a throughputPlan or a steadyPlan.
+// The first line of the standard input is the plan as JSON: a throughputPlan, a steadyPlan or an archivePlan.
 package main
 
 import (
@@ -41,8 +42,14 @@ func run(args []string, input *bufio.Reader) error {
 			return err
 		}
 		return plan.run(input, os.Stdout)
+	case "archive":
+		var plan archivePlan
+		if err := readPlan(input, &plan); err != nil {
+			return err
+		}
+		return plan.run(os.Stdout)
 	}
-	return errors.New("usage: client-load throughput|steady, with the plan on the standard input")
+	return errors.New("usage: client-load throughput|steady|archive, with the plan on the standard input")
 }
 
 func readPlan(input *bufio.Reader, plan any) error {

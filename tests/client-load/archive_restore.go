@@ -1,0 +1,239 @@
+// The time and memory of a restore to a revision: beside the snapshot alone, beside a replay through the API, and at two sizes.
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	revisions = 1_000_000
+	// largeValues of 1 MB make the snapshot.
+	largeValues = 2_000
+	// batch is the number of revisions between two checks that the archiver keeps up. Far behind, it would take another base.
+	batch = 10_000
+	// bump is added to the revision, as Muster's restore adds one.
+	bump = 1_000_000_000
+)
+
+// change is the nth revision after the snapshot. Every key is written twice, so the live keys grow with the revisions.
+func change(n int) clientv3.Op {
+	return clientv3.OpPut(fmt.Sprintf("%s%08x", prefix, uint32(n/2)*2654435761), noise(n, 256, 128))
+}
+
+func large(n int) clientv3.Op {
+	return clientv3.OpPut(fmt.Sprintf("/large/%d", n), noise(n, 1_000_000, 500_000))
+}
+
+// A dataSet is a store with one snapshot and the revisions after it.
+type dataSet struct {
+	store []string
+	// base, tenth and end are the source at the snapshot, after a tenth of the revisions, and after all.
+	base, tenth, end contents
+}
+
+// generate has the real archiver follow an etcd, and stops both.
+func (plan *archivePlan) generate(values int) (set dataSet, err error) {
+	defer os.RemoveAll(plan.path("source"))
+	source, err := startEtcd(plan.path("source"), 1, noFsync)
+	if err != nil {
+		return set, err
+	}
+	defer source.stop()
+	// A few at a time: 64 MB in flight would run into etcd's request timeout on a slow disk.
+	for first := 0; first < values; first += 4 {
+		if _, err := source.write(first, min(4, values-first), large); err != nil {
+			return set, err
+		}
+	}
+	if set.store, err = plan.folderStore(); err != nil {
+		return set, err
+	}
+	if set.base, err = source.contents(); err != nil {
+		return set, err
+	}
+	a, err := plan.startArchiver(source, time.Second, set.store...)
+	if err != nil {
+		return set, err
+	}
+	defer a.kill()
+	all := plan.scaled(revisions)
+	if set.tenth, err = a.follow(source, 0, all/10); err != nil {
+		return set, err
+	}
+	if set.end, err = a.follow(source, all/10, all); err != nil {
+		return set, err
+	}
+	if bases := a.metric("bases_total"); bases != 1 {
+		return set, a.explain(fmt.Errorf("took %d bases, so a restore would not replay all revisions", bases))
+	}
+	plan.print("data: a snapshot of %d MB, and %d revisions in %d segments", values, all, a.metric("segments_total"))
+	return set, nil
+}
+
+// follow writes the changes from `first` up to `end`, and waits until they are stored.
+func (a *archiver) follow(source *bareCluster, first, end int) (contents, error) {
+	for ; first < end; first += batch {
+		revision, err := source.write(first, min(batch, end-first), change)
+		if err == nil {
+			err = a.reaches(revision - 3*batch)
+		}
+		if err != nil {
+			return contents{}, err
+		}
+	}
+	now, err := source.contents()
+	if err != nil {
+		return now, err
+	}
+	return now, a.reaches(now.revision)
+}
+
+// A restoration is the cost of one restore, in seconds and in the MiB of `muster-backup fetch`.
+type restoration struct{ fetch, etcdutl, start, mib float64 }
+
+func (r restoration) total() float64 { return r.fetch + r.etcdutl + r.start }
+
+func (r restoration) String() string {
+	return fmt.Sprintf("%.1f s (fetch %.1f s and %.0f MiB, etcdutl %.1f s, start %.1f s)", r.total(), r.fetch, r.mib, r.etcdutl, r.start)
+}
+
+// restore leaves a member's data in the folder "restored". For the base, it takes the snapshot without --until.
+func (plan *archivePlan) restore(set dataSet, want contents) (cost restoration, err error) {
+	folder := plan.path("restored")
+	if err := errors.Join(os.RemoveAll(folder), os.Mkdir(folder, 0o700)); err != nil {
+		return cost, err
+	}
+	file := folder + "/snapshot.db"
+	fetch := append([]string{"fetch", "--settings", plan.path("identity"), "--latest-of", archived, file}, set.store...)
+	if want != set.base {
+		fetch = append(fetch, "--until", strconv.FormatInt(want.revision, 10), "--scratch", folder)
+	}
+	if cost.fetch, cost.mib, err = plan.timed("muster-backup", fetch...); err != nil {
+		return cost, err
+	}
+	cost.etcdutl, _, err = plan.timed("etcdutl", "snapshot", "restore", file, "--data-dir", folder+"/0", "--name", "0",
+		"--initial-cluster", "0=http://localhost:2380", "--bump-revision", strconv.Itoa(bump), "--mark-compacted")
+	if err != nil {
+		return cost, err
+	}
+	start := time.Now()
+	restored, err := startEtcd(folder, 1)
+	if err != nil {
+		return cost, err
+	}
+	defer restored.stop()
+	cost.start = time.Since(start).Seconds()
+	got, err := restored.contents()
+	if got.revision -= bump; err == nil && got != want {
+		err = fmt.Errorf("restored %+v, but the source had %+v", got, want)
+	}
+	return cost, err
+}
+
+func (plan *archivePlan) timed(program string, arguments ...string) (seconds, mib float64, err error) {
+	start := time.Now()
+	p, err := launch(plan.path(program+".log"), program, arguments...)
+	if err != nil {
+		return 0, 0, err
+	}
+	err = p.wait()
+	return time.Since(start).Seconds(), p.peakMiB, err
+}
+
+// restoreBoth restores in the order a, b, b, a, and returns the means. The data of a stays.
+func (plan *archivePlan) restoreBoth(set dataSet, a, b contents) (means [2]restoration, err error) {
+	for _, side := range []int{0, 1, 1, 0} {
+		cost, err := plan.restore(set, []contents{a, b}[side])
+		if err != nil {
+			return means, err
+		}
+		fmt.Fprintf(os.Stderr, "  %v\n", cost)
+		sum := means[side]
+		means[side] = restoration{sum.fetch + cost.fetch/2, sum.etcdutl + cost.etcdutl/2, sum.start + cost.start/2, sum.mib + cost.mib/2}
+	}
+	return means, nil
+}
+
+// replay applies changes to the restored member as a restore through the API must: one Txn for each revision, in order.
+// It returns the seconds for each.
+func (plan *archivePlan) replay(count int, flags ...string) (float64, error) {
+	restored, err := startEtcd(plan.path("restored"), 1, flags...)
+	if err != nil {
+		return 0, err
+	}
+	defer restored.stop()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	// The first tenth is a warm-up.
+	changes := make([]clientv3.Op, count+count/10)
+	for n := range changes {
+		changes[n] = change(n)
+	}
+	var start time.Time
+	for n, one := range changes {
+		if n == count/10 {
+			start = time.Now()
+		}
+		if _, err := restored.client.Txn(ctx).Then(one).Commit(); err != nil {
+			return 0, err
+		}
+	}
+	return time.Since(start).Seconds() / float64(count), nil
+}
+
+func (plan *archivePlan) restoreTimes() error {
+	set, err := plan.generate(plan.scaled(largeValues))
+	if err != nil {
+		return err
+	}
+	costs, err := plan.restoreBoth(set, set.base, set.end)
+	if err != nil {
+		return err
+	}
+	alone, ours := costs[0], costs[1]
+	plan.print("the snapshot alone: %v", alone)
+	ratio := ours.total() / alone.total()
+	plan.print("with all revisions: %v, %.2fx %s", ours, ratio, against("at most 2x", ratio <= 2))
+	sample, all := plan.scaled(10_000), float64(set.end.revision-set.base.revision)
+	for _, mode := range []struct {
+		name  string
+		flags []string
+	}{{"with fsync", nil}, {"without fsync", []string{noFsync}}} {
+		each, err := plan.replay(sample, mode.flags...)
+		if err != nil {
+			return err
+		}
+		theirs := alone.total() + each*all
+		ratio := theirs / ours.total()
+		plan.print("replay through the API %s, extrapolated from %d revisions at %.0f a second: %.0f s, %.1fx as long %s",
+			mode.name, sample, 1/each, theirs, ratio, against("at least 10x", ratio >= 10))
+	}
+	return nil
+}
+
+// growth has an empty snapshot, whose time would otherwise hide that of the revisions.
+func (plan *archivePlan) growth() error {
+	set, err := plan.generate(0)
+	if err != nil {
+		return err
+	}
+	costs, err := plan.restoreBoth(set, set.tenth, set.end)
+	if err != nil {
+		return err
+	}
+	few, many := costs[0], costs[1]
+	plan.print("%d revisions: %v", set.tenth.revision-set.base.revision, few)
+	plan.print("%d revisions: %v", set.end.revision-set.base.revision, many)
+	whole, fetch, mib := many.total()/few.total(), many.fetch/few.fetch, many.mib/few.mib
+	plan.print("10x the revisions: %.1fx the time, and for fetch alone %.1fx the time and %.1fx the memory %s",
+		whole, fetch, mib, against("10x, with a fifth for noise", max(whole, fetch, mib) <= 12))
+	return nil
+}
