@@ -13,6 +13,7 @@
 # SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
 # LARGE=n                bench-operator: objects of 1 MiB that somebody gives the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
+# PERCENT=n              bench-backup: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: for machines with another processor than this one
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -43,6 +44,7 @@ STEPS ?= 30
 CLUSTERS ?= 1000
 PODS ?=
 PPROF ?=
+PERCENT ?= 100
 BASE ?=
 CHECKS ?=
 BED ?= as-found
@@ -259,9 +261,10 @@ e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux
 	@$(call built_for,backup-s3,versitygw)
 	@$(call built_for,backup-samples,versitygw)
 	@$(call built_for,namespace-restored,versitygw)
+	@$(call built_for,archive-memory,versitygw)
 	@$(call built_for,backup-clouds,fake-gcs-server)
 	@$(call built_for,backup-clouds,azurite)
-	@$(if $(call needed_for,client-),cd tests/client-load && go build -o ../../out/client-load .,:)
+	@$(if $(call needed_for,client-)$(call needed_for,archive-),cd tests/client-load && go build -o ../../out/client-load .,:)
 	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
 	@$(if $(call needed_for,patroni),hack/patroni.sh install,:)
 	@$(if $(call needed_for,dashboards),hack/prometheus.sh prometheus >/dev/null,:)
@@ -307,9 +310,10 @@ bench-readme: ## write the times of the last `make bench` into docs/reference/pe
 bench-recovery: ## how long writes stop, and a cluster is not whole, after each of ten faults (ETCD=; 45 GB of disk)
 	@$(MAKE) e2e SCENARIO=recovery-times,node-silent,node-healed,recovery-times-large
 
+backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
 .PHONY: bench-backup
-bench-backup: ## a backup of 2 GB beside etcdctl snapshot save: time, memory, and what writers notice (ETCD=)
-	@$(MAKE) e2e SCENARIO=backup-times
+bench-backup: ## snapshots beside etcdctl; continuous backup: lost writes, restores, memory, clients (ETCD= PERCENT= SCENARIO=)
+	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(backup_benchmarks))
 
 .PHONY: bench-clients
 bench-clients: ## etcd's Go client: throughput beside a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)

@@ -29,7 +29,11 @@ pub(crate) fn manifest(name: &str) -> Value {
 /// Removes the namespace and the volumes of its claims.
 pub(crate) async fn remove(cx: &Ctx) -> Result<()> {
     // Without their owners nothing makes new pods, and pods need not be polite.
-    for kind in ["etcdclusters.etcd.etcd.io", "statefulsets"] {
+    for kind in [
+        "etcdbackupschedules.etcd.etcd.io",
+        "etcdclusters.etcd.etcd.io",
+        "statefulsets",
+    ] {
         cx.kubectl
             .run_if_known(&format!("delete {kind} --all --wait=false --ignore-not-found"))
             .await?;

@@ -55,7 +55,7 @@ pub(crate) enum Suite {
 
 /// The choice of `make test`: each kind of change and of loss once, and the versions of etcd in turn. A quarter of an hour on 2
 /// cores; the suites have the rest.
-const CI: [&str; 29] = [
+const CI: [&str; 30] = [
     "self-check",
     "create-3@newest-3.7",
     "create-3@plain",
@@ -74,6 +74,7 @@ const CI: [&str; 29] = [
     "corrupt-minority@newest-3.7",
     "quorum-lost-for-good",
     "backup-claim",
+    "continuous-backup@newest-3.6",
     "manual-tutorial",
     "manual-backup",
     "restore-ambiguous",

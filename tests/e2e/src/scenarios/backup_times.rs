@@ -29,7 +29,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 
 /// The bytes of a value, and the number of values: half of a value compresses.
 const VALUE: usize = 1_000_000;
-const VALUES: usize = 2_000;
+const VALUES: u32 = 2_000;
 /// The CPU limit of a backup that has time.
 const GENTLE: &str = "50m";
 /// The MiB that a backup may take.
@@ -53,6 +53,13 @@ impl fmt::Display for Cost {
         } = self;
         write!(f, "{seconds:.1} s, {memory:.0} MiB, {writes:.0} writes a second")
     }
+}
+
+/// The size of a run of `make bench-backup`, in percent of the full one.
+pub(super) fn percent() -> Result<u32> {
+    let text = std::env::var("MUSTER_BENCH_PERCENT").unwrap_or_else(|_| "100".to_owned());
+    let percent = text.parse().ok().filter(|percent| (1..=100).contains(percent));
+    percent.with_context(|| format!("PERCENT must be a number from 1 to 100, not {text:?}"))
 }
 
 async fn times(cx: &Ctx) -> Result<()> {
@@ -215,11 +222,12 @@ async fn writes_during<T>(cluster: &Cluster<'_>, work: impl Future<Output = T>) 
 
 async fn fill(cluster: &Cluster<'_>) -> Result<()> {
     let mut client = cluster.client().await?;
-    for n in 0..VALUES {
+    let values = VALUES * percent()? / 100;
+    for n in 0..values {
         let mut value = vec![b'x'; VALUE];
         rand::fill(&mut value[..VALUE / 2]);
         let put = client.put(format!("large/{n}"), value, None);
-        put.await.with_context(|| format!("value {n} of {VALUES}"))?;
+        put.await.with_context(|| format!("value {n} of {values}"))?;
     }
     Ok(())
 }

@@ -88,7 +88,7 @@ pub(super) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
 }
 
 /// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.
-async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
+pub(super) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
     let mut client = connect(&copy.address(0).await?).await?;
     let options = WatchOptions::new().with_prefix().with_start_revision(revision);
     let mut stream = client.watch("data/", Some(options)).await?;

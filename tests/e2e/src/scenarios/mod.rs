@@ -12,6 +12,7 @@ mod bad_input;
 mod claims;
 mod client_load;
 mod clients;
+mod continuous;
 mod control_plane;
 mod copies;
 mod create;
@@ -103,6 +104,7 @@ pub(crate) const MAIN: &[&[Scenario]] = &[
     job_limits::SCENARIOS,
     etcd_image::SCENARIOS,
     typed::SCENARIOS,
+    continuous::MAIN,
     manual::SCENARIOS,
 ];
 
@@ -158,6 +160,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     backup_cut::HARD,
     backup_killed::HARD,
     restores::HARD,
+    continuous::HARD,
     restore_refused::HARD,
     maintenance::HARD,
     moving::HARD,
@@ -178,6 +181,7 @@ pub(crate) const APART: &[&[Scenario]] = &[
     recovery_times::SCENARIOS,
     nodes::APART,
     backup_times::SCENARIOS,
+    continuous::APART,
     client_load::SCENARIOS,
 ];
 

@@ -95,7 +95,7 @@ impl<'a> Plugin<'a> {
     }
 
     /// Runs a command that needs `--yes` without it, and returns the plan that it prints before it fails.
-    async fn unconfirmed(&self, line: &str) -> Result<String> {
+    pub(super) async fn unconfirmed(&self, line: &str) -> Result<String> {
         let output = self.run(line).await?;
         let said = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.code() == Some(1) && said.contains("Pass --yes"), "{said}");

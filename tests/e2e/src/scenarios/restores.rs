@@ -104,11 +104,16 @@ async fn encrypted(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// A secret key of age, and its public one.
-async fn keys(cx: &Ctx) -> Result<(String, String)> {
+/// The folder with `age` and `age-keygen`.
+pub(super) async fn age_folder(cx: &Ctx) -> Result<PathBuf> {
     let age = Command::new(cx.world.bed.root().join("hack/age.sh")).output().await?;
     ensure!(age.status.success(), "{}", String::from_utf8_lossy(&age.stderr));
-    let program = PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name("age-keygen");
+    Ok(PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name(""))
+}
+
+/// A secret key of age, and its public one.
+pub(super) async fn keys(cx: &Ctx) -> Result<(String, String)> {
+    let program = age_folder(cx).await?.join("age-keygen");
     let made = String::from_utf8(Command::new(program).output().await?.stdout)?;
     let find = |prefix: &str| {
         let line = made.lines().find_map(|line| line.strip_prefix(prefix));
@@ -209,7 +214,7 @@ async fn kubernetes(cx: &Ctx) -> Result<()> {
 }
 
 /// The UIDs of all objects of an API server, by kind, namespace and name.
-async fn objects(cx: &Ctx, server: Option<&str>) -> Result<BTreeMap<String, String>> {
+pub(super) async fn objects(cx: &Ctx, server: Option<&str>) -> Result<BTreeMap<String, String>> {
     let server = server.map(|url| format!("--server={url}"));
     let kubectl = async |arguments: &[&str]| {
         let all: Vec<_> = server.as_deref().into_iter().chain(arguments.iter().copied()).collect();

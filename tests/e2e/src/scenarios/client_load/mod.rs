@@ -2,7 +2,7 @@
 //! Nothing is asserted about times: docs/reference/performance.md has them.
 
 mod operations;
-mod program;
+pub(super) mod program;
 mod stall;
 mod steady;
 mod throughput;

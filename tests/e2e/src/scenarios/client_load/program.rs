@@ -17,7 +17,7 @@ use crate::ctx::Ctx;
 pub(super) const HTTP_PORT: u16 = 2378;
 
 /// A run of the program, which is killed when this is dropped.
-pub(super) struct Program {
+pub(in crate::scenarios) struct Program {
     child: Child,
     input: ChildStdin,
     output: BufReader<ChildStdout>,
@@ -25,7 +25,7 @@ pub(super) struct Program {
 
 impl Program {
     /// Starts one of its commands with a plan.
-    pub(super) async fn start(cx: &Ctx, command: &str, plan: &Value) -> Result<Self> {
+    pub(in crate::scenarios) async fn start(cx: &Ctx, command: &str, plan: &Value) -> Result<Self> {
         let mut child = Command::new(cx.world.bed.root().join("out/client-load"))
             .arg(command)
             .stdin(Stdio::piped())
@@ -57,7 +57,7 @@ impl Program {
     }
 
     /// Waits until it exits; returns what it printed.
-    pub(super) async fn finish(mut self) -> Result<String> {
+    pub(in crate::scenarios) async fn finish(mut self) -> Result<String> {
         let mut text = String::new();
         self.output.read_to_string(&mut text).await?;
         let status = self.child.wait().await?;

@@ -29,7 +29,7 @@ pub(super) fn latest_of(cluster: &Cluster<'_>) -> Value {
 }
 
 /// Applies the cluster with this `spec.bootstrap.restore`.
-pub(super) async fn apply_restore(cluster: &Cluster<'_>, size: u32, restore: &Value) -> Result<()> {
+pub(in crate::scenarios) async fn apply_restore(cluster: &Cluster<'_>, size: u32, restore: &Value) -> Result<()> {
     cluster
         .cx
         .step(format!("kubectl apply {} from {restore}", cluster.name()));
@@ -78,12 +78,12 @@ pub(super) async fn run_offered(cx: &Ctx, message: &str) -> Result<()> {
 }
 
 /// The status of the EtcdCluster.
-pub(super) async fn status(cluster: &Cluster<'_>) -> Result<Value> {
+pub(in crate::scenarios) async fn status(cluster: &Cluster<'_>) -> Result<Value> {
     Ok(cluster.object().await?.context("no EtcdCluster")?["status"].take())
 }
 
 /// The condition of this type; null without one.
-pub(super) fn condition<'a>(status: &'a Value, kind: &str) -> &'a Value {
+pub(in crate::scenarios) fn condition<'a>(status: &'a Value, kind: &str) -> &'a Value {
     let mut conditions = status["conditions"].as_array().into_iter().flatten();
     conditions.find(|found| found["type"] == kind).unwrap_or(&Value::Null)
 }
@@ -100,7 +100,7 @@ pub(super) async fn reason(cluster: &Cluster<'_>, kind: &str, reason: &str, seco
 }
 
 /// Waits until the cluster has `size` members and is `Ready`; returns its status at that moment.
-pub(super) async fn ready(cluster: &Cluster<'_>, size: u32) -> Result<Value> {
+pub(in crate::scenarios) async fn ready(cluster: &Cluster<'_>, size: u32) -> Result<Value> {
     let settled = cluster.converged(size, secs(240)).await?;
     let id = format!("{:016x}", settled.cluster_id);
     until("the condition Ready", secs(60), async || {
@@ -127,7 +127,7 @@ pub(super) async fn keeps_its_pods(cluster: &Cluster<'_>) -> Result<()> {
 }
 
 /// Cuts one of three members off from the others, one of which leads; returns the cut for `fault heal`.
-pub(super) async fn cut_off(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+pub(in crate::scenarios) async fn cut_off(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
     let others = others(seat);
     cluster.lead_from(others[0]).await?;
     let cut = format!("{} {}", cluster.end(&[seat]), cluster.end(&others));
@@ -142,7 +142,7 @@ pub(super) fn others(seat: u32) -> Vec<u32> {
 }
 
 /// Waits until a seat reports that it has no quorum.
-pub(super) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+pub(in crate::scenarios) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     until("the survivor to report the outage", secs(120), async || {
         let status = cluster.seat_status(seat).await?;
         ensure!(status["outage"].is_string(), "{status}");

@@ -14,6 +14,7 @@ use crate::wait::{secs, until, until_every};
 
 mod application;
 mod certificates;
+pub(super) mod rollback;
 
 /// The main scenarios of this folder.
 pub(super) const MAIN: &[Scenario] = &[scenario!(

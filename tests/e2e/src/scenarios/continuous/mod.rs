@@ -1,0 +1,80 @@
+//! Continuous backup: the archiver, restores to a point in time, and rollbacks in place.
+
+mod api_server;
+pub(super) mod archive;
+mod bench;
+mod contents;
+mod recover;
+mod restores;
+mod rollback;
+mod writers;
+
+use crate::scenario::{Scenario, scenario};
+
+/// The main scenarios of this folder.
+pub(super) const MAIN: &[Scenario] = &[scenario!(
+    "continuous-backup",
+    "an encrypted continuous backup survives a killed archiver and hibernation, and restores a revision, a time and its end",
+    restores::continuous_backup
+)];
+
+/// The hard ones.
+pub(super) const HARD: &[Scenario] = &[
+    scenario!(
+        "rollback",
+        "rollbacks in place under writes, by the plugin and by annotation without the operator: only the data changes",
+        rollback::in_place
+    )
+    .alone()
+    .within(600),
+    scenario!(
+        "rollback-apiserver",
+        "a namespace is deleted by mistake; after a rollback to the second before, the running API server has every object again",
+        api_server::deleted_namespace
+    )
+    .alone(),
+    scenario!(
+        "recover-archive",
+        "kubectl muster recover says that the continuous backup has more than the survivor, and its advice brings those writes back",
+        recover::archive_has_more
+    ),
+];
+
+/// Those of `make bench-backup`.
+pub(super) const APART: &[Scenario] = &[
+    scenario!(
+        "archive-loss",
+        "the time until a write is in the store, and the writes that are lost with all volumes",
+        bench::loss
+    )
+    .alone()
+    .within(600),
+    scenario!(
+        "archive-restore",
+        "a restore of 2 GB and a million revisions, beside the snapshot alone and a replay through the API",
+        bench::restore
+    )
+    .alone()
+    .within(1800),
+    scenario!(
+        "archive-growth",
+        "time and memory of a restore of 100,000 and of 1,000,000 revisions",
+        bench::growth
+    )
+    .alone()
+    .within(1800),
+    scenario!(
+        "archive-memory",
+        "the archiver's memory, also with the store down until its buffer is full",
+        bench::memory
+    )
+    .alone()
+    .within(900),
+    scenario!(
+        "archive-clients",
+        "throughput and latency of writes with and without the archiver",
+        bench::clients
+    )
+    .alone()
+    .within(900),
+];
