@@ -1,11 +1,14 @@
-//! The disaster drill: backups, restores, recoveries, lost volumes, cut members and re-created objects in a seeded random order.
+//! The disaster drill: backups, restores, rollbacks, recoveries, lost volumes, cut members and re-created objects in a seeded
+//! random order, under a continuous backup.
 //!
 //! After each move that ends `Ready`, etcd must hold exactly what `status.restoredFrom` says, plus the writes that it has
-//! acknowledged since. `moves` draws the order, `player` makes the moves, and `ledger` is the model.
+//! acknowledged since. `moves` draws the order, `player` makes the moves, `ledger` is the model, and `points` has the
+//! targets in the continuous backup.
 
 mod ledger;
 mod moves;
 mod player;
+mod points;
 
 use anyhow::{Context as _, Result};
 

@@ -12,6 +12,17 @@ pub(super) enum Origin {
     Backup(usize),
     /// `latestOf`.
     Latest,
+    /// `until`, with the point that this number chooses.
+    Until(usize, Form),
+}
+
+/// The way in which a point of the continuous backup is named.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    Revision,
+    Time,
+    /// The end of the point's timeline.
+    End,
 }
 
 /// One thing that happens to a cluster of three, or that an administrator does.
@@ -35,6 +46,10 @@ pub(super) enum Move {
     DeleteRecord,
     /// The EtcdBackups are created again without their status.
     RecreateBackups,
+    /// A rollback in place to the point of the present cluster that this number chooses.
+    RollBack(usize, Form),
+    /// A rollback in place to the present cluster's oldest EtcdBackup.
+    RollBackToBackup,
 }
 
 /// The state that decides which moves are possible.
@@ -66,7 +81,9 @@ pub(super) fn draw(seed: u64, steps: usize) -> Vec<Move> {
 
 /// The moves to choose from; the more likely ones several times.
 fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Move> {
-    let origin = match random.random_range(0..5) {
+    let (point, form) = (random.random_range(0..1000), random.random_range(0..3));
+    let origin = match random.random_range(0..8) {
+        5.. => Origin::Until(point, [Form::Revision, Form::Time, Form::End][form]),
         _ if backups == 0 => Origin::Nothing,
         0 => Origin::Nothing,
         1 | 2 => Origin::Latest,
@@ -85,6 +102,9 @@ fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Mo
             Move::Reapply(origin),
             Move::DeleteRecord,
             Move::RecreateBackups,
+            Move::RollBack(point, Form::Revision),
+            Move::RollBack(point, Form::Time),
+            Move::RollBackToBackup,
         ],
         Situation::Cut(seat) => vec![Move::Heal, Move::LoseAllBut(seat), Move::LoseAllBut(seat)],
         Situation::Survivor(seat) => vec![Move::Recover(seat), Move::Recover(seat)],
@@ -104,6 +124,6 @@ mod tests {
         assert_ne!(draw(1, 30), draw(2, 30));
         let moves = (1..=10).flat_map(|seed| draw(seed, 30));
         let kinds: HashSet<_> = moves.map(|one| std::mem::discriminant(&one)).collect();
-        assert_eq!(kinds.len(), 10);
+        assert_eq!(kinds.len(), 12);
     }
 }

@@ -5,8 +5,10 @@ use etcd_client::GetOptions;
 use serde_json::{Value, json};
 
 use super::ledger::Ledger;
-use super::moves::{Move, Origin};
+use super::moves::{Form, Move, Origin};
+use super::points::{Point, Points};
 use crate::cluster::Cluster;
+use crate::scenarios::continuous::archive::{Archive, moment};
 use crate::scenarios::disaster::steps::{self, condition};
 use crate::scenarios::plugin::Plugin;
 use crate::scenarios::recovery::delete_volumes;
@@ -18,7 +20,9 @@ const PREFIX: &str = "drill/";
 pub(super) struct Player<'a> {
     cluster: Cluster<'a>,
     plugin: &'a Plugin<'a>,
+    archive: Archive<'a>,
     ledger: Ledger,
+    points: Points,
     /// The snapshots of the backups, in order.
     snapshots: Vec<Value>,
     /// The seat that is cut off, and the cut.
@@ -31,13 +35,15 @@ pub(super) struct Player<'a> {
 }
 
 impl<'a> Player<'a> {
-    /// Creates the cluster.
+    /// Creates the cluster and its continuous backup.
     pub(super) async fn start(cluster: Cluster<'a>, plugin: &'a Plugin<'a>) -> Result<Self> {
         cluster.apply(3).await?;
         let mut player = Self {
             cluster,
             plugin,
+            archive: Archive::apply(&cluster, secs(1)).await?,
             ledger: Ledger::default(),
+            points: Points::default(),
             snapshots: Vec::new(),
             cut: None,
             id: String::new(),
@@ -63,11 +69,7 @@ impl<'a> Player<'a> {
     pub(super) async fn play(&mut self, next: Move) -> Result<()> {
         let (cluster, before) = (self.cluster, self.id.clone());
         match next {
-            Move::BackUp => {
-                let snapshot = steps::back_up(&cluster, &self.backup_name(self.snapshots.len())).await?;
-                ensure!((snapshot["doubtful"] == true) != self.has_quorum, "{snapshot}");
-                self.snapshots.push(snapshot);
-            }
+            Move::BackUp => self.back_up().await?,
             Move::Cut(seat) => self.cut = Some((seat, steps::cut_off(&cluster, seat).await?)),
             Move::Heal => self.heal().await?,
             Move::LoseOne(seat) => delete_volumes(&cluster, &[seat]).await?,
@@ -80,6 +82,8 @@ impl<'a> Player<'a> {
                 cluster.cx.kubectl.run_line(&line).await?;
             }
             Move::RecreateBackups => self.recreate_backups().await?,
+            Move::RollBack(number, form) => self.roll_back(number, form).await?,
+            Move::RollBackToBackup => self.roll_back_to_backup().await?,
         }
         if !self.has_quorum {
             let status = steps::status(&cluster).await?;
@@ -92,13 +96,23 @@ impl<'a> Player<'a> {
         if self.cut.is_none() {
             self.judge().await?;
         }
-        let is_new = matches!(next, Move::Recover(_) | Move::StartOver { .. });
+        let is_new = matches!(
+            next,
+            Move::Recover(_) | Move::StartOver { .. } | Move::RollBack(..) | Move::RollBackToBackup
+        );
         ensure!(is_new == (self.id != before), "cluster {before} became {}", self.id);
         self.write().await
     }
 
     fn backup_name(&self, number: usize) -> String {
         format!("{}-b{number}", self.cluster.name())
+    }
+
+    async fn back_up(&mut self) -> Result<()> {
+        let snapshot = steps::back_up(&self.cluster, &self.backup_name(self.snapshots.len())).await?;
+        ensure!((snapshot["doubtful"] == true) != self.has_quorum, "{snapshot}");
+        self.snapshots.push(snapshot);
+        Ok(())
     }
 
     /// Waits for `Ready`, and compares every member with the ledger. Returns the status.
@@ -132,23 +146,44 @@ impl<'a> Player<'a> {
         Ok(status)
     }
 
-    /// Writes a few keys. Each is repeated until it is acknowledged, and the ledger gets the revision that created it.
+    /// Writes a few keys with a point between them, and waits until the continuous backup has them, whatever has happened.
     async fn write(&mut self) -> Result<()> {
+        self.archive.has_no_predecessor().await?;
+        let revision = self.put(1).await?;
+        self.archive.reaches(&self.id, revision).await?;
+        let time = moment().await;
+        let end = self.put(2).await?;
+        let timeline = self.archive.reaches(&self.id, end).await?;
+        self.points.push(Point {
+            cluster_id: self.id.clone(),
+            timeline: timeline["id"].as_str().unwrap_or_default().to_owned(),
+            revision,
+            time,
+            end,
+        });
+        Ok(())
+    }
+
+    /// Repeats each key until it is acknowledged, and the ledger gets the revision that created it. Returns the last revision.
+    async fn put(&mut self, keys: usize) -> Result<i64> {
         let seat = self.cut.as_ref().map_or(0, |(seat, _)| steps::others(*seat)[0]);
         let address = self.cluster.address(seat).await?;
-        for _ in 0..3 {
+        let mut last = 0;
+        for _ in 0..keys {
             let key = format!("{PREFIX}{}", self.writes);
             let put = async |mut client: etcd_client::Client| {
                 client.put(key.as_str(), "", None).await?;
                 let read = client.get(key.as_str(), None).await?;
-                Ok(read.kvs().first().context("the key is gone")?.create_revision())
+                let pair = read.kvs().first().context("the key is gone")?;
+                Ok((pair.create_revision(), pair.mod_revision()))
             };
             let etcd = &self.cluster.cx.world.etcd;
-            let revision = until("a write", secs(30), async || etcd.ask(&address, put).await).await?;
-            self.ledger.acknowledged(&self.id, key, revision);
+            let (created, modified) = until("a write", secs(30), async || etcd.ask(&address, put).await).await?;
+            self.ledger.acknowledged(&self.id, key, created);
             self.writes += 1;
+            last = modified;
         }
-        Ok(())
+        Ok(last)
     }
 
     async fn heal(&mut self) -> Result<()> {
@@ -178,7 +213,7 @@ impl<'a> Player<'a> {
         steps::without_quorum(&cluster, survivor).await
     }
 
-    /// Recovers from the survivor. That must take `--force` exactly if a backup has more.
+    /// Recovers from the survivor. That must take `--force` exactly if a backup, or the continuous backup, has more.
     async fn recover(&mut self, seat: u32) -> Result<()> {
         let (cluster, local) = (self.cluster, Some(GetOptions::new().with_serializable()));
         let read = async |mut client: etcd_client::Client| Ok(client.get(PREFIX, local.clone()).await?);
@@ -186,10 +221,9 @@ impl<'a> Player<'a> {
         let survived = answer.header().context("no header")?.revision();
         let is_newer =
             |saved: &Value| saved["clusterID"] == self.id.as_str() && saved["revision"].as_i64() > Some(survived);
-        cluster.cx.watch.given_up(cluster.name());
-        cluster.cx.watch.recovered(cluster.name());
+        cluster.cx.watch.replaced(cluster.name());
         let mut line = format!("recover {} --from {seat} --yes", cluster.name());
-        if self.snapshots.iter().any(is_newer) {
+        if self.snapshots.iter().any(is_newer) || self.points.end_of(&self.id) > Some(survived) {
             ensure!(
                 !self.plugin.run(&line).await?.status.success(),
                 "a backup has more than the survivor"
@@ -206,11 +240,52 @@ impl<'a> Player<'a> {
         Ok(())
     }
 
+    /// Rolls back with the plugin; returns `status.restoredFrom`.
+    async fn roll_back_to(&mut self, target: &str) -> Result<Value> {
+        let name = self.cluster.name();
+        self.cluster.cx.watch.replaced(name);
+        self.plugin
+            .tell(&format!("rollback {name} --to {target} --yes"))
+            .await?;
+        Ok(self.judge().await?["restoredFrom"].take())
+    }
+
+    async fn roll_back(&mut self, number: usize, form: Form) -> Result<()> {
+        let target = self.points.choose(Some(&self.id), number, form)?;
+        let timeline = target.timeline.as_ref().map(|id| format!(" --timeline {id}"));
+        let source = self
+            .roll_back_to(&(target.text.clone() + &timeline.unwrap_or_default()))
+            .await?;
+        target.is_reached(&source)
+    }
+
+    /// A cluster without a backup of its own first gets one, and a few writes to lose.
+    async fn roll_back_to_backup(&mut self) -> Result<()> {
+        let is_own = |saved: &Value| saved["clusterID"] == self.id.as_str() && saved["doubtful"] != true;
+        let number = self.snapshots.iter().position(is_own).unwrap_or(self.snapshots.len());
+        if number == self.snapshots.len() {
+            self.back_up().await?;
+            self.write().await?;
+        }
+        let source = self.roll_back_to(&self.backup_name(number)).await?;
+        let snapshot = &self.snapshots[number];
+        ensure!(source["key"] == snapshot["key"], "{snapshot} gave {source}");
+        Ok(())
+    }
+
     async fn apply(&self, origin: Origin) -> Result<()> {
         let restore = match origin {
             Origin::Nothing => return self.cluster.apply(3).await,
             Origin::Backup(number) => json!({ "backupName": self.backup_name(number) }),
             Origin::Latest => steps::latest_of(&self.cluster),
+            Origin::Until(number, form) => {
+                let target = self.points.choose(None, number, form)?;
+                let mut restore = self.archive.restore(&target.until);
+                if let Some(timeline) = target.timeline {
+                    restore["timeline"] = json!(timeline);
+                }
+                restore
+            }
         };
         steps::apply_restore(&self.cluster, 3, &restore).await
     }
@@ -240,6 +315,7 @@ impl<'a> Player<'a> {
             Origin::Nothing => source.is_null(),
             Origin::Backup(number) => source["key"] == self.snapshots[number]["key"],
             Origin::Latest => source["revision"] == self.snapshots[best]["revision"],
+            Origin::Until(number, form) => return self.points.choose(None, number, form)?.is_reached(&source),
         };
         ensure!(
             as_asked,
