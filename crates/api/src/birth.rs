@@ -15,6 +15,7 @@ use crate::id::HexId;
 use crate::snapshot_source::SnapshotSource;
 use crate::transport::Transport;
 
+pub mod rollback;
 #[cfg(test)]
 mod tests;
 

@@ -273,6 +273,9 @@ pub struct SeatStatus {
     /// member. The value stays while that agent is down.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follows_orders: bool,
+    /// True if the seat's agent supports a rollback in place.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub supports_rollback: bool,
 }
 
 impl SeatStatus {

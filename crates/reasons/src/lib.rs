@@ -184,6 +184,12 @@ reasons! {
     Restoring: Seat, "The etcd data directory is being restored from a snapshot.";
     Resumed: AgentEvent, "The member is serving again from the data on its volume.";
     Resuming: Seat, "etcd is starting from the data on its volume.";
+    RollbackExpired: Condition OperatorEvent, "A rollback did not begin in time and was dropped; the cluster keeps its data.";
+    RollbackFailed: Seat Condition OperatorEvent, "A rollback failed or was canceled before it replaced the cluster, which keeps its data.";
+    RollbackRefused: Condition OperatorEvent, "The order for a rollback is invalid, or the cluster cannot be rolled back now; the message gives the cause.";
+    RollbackStaging: Condition OperatorEvent, "The data for a rollback is being fetched and verified while the cluster serves.";
+    RolledBack: Condition OperatorEvent, "The cluster was rolled back, and its previous data is archived on the volumes.";
+    RollingBack: Seat Condition OperatorEvent, "The members are stopped for a rollback, and the cluster restarts from the staged snapshot.";
     RolloutHeld: Condition OperatorEvent, "The rolling update is on hold because evicting a pod would lose data or quorum.";
     RootCATrusted: Condition OperatorEvent, "etcd trusts a root CA, so it accepts client certificates from every issuer below that root.";
     ScheduleBlocked: Condition OperatorEvent Backup, "A schedule cannot start backups; the message names the schedule and the cause.";

@@ -169,6 +169,7 @@ impl Reporter {
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
             follows_orders: true,
+            supports_rollback: true,
             outage: member.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
         }
     }
