@@ -1,11 +1,15 @@
 //! The birth record: its reads, and its writes by compare-and-swap.
 
+mod rollback;
+
 use std::sync::Mutex;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{ObjectMeta, PostParams};
 use muster_api::HexId;
+use muster_api::birth::rollback::{PROGRESS, REQUEST};
 use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
@@ -65,7 +69,7 @@ impl BirthStore {
         if let (Some(record), Ok(mut known)) = (&record, self.known.lock()) {
             *known = Some(record.clone());
         }
-        Ok(record.map(|r| seen(&r, &self.api.config.namespace)))
+        Ok(record.map(|r| seen(&r, &self.api.config.namespace, self.api.clock.now())))
     }
 
     /// Claims the record that was read last, or takes over the claim of `token`, which this seat's last volume had. With
@@ -268,9 +272,11 @@ impl BirthStore {
             let names = self.api.config.names();
             let cluster_id = HexId(cluster.0);
             let known = self.known.lock().ok().and_then(|known| known.clone());
-            let known = known
+            let mut known = known
                 .filter(|known| known.cluster_id() == Some(cluster_id))
                 .unwrap_or_else(|| BirthRecord::formed("", cluster_id));
+            // A rollback may have been canceled since, and members that had stopped may run.
+            known.unknown.retain(|key, _| key != REQUEST && key != PROGRESS);
             let record = BirthRecord {
                 namespace,
                 transport,
@@ -322,7 +328,7 @@ impl BirthStore {
     ) -> Result<(), BirthFailure> {
         let last = self.last.lock().ok().and_then(|last| last.clone());
         let mut object = last.ok_or(BirthFailure::Changed("it is missing"))?;
-        let next = change(parse(&object)?)?;
+        let next = rollback::concluded(change(parse(&object)?)?);
         object.data = Some(next.to_data());
         object.metadata.managed_fields = None;
         let name = self.api.config.names().birth_record();
@@ -342,8 +348,8 @@ fn parse(object: &ConfigMap) -> Result<BirthRecord, BirthFailure> {
     Ok(BirthRecord::from_data(&object.data.clone().unwrap_or_default())?)
 }
 
-/// The record as the core knows it, read in `namespace`.
-fn seen(record: &BirthRecord, namespace: &str) -> Birth {
+/// The record as the core knows it, read in `namespace` at `now`.
+fn seen(record: &BirthRecord, namespace: &str, now: Timestamp) -> Birth {
     Birth {
         phase: match record.phase {
             Founding::Unclaimed => BirthPhase::Unclaimed,
@@ -364,6 +370,7 @@ fn seen(record: &BirthRecord, namespace: &str) -> Birth {
         begun: record.begun,
         joins: record.joins.clone(),
         adopts: record.adopts,
+        rollback: rollback::seen(record, now),
     }
 }
 

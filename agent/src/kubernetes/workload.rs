@@ -10,6 +10,7 @@ use kube::api::DynamicObject;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
 use muster_api::auth::AuthWish;
+use muster_api::birth::rollback;
 use muster_api::cluster::is_etcd_cluster;
 use muster_api::declared_users;
 use muster_api::defragmentation::Defragmentation;
@@ -52,6 +53,8 @@ pub(crate) struct WorkloadReader {
     retires: watch::Sender<bool>,
     /// True if there is an order to replace a member, as seen last.
     has_order: watch::Sender<bool>,
+    /// True if a rollback is announced, as seen last.
+    has_rollback: watch::Sender<bool>,
     /// The settings for defragmentation, as seen last.
     defragmentation: watch::Sender<Defragmentation>,
     /// True if pods are of an earlier template, as seen last.
@@ -74,6 +77,7 @@ impl WorkloadReader {
             downgrade: watch::Sender::new(None),
             retires: watch::Sender::new(false),
             has_order: watch::Sender::new(false),
+            has_rollback: watch::Sender::new(false),
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             rolls: watch::Sender::new(false),
         }
@@ -122,6 +126,11 @@ impl WorkloadReader {
     /// True if there is an order to replace a member, as seen last.
     pub(crate) fn has_order(&self) -> bool {
         *self.has_order.borrow()
+    }
+
+    /// True if a rollback is announced, as seen last.
+    pub(crate) fn has_rollback(&self) -> bool {
+        *self.has_rollback.borrow()
     }
 
     /// The settings for defragmentation, as seen last.
@@ -238,6 +247,8 @@ impl WorkloadReader {
         self.downgrade.send_replace(workload::downgrade(set));
         self.retires.send_replace(workload::retires(set));
         self.has_order.send_replace(replacement::order(set).is_some());
+        self.has_rollback
+            .send_replace(set.annotations().contains_key(rollback::HINT));
         self.defragmentation.send_replace(workload::defragmentation(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));

@@ -23,6 +23,8 @@ use super::{Result, Volume, VolumeError, hex, sync_dir, uuid_v4};
 
 /// The reason of an archive whose member never voted.
 pub(crate) const LEARNER: &str = "learner";
+/// The reason of the archive that the founder of a rollback makes. The newest one is never deleted.
+pub(crate) const ROLLED_BACK: &str = "rolled-back";
 
 /// The cause for which the data of a volume is set aside, and the name of the new volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -157,7 +159,7 @@ pub(crate) fn prune_unborn(root: &Path) -> Result<()> {
 
 /// Deletes archives, oldest first: all but `keep`, or all while the disk is nearly full.
 pub(crate) fn prune(root: &Path, keep: usize, min_free: MinFree) -> Result<Pruned> {
-    let mut all = list(root)?;
+    let mut all = deletable(root)?;
     let kept = all.split_off(all.len().saturating_sub(keep));
     let mut pruned = Pruned {
         deleted: Vec::new(),
@@ -181,9 +183,10 @@ pub(crate) fn prune(root: &Path, keep: usize, min_free: MinFree) -> Result<Prune
 /// newest archive, unless it is what a learner had received: the members have all of that. The room that is needed is
 /// that of `database` bytes, or of the largest archive, and half as much again.
 pub(crate) fn make_room(root: &Path, database: u64, free: impl Fn(&Path) -> Result<u64>) -> Result<Vec<String>> {
-    let mut all = list(root)?;
+    let all = list(root)?;
     let newest = |stays: fn(&Archived) -> bool| all.iter().rfind(|archive| stays(archive)).map(|found| found.number);
     let stay = [newest(Archived::is_copy), newest(|archive| !archive.is_of_learner())];
+    let mut all = deletable(root)?;
     all.retain(|archive| !stay.contains(&Some(archive.number)));
     if all.is_empty() {
         return Ok(Vec::new());
@@ -244,7 +247,22 @@ fn nearly_full(root: &Path, min_free: MinFree) -> Result<bool> {
 
 /// True if archives are there, and the disk is nearly full.
 pub(crate) fn is_in_the_way(root: &Path, min_free: MinFree) -> Result<bool> {
-    Ok(nearly_full(root, min_free)? && !list(root)?.is_empty())
+    Ok(nearly_full(root, min_free)? && !deletable(root)?.is_empty())
+}
+
+/// The archives, oldest first, without the data from before the last rollback.
+fn deletable(root: &Path) -> Result<Vec<Archived>> {
+    let mut all = list(root)?;
+    if let Some(kept) = all.iter().rposition(Archived::is_rolled_back) {
+        all.remove(kept);
+    }
+    Ok(all)
+}
+
+/// The directory with the data from before the last rollback.
+pub(super) fn before_rollback(root: &Path) -> Option<PathBuf> {
+    let newest = list(root).ok()?.into_iter().rfind(Archived::is_rolled_back)?;
+    Some(archives(root).join(newest.name))
 }
 
 /// Data that was set aside.
@@ -258,7 +276,11 @@ impl Archived {
     /// are remains of a start.
     fn is_copy(&self) -> bool {
         let whole = ["-removed", "-corrupt", "-recovered", "-superseded"];
-        whole.iter().any(|reason| self.name.ends_with(reason))
+        whole.iter().any(|reason| self.name.ends_with(reason)) || self.is_rolled_back()
+    }
+
+    fn is_rolled_back(&self) -> bool {
+        self.name.ends_with(ROLLED_BACK)
     }
 
     /// True for the data of a member that never voted.

@@ -11,6 +11,10 @@ use serde_json::Value;
 
 use super::{Result, VolumeError, hex, sync_dir};
 
+/// The only key of the file while the volume is held, with the identity as its value. An agent that does not know rollbacks
+/// cannot read that, and so does not start etcd either.
+const HELD: &str = "heldForRollback";
+
 /// The content of the identity file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -68,6 +72,9 @@ pub(crate) struct VolumeIdentity {
     /// The data came from a volume of another cluster, and only its database may be used, to begin this one with.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) foreign: bool,
+    /// etcd was stopped for a rollback, and must not start from this data unless that fails. See [`HELD`].
+    #[serde(skip)]
+    pub(crate) held: bool,
     /// An archiving that has begun; see [`archive`](super::archive).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) archiving: Option<PendingArchive>,
@@ -172,6 +179,7 @@ impl VolumeIdentity {
             last_good: None,
             discarded_corrupt: false,
             foreign: false,
+            held: false,
             beside_others: false,
             archiving: None,
             unknown: BTreeMap::new(),
@@ -219,6 +227,7 @@ pub(crate) fn read(root: &Path) -> Result<Option<VolumeIdentity>> {
 fn parse(text: &[u8]) -> std::result::Result<VolumeIdentity, String> {
     // By way of a value, in which each key is there once.
     let value: Value = serde_json::from_slice(text).map_err(|error| error.to_string())?;
+    let (value, held) = unwrapped(value);
     let names_a_home = value.get("namespace").or(value.get("cluster")).is_some();
     let identity: VolumeIdentity = serde_json::from_value(value).map_err(|error| error.to_string())?;
     if names_a_home && identity.home.is_none() {
@@ -230,7 +239,15 @@ fn parse(text: &[u8]) -> std::result::Result<VolumeIdentity, String> {
         .and_then(|pending| pending.directory.as_ref());
     match directory.filter(|name| !is_plain_name(name)) {
         Some(name) => Err(format!("archiving.directory {name:?} is not a valid directory name")),
-        None => Ok(identity),
+        None => Ok(VolumeIdentity { held, ..identity }),
+    }
+}
+
+/// The identity in the content of a file, and whether the volume is held.
+fn unwrapped(mut content: Value) -> (Value, bool) {
+    match content.get_mut(HELD).map(Value::take) {
+        Some(identity) => (identity, true),
+        None => (content, false),
     }
 }
 
@@ -254,12 +271,16 @@ pub(crate) fn write(root: &Path, identity: &VolumeIdentity) -> Result<()> {
 /// may have written more into it.
 fn text(identity: &VolumeIdentity, stored: Option<Value>) -> serde_json::Result<Vec<u8>> {
     let mut next = serde_json::to_value(identity)?;
+    let stored = stored.map(|content| unwrapped(content).0);
     for (name, stored) in stored.as_ref().and_then(Value::as_object).into_iter().flatten() {
         if let (Some(Value::Object(note)), Value::Object(stored)) = (next.get_mut(name), stored)
             && note.iter().all(|(key, value)| stored.get(key) == Some(value))
         {
             note.clone_from(stored);
         }
+    }
+    if identity.held {
+        next = serde_json::json!({ HELD: next });
     }
     serde_json::to_vec_pretty(&next)
 }

@@ -1,4 +1,4 @@
-//! The member and the cluster that etcd's write-ahead log belongs to.
+//! Facts from etcd's write-ahead log: the member and the cluster that it belongs to, and whether certain records are in it.
 //!
 //! A log is a directory of segments, `{sequence}-{index}.wal`. Each segment is a row of
 //! frames, and begins with a checksum record and the metadata record:
@@ -30,6 +30,7 @@ pub struct Metadata {
 /// Enough for both records: they are some 50 bytes together.
 const HEAD: u64 = 4096;
 const TYPE_METADATA: u64 = 1;
+const TYPE_ENTRY: u64 = 2;
 const TYPE_STATE: u64 = 3;
 const TYPE_CRC: u64 = 4;
 const TYPE_SNAPSHOT: u64 = 5;
@@ -68,35 +69,77 @@ pub fn is_unborn(data: &Path) -> Result<bool> {
     holds_no_commit(BufReader::new(file)).map_err(VolumeError::io("read", only))
 }
 
-/// Reads records until the zeros that etcd allocated in advance, or until one says otherwise.
-fn holds_no_commit(mut log: impl Read) -> io::Result<bool> {
-    loop {
-        let mut length = Vec::new();
-        log.by_ref().take(8).read_to_end(&mut length)?;
-        if length.is_empty() {
-            return Ok(true);
+fn holds_no_commit(log: impl Read) -> io::Result<bool> {
+    // The commit index of raft's state, the index of a snapshot.
+    let commits = |kind, [_, first, _, third]: [u64; 4]| {
+        (kind == TYPE_STATE && third > 0) || (kind == TYPE_SNAPSHOT && first > 0)
+    };
+    Ok(find_record(log, commits)? == Search::Absent)
+}
+
+/// True if the log of an etcd that does not run has a membership change after the raft index `index`, committed or not, or
+/// if it no longer has all entries after that index.
+pub fn changes_membership_after(data: &Path, index: u64) -> Result<bool> {
+    // An entry is {1: type, 2: term, 3: index}, and every type but 0 changes the membership.
+    let changes = |kind, [_, entry_type, _, at]: [u64; 4]| kind == TYPE_ENTRY && entry_type != 0 && at > index;
+    for (age, path) in segments(data)?.iter().rev().enumerate() {
+        let file = File::open(path).map_err(VolumeError::io("read", path))?;
+        match find_record(BufReader::new(file), changes).map_err(VolumeError::io("read", path))? {
+            Search::Absent => {}
+            // A killed etcd may leave half a record at the end, which it had not acknowledged.
+            Search::Unclear if age == 0 => {}
+            Search::Found | Search::Unclear => return Ok(true),
         }
-        let Ok(length) = length.try_into() else {
+        if first_index(path).is_some_and(|first| first <= index) {
             return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// The raft index at which a segment begins.
+fn first_index(segment: &Path) -> Option<u64> {
+    let (_, index) = segment.file_stem()?.to_str()?.split_once('-')?;
+    u64::from_str_radix(index, 16).ok()
+}
+
+/// The outcome of [`find_record`].
+#[derive(Debug, PartialEq, Eq)]
+enum Search {
+    Found,
+    Absent,
+    /// A record cannot be read, and none before it matches.
+    Unclear,
+}
+
+/// Reads records until the zeros that etcd allocated in advance, or until one `matches` by its type and its numbers.
+fn find_record(mut log: impl Read, matches: impl Fn(u64, [u64; 4]) -> bool) -> io::Result<Search> {
+    let mut bytes = Vec::new();
+    loop {
+        bytes.clear();
+        log.by_ref().take(8).read_to_end(&mut bytes)?;
+        let frame = match bytes.first_chunk() {
+            Some(length) => u64::from_le_bytes(*length),
+            None if bytes.is_empty() => 0,
+            None => return Ok(Search::Unclear),
         };
-        let frame = u64::from_le_bytes(length);
         if frame == 0 {
-            return Ok(true);
+            return Ok(Search::Absent);
         }
         let padding = if frame >> 63 == 1 { frame >> 56 & 0b111 } else { 0 };
         let size = frame & ((1 << 56) - 1);
-        let mut record = Vec::new();
-        log.by_ref().take(size + padding).read_to_end(&mut record)?;
-        let commits = record
+        bytes.clear();
+        log.by_ref().take(size + padding).read_to_end(&mut bytes)?;
+        let matched = bytes
             .get(..usize::try_from(size).unwrap_or(usize::MAX))
             .and_then(|record| {
                 let record = Record::parse(record).ok()?;
-                let [_, first, _, third] = Fields::parse(record.data).ok()?.varints;
-                // The commit index of raft's state, the index of a snapshot.
-                Some((record.kind == TYPE_STATE && third > 0) || (record.kind == TYPE_SNAPSHOT && first > 0))
+                Some(matches(record.kind, Fields::parse(record.data).ok()?.varints))
             });
-        if commits != Some(false) {
-            return Ok(false);
+        match matched {
+            Some(false) => {}
+            Some(true) => return Ok(Search::Found),
+            None => return Ok(Search::Unclear),
         }
     }
 }

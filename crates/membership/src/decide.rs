@@ -8,7 +8,8 @@ use crate::memory::Memory;
 use crate::observed::{Launcher, Observed};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
 use crate::{
-    adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, refused_removals, replacement, resume, running,
+    adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, refused_removals, replacement, resume,
+    rollback, running,
 };
 
 /// Decides what this seat's agent does next.
@@ -31,6 +32,8 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
         // The record says whether volumes that came from elsewhere are to be taken over.
         let record = observed.disk.of_another.then_some(Need::Birth);
         Draft::wait(Phase::Refused, Reason::VolumeUnreadable, problem.clone(), REST_INTERVAL).reading(record)
+    } else if let Some(draft) = rollback::interrupt(observed, &mut memory, now) {
+        draft
     } else {
         match &observed.launcher {
             Launcher::Running => running::running(observed, &mut memory, now),
@@ -40,22 +43,12 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
                     .hook_since
                     .is_some_and(|since| now.since(since) < TIME_TO_CONNECT) =>
             {
-                Draft::wait(
-                    Phase::Waiting,
-                    Reason::WaitingForEtcdContainer,
-                    "the pod is terminating; waiting for the etcd container to report its state",
-                    BUSY_INTERVAL,
-                )
+                wait_for_container("the pod is terminating; waiting for the etcd container to report its state")
             }
             _ if observed.hook_waits => leave::cut_short(observed, &memory, now)
                 .or_else(|| bootstrap_claim::give_back(observed, &memory, now))
                 .unwrap_or_else(|| nothing_to_leave(observed)),
-            Launcher::Absent => Draft::wait(
-                Phase::Waiting,
-                Reason::WaitingForEtcdContainer,
-                "waiting for the etcd container to start",
-                BUSY_INTERVAL,
-            ),
+            Launcher::Absent => wait_for_container("waiting for the etcd container to start"),
             Launcher::Blocked => Draft::wait(
                 Phase::Waiting,
                 Reason::VolumeLocked,
@@ -72,12 +65,17 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             }
         }
     };
+    rollback::beside(&mut draft, observed, &mut memory, now);
     replacement::forget_if_unchecked(&draft, &mut memory);
     failed_starts::tell(&mut draft, observed, now);
     backoff::tell_setback(&mut draft, observed, &memory);
     backoff::pace(&mut draft, observed, &mut memory, now);
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)
+}
+
+fn wait_for_container(why: &str) -> Draft {
+    Draft::wait(Phase::Waiting, Reason::WaitingForEtcdContainer, why, BUSY_INTERVAL)
 }
 
 fn nothing_to_leave(observed: &Observed) -> Draft {

@@ -8,6 +8,7 @@ use muster_reasons::Reason;
 
 use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
+use crate::rollback::RollbackStep;
 
 /// Something to read before the next decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -107,6 +108,8 @@ pub enum Action {
     EndForSuccessor,
     /// Set the volume's data aside, and keep its database as the snapshot that the claimed cluster begins with.
     KeepDatabase,
+    /// Take a step of a rollback.
+    Rollback(RollbackStep),
     /// Note in the record claimed by this volume that the cluster has formed.
     MarkFormed,
     /// Write the missing record of this formed cluster.

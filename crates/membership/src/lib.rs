@@ -13,7 +13,8 @@
 //! Kubernetes' objects, as people know them; the commands among them are all in [`advice`].
 //!
 //! ```text
-//!   decide ─┬─ no WAL ────▶ bootstrap (claim) ──▶ join (line)     etcd does not run yet
+//!   decide ─┬─ rollback                                           its switch stops etcd
+//!           ├─ no WAL ────▶ bootstrap (claim) ──▶ join (line)     etcd does not run yet
 //!           ├─ a WAL ─────▶ resume (origin: whose it is)
 //!           └─ etcd runs ─▶ running ─┬─ leave                     the seat is not wanted
 //!                                    ├─ learner_restart, promote  a learner
@@ -41,7 +42,7 @@
 //! 5. **A live voter of a wanted seat remains** after every removal ([`quorum`]).
 //! 6. **Uncertainty never acts.** What could not be read, or was read too long ago, moves nothing. Silence removes a
 //!    voter of a wanted seat only together with an order ([`replacement`]).
-//! 7. **The data plane stands alone.** Nothing here stops a serving etcd.
+//! 7. **The data plane stands alone.** Nothing here stops a serving etcd, except an ordered [`rollback`].
 //! 8. **Nothing is deleted to make room**: data that must give way is archived ([`resume`]). Only older archives go, and
 //!    never the newest copy of a member's data before the seat votes again. The operator deletes a PVC only on the answer to
 //!    an order ([`replacement`]).
@@ -78,6 +79,7 @@ mod recovery;
 mod refused_removals;
 mod replacement;
 mod resume;
+mod rollback;
 mod running;
 pub mod timing;
 
@@ -90,6 +92,7 @@ pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{
     AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
-    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Published, Reading, Unread, VersionGap,
-    Wanted, Workload,
+    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Published, Reading, Rollback,
+    RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
 };
+pub use rollback::RollbackStep;

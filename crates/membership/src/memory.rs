@@ -135,4 +135,6 @@ pub struct Memory {
     pub refused_since: Option<Time>,
     /// The order that this agent attends to.
     pub order: Option<OrderWatch>,
+    /// The rollback whose switch this agent saw last, and the time at which it first did.
+    pub switch: Option<(String, Time)>,
 }

@@ -19,6 +19,7 @@ use muster_reasons::Reason;
 use crate::decision::{Action, Draft, Need, Phase};
 use crate::ids::{ClusterId, Time, founding_cluster_id};
 use crate::observed::{Birth, BirthPhase, Freshness, Identity, Observed};
+use crate::rollback;
 use crate::timing::TIME_TO_APPLY;
 
 /// The reads of a seat without a leader.
@@ -129,7 +130,8 @@ pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Opt
 /// Makes sure, before the claimed cluster is founded, that the one before it does not serve again and cannot take the claim back. It
 /// may have come back days after its data was taken here.
 pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result<(), Draft> {
-    let Some(before) = birth.predecessors.last() else {
+    // A rollback has stopped it for good, and a member list of it can only be from before that.
+    let Some(before) = birth.predecessors.last().filter(|_| rollback::begun(birth).is_none()) else {
         return Ok(());
     };
     match observed.list.check(now) {
@@ -160,7 +162,7 @@ impl Observed {
 
 /// True if etcd has had no leader for a while. What it has applied is in its database within a tenth of a second, and nothing new is
 /// agreed to without a leader. One that has just started may yet find one.
-fn is_left_alone(observed: &Observed, now: Time) -> bool {
+pub(crate) fn is_left_alone(observed: &Observed, now: Time) -> bool {
     let since = observed.leaderless_since;
     since.is_some_and(|since| now.since(since) >= TIME_TO_APPLY)
 }
@@ -180,7 +182,7 @@ fn has_claimed(observed: &Observed) -> bool {
 }
 
 /// True if this volume has the claim in the record.
-fn claims(observed: &Observed, birth: &Birth) -> bool {
+pub(crate) fn claims(observed: &Observed, birth: &Birth) -> bool {
     let mine = |(_, seat, volume): &(_, _, Option<String>)| {
         *seat == observed.me.seat && volume.as_ref() == Some(&observed.me.volume)
     };

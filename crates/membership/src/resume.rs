@@ -84,7 +84,12 @@ fn superseded(observed: &Observed, wal: Identity, successor: ClusterId, now: Tim
         "cluster {} was recovered on request from another seat's data, as {successor}",
         wal.cluster
     );
-    wanted_again(observed, wal, &gone, now)?;
+    make_way(observed, wal, &gone, now)
+}
+
+/// Archives the data of a cluster that is `gone` for a successor.
+pub(crate) fn make_way(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<Draft, Draft> {
+    wanted_again(observed, wal, gone, now)?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::Superseded,

@@ -54,6 +54,8 @@ pub const TIME_TO_HOLD: Duration = Duration::from_secs(3);
 pub const TIME_TO_DEPUTISE: Duration = Duration::from_secs(30);
 /// Time for which a member must be silent, and every other voter live, before an order removes it.
 pub const TIME_TO_CONFIRM_LOSS: Duration = Duration::from_secs(60);
+/// Time that the members get to stop for a rollback, and its founder to begin, before all resume.
+pub const TIME_TO_SWITCH: Duration = Duration::from_secs(30);
 /// Time that a hook gives the founder's claim to be given back.
 pub const TIME_TO_RETURN_CLAIM: Duration = Duration::from_secs(5);
 /// Time that a hook gives the launcher of an agent that has just started to call.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use muster_api::Reason;
 use muster_api::status::Quorum;
 use muster_membership::{
-    Action, ArchiveReason, BirthPhase, MemberId, Observed, Phase, Seat, StartPlan, Time, Workload,
+    Action, ArchiveReason, BirthPhase, MemberId, Observed, Phase, RollbackStep, Seat, StartPlan, Time, Workload,
 };
 
 use super::SeatEvent;
@@ -131,9 +131,8 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
         Action::AddLearner => (false, Reason::Joining, "added to the cluster as a learner".into()),
         Action::Archive(ArchiveReason::Corrupt) => (true, Reason::CorruptDataSetAside, why.to_owned()),
         Action::Archive(ArchiveReason::LostWal) => (true, Reason::DataSetAside, why.to_owned()),
-        Action::Archive(ArchiveReason::Removed | ArchiveReason::Superseded) => {
-            (false, Reason::DataSetAside, why.to_owned())
-        }
+        Action::Archive(ArchiveReason::Removed | ArchiveReason::Superseded)
+        | Action::Rollback(RollbackStep::Replace) => (false, Reason::DataSetAside, why.to_owned()),
         Action::Tombstone => (
             false,
             Reason::Left,

@@ -3,6 +3,7 @@
 
 mod learner_slots;
 mod members;
+mod rollback;
 mod snapshot_upload;
 mod start;
 mod volume;
@@ -130,6 +131,7 @@ impl Executor {
             }
             Action::EndForSuccessor => Ok(self.ctx.launcher.send_end()?),
             Action::KeepDatabase => keep_database(member, why),
+            Action::Rollback(step) => self.roll_back(member, step, why).await,
             Action::ReturnClaim { volume } => self.return_claim(member, volume).await,
             Action::MarkFormed => {
                 member.observed.birth = Reading::default();

@@ -1,8 +1,9 @@
 //! Receives the snapshot that a new cluster is restored from. It is uploaded to the founder's agent, so the pods need
 //! no credentials for the backup store.
 //!
-//! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits. With
-//! TLS it requires one of the cluster's certificates; without TLS, a client that reaches it could write to etcd anyway.
+//! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits, or
+//! while a seat stages the snapshot for a rollback. With TLS it requires one of the cluster's certificates; without TLS, a
+//! client that reaches it could write to etcd anyway.
 
 use std::io;
 use std::net::SocketAddr;
@@ -17,6 +18,7 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use muster_api::Reason;
+use muster_api::birth::rollback;
 use muster_api::limits::QUOTA;
 use muster_api::names::SNAPSHOT_PORT;
 use muster_api::snapshot_hash::{SnapshotDamage, SnapshotHash};
@@ -33,7 +35,8 @@ use super::Executor;
 use crate::certificates::Certificates;
 use crate::sidecar::member::LocalMember;
 use crate::volume::database::{self, OverQuota, TooNew};
-use crate::volume::source_file;
+use crate::volume::staged::{NoRoom, check_room};
+use crate::volume::{archive, source_file};
 
 /// The timeout for the TLS handshake and the request headers.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -45,6 +48,8 @@ const SLOWEST: u64 = 64 << 10;
 const LONGEST_SOURCE: usize = 4096;
 /// The size of the write buffer.
 const WRITE: usize = 1 << 20;
+/// The number of staged bytes between two checks of the free space.
+const CHECK_EVERY: u64 = 8 << 20;
 
 /// The maximum number of connections. All but one can only be told to wait.
 const MOST_SENDERS: usize = 16;
@@ -68,6 +73,8 @@ impl Drop for SnapshotUpload {
 pub(crate) struct TargetEtcd {
     image: String,
     quota: u64,
+    /// The ID of the rollback, if the snapshot is staged beside an etcd that serves.
+    rollback: Option<String>,
 }
 
 /// The snapshot that is expected, and whom to notify.
@@ -93,6 +100,10 @@ enum UploadError {
     TooNew(#[from] TooNew),
     #[error(transparent)]
     OverQuota(#[from] OverQuota),
+    #[error("the snapshot is not an etcd database")]
+    NoDatabase,
+    #[error(transparent)]
+    NoRoom(#[from] NoRoom),
     #[error("cannot write the snapshot to the volume: {0}")]
     Disk(#[from] io::Error),
 }
@@ -158,7 +169,12 @@ async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<Exp
 }
 
 async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Response<Full<Bytes>> {
+    let path = expected.etcd.rollback.as_deref().map(rollback::path);
     let (status, text) = match *request.method() {
+        _ if path.is_some_and(|path| path != request.uri().path()) => (
+            StatusCode::NOT_FOUND,
+            "this seat waits for the snapshot of another rollback".to_owned(),
+        ),
         Method::GET => (StatusCode::OK, "waiting for a snapshot".to_owned()),
         Method::PUT => match receive(request, expected).await {
             Ok(bytes) => {
@@ -185,15 +201,23 @@ fn code(error: &UploadError) -> StatusCode {
     match error {
         UploadError::Busy => StatusCode::CONFLICT,
         UploadError::Gone => StatusCode::REQUEST_TIMEOUT,
-        UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) => StatusCode::BAD_REQUEST,
-        UploadError::Disk(_) => StatusCode::INSUFFICIENT_STORAGE,
+        UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) | UploadError::NoDatabase => {
+            StatusCode::BAD_REQUEST
+        }
+        UploadError::Disk(_) | UploadError::NoRoom(_) => StatusCode::INSUFFICIENT_STORAGE,
     }
 }
 
 /// Writes the body to a temporary file, and renames that once it is complete.
 async fn receive(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Result<u64, UploadError> {
     let _only = expected.sender.try_lock().map_err(|_| UploadError::Busy)?;
-    let part = expected.file.with_extension("part");
+    let part = match expected.etcd.rollback {
+        // An upload to an earlier listener may still be under way.
+        Some(_) => expected
+            .file
+            .with_extension(format!("{:x}.part", rand::random::<u32>())),
+        None => expected.file.with_extension("part"),
+    };
     let header = request
         .headers()
         .get(SOURCE_HEADER)
@@ -216,7 +240,13 @@ async fn write(
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
     let mut hash = SnapshotHash::default();
     let begin = Instant::now();
-    let mut written = Ok(());
+    let stages = expected.etcd.rollback.is_some();
+    // This also fails once the request is withdrawn, because the file is deleted then.
+    let has_room = |received| -> Result<(), UploadError> {
+        let free = archive::free(part).map_err(io::Error::other)?;
+        Ok(check_room(free, received)?)
+    };
+    let (mut written, mut next_check) = (Ok(()), 0);
     loop {
         let least = begin + SILENCE + Duration::from_secs(hash.received() / SLOWEST);
         let frame = timeout_at(least.min(Instant::now() + SILENCE), body.frame()).await;
@@ -226,8 +256,11 @@ async fn write(
         if let Ok(bytes) = frame.map_err(|_| UploadError::Gone)?.into_data() {
             hash.push(&bytes);
             // After a failure the rest is read all the same: a connection that is closed with bytes unread loses its answer.
+            if written.is_ok() && stages && hash.received() >= next_check {
+                (written, next_check) = (has_room(hash.received()), hash.received() + CHECK_EVERY);
+            }
             if written.is_ok() {
-                written = file.write_all(&bytes).await;
+                written = file.write_all(&bytes).await.map_err(UploadError::Disk);
             }
         }
     }
@@ -235,6 +268,10 @@ async fn write(
     let bytes = hash.received();
     hash.check()?;
     file.flush().await?;
+    if stages {
+        has_room(bytes)?;
+        database::revisions(part).ok_or(UploadError::NoDatabase)?;
+    }
     database::check_version(part, &expected.etcd.image)?;
     database::check_quota(part, expected.etcd.quota)?;
     let mut described = File::create(source_file(&expected.file)).await?;
@@ -250,20 +287,28 @@ async fn write(
 }
 
 impl Executor {
-    /// Keeps the upload port open while the founder waits for a snapshot.
+    /// Keeps the upload port open while the founder waits for a snapshot, or this seat stages one.
     pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision) {
-        let file = member.awaited_snapshot();
+        let rollback = member.observed.stages(self.ctx.now());
+        let file = match rollback {
+            Some(id) => member.volume.as_ref().map(|volume| volume.staged_snapshot(id)),
+            None => member.awaited_snapshot(),
+        };
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
-        let come = starts || member.observed.disk.snapshot.is_some();
+        let come = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
         self.upload
             .take_if(|upload| come || Some(&upload.file) != file.as_ref());
-        let waits = decision.reason == Some(Reason::WaitingForSnapshot) && self.upload.is_none();
-        let (Some(file), Some(volume)) = (file.filter(|_| waits), &member.volume) else {
+        let waits = rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
+        let (Some(file), Some(volume)) = (file.filter(|_| waits && self.upload.is_none()), &member.volume) else {
             return;
         };
-        // Those of other foundings take the room for this one.
-        if let Err(error) = volume.forget_snapshots() {
-            tracing::warn!(%error, "failed to delete an older snapshot");
+        // Older snapshots take the room for this one.
+        let prepared = rollback.map_or_else(|| volume.forget_snapshots(), |id| volume.begin_staging(id));
+        if let Err(error) = prepared {
+            tracing::warn!(%error, "failed to prepare the volume for a snapshot");
+            if rollback.is_some() {
+                return;
+            }
         }
         let (address, come) = (
             self.ctx.config.listen_address(SNAPSHOT_PORT),
@@ -272,6 +317,7 @@ impl Executor {
         let etcd = TargetEtcd {
             image: self.ctx.config.etcd_image.clone(),
             quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),
+            rollback: rollback.map(str::to_owned),
         };
         match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
             Ok(upload) => self.upload = Some(upload),
@@ -298,7 +344,7 @@ mod tests {
     async fn send(address: SocketAddr, length: usize, body: &[u8]) -> String {
         let mut stream = TcpStream::connect(address).await.unwrap();
         let head =
-            format!("PUT /snapshot HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
+            format!("PUT /rollback/a HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
         stream.write_all(head.as_bytes()).await.unwrap();
         stream.write_all(body).await.unwrap();
         if body.len() < length {
@@ -320,6 +366,10 @@ mod tests {
     }
 
     async fn open(folder: &Path) -> (SnapshotUpload, SocketAddr, Arc<Notify>) {
+        open_for(folder, None).await
+    }
+
+    async fn open_for(folder: &Path, rollback: Option<&str>) -> (SnapshotUpload, SocketAddr, Arc<Notify>) {
         // Somebody else may take the port in between: then the test says so.
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let come = Arc::<Notify>::default();
@@ -328,6 +378,7 @@ mod tests {
         let etcd = TargetEtcd {
             image: String::new(),
             quota: 25_000,
+            rollback: rollback.map(str::to_owned),
         };
         let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, come.clone()).await;
         (upload.unwrap(), free, come)
@@ -391,5 +442,21 @@ mod tests {
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
         let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
         assert!(send(address, small.len(), small).await.starts_with("HTTP/1.1 200"));
+    }
+
+    #[tokio::test]
+    async fn only_a_database_for_the_present_request_is_staged() {
+        let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
+        for (id, body, answer, files) in [
+            ("b", &[][..], "HTTP/1.1 404", 0),
+            ("a", &snapshot()[..], "HTTP/1.1 400", 0),
+            ("a", &small[..], "HTTP/1.1 200", 2),
+        ] {
+            let folder = tempfile::tempdir().unwrap();
+            let (_upload, address, _) = open_for(folder.path(), Some(id)).await;
+            let said = send(address, body.len(), body).await;
+            assert!(said.starts_with(answer), "{said}");
+            assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), files);
+        }
     }
 }

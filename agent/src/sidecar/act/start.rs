@@ -101,7 +101,12 @@ impl Executor {
         let made = volume.restored();
         // If the file is no database, `etcdutl` says so.
         let last = database::revisions(&snapshot).map_or(0, |revisions| revisions.last_key);
-        let bump = revision::bump(last, self.ctx.api.clock.now());
+        // The cluster that a rollback replaces may have been ahead of the clock.
+        let replaced = volume
+            .rolled_back_database()
+            .and_then(|file| database::revisions(&file));
+        let seen = replaced.map_or(last, |revisions| revisions.current.max(last));
+        let bump = seen - last + revision::bump(seen, self.ctx.api.clock.now());
         Ok(RestoreOrder {
             args: restore_args(seat, token, &snapshot, &made, bump),
             made,
@@ -136,7 +141,8 @@ fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
     Ok(SnapshotSource {
         source: record.snapshot.clone().unwrap_or_default(),
         revision: revision.or(sent.revision),
-        cluster_id: record.predecessors.last().map(|id| HexId(id.0)).or(sent.cluster_id),
+        // A recovery has no sender, and the snapshot of a rollback may be of an earlier cluster than the last.
+        cluster_id: sent.cluster_id.or(record.predecessors.last().map(|id| HexId(id.0))),
         ..sent
     })
 }

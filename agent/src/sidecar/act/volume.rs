@@ -127,7 +127,7 @@ pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Resu
     })
 }
 
-fn set_aside(
+pub(super) fn set_aside(
     member: &mut LocalMember,
     reason: String,
     why: &str,
@@ -154,8 +154,9 @@ fn set_aside(
 
 pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
-    volume.prune(KEEP, MIN_FREE)?;
+    // First, so that no archive is deleted for the space that a snapshot takes.
     volume.forget_snapshots()?;
+    volume.prune(KEEP, MIN_FREE)?;
     member.memory.pruned = true;
     Ok(())
 }

@@ -234,6 +234,7 @@ mod tests {
             begun: false,
             joins: joins.iter().map(ToString::to_string).collect(),
             adopts: false,
+            rollback: muster_membership::Rollback::default(),
         });
         let mut observed = Observed::nothing_yet(me, String::new());
         observed.birth = Reading::saw(Time(0), record);

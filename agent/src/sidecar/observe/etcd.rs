@@ -183,17 +183,18 @@ impl Observer {
                     };
                     member.observed.voters_since = Some(since);
                 }
-                member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
                 if seen.members.is_some() {
                     member.observed.local_list = seen.members;
+                    member.observed.local_list_index = Some(seen.status.applied);
                 }
+                member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
             }
             Some(Err(cause)) => member.observed.local.fail(at, cause),
             None => {}
         }
         let stored = local.stored?;
         if stored.list.is_some() {
-            member.observed.local_list = stored.list;
+            (member.observed.local_list, member.observed.local_list_index) = (stored.list, None);
         }
         stored.no_leader
     }

@@ -22,14 +22,20 @@ impl Observer {
         self.count_failed_start(member, &state);
         // An agent that was restarted does not know that it had begun to leave.
         member.memory.ended_to_leave |= state.ended;
-        if before == Launcher::Blocked && matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
-            // Another pod had the volume, and may have changed what is noted on it.
+        let had_lock = matches!(before, Launcher::Running | Launcher::AwaitingPlan { .. });
+        if !had_lock && matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
+            // Another pod may have had the volume, and changed what is noted on it.
             member.volume = None;
+            self.look_at_volume(member);
+            if member.observed.disk.rollback.held {
+                // Only a record that is newer than the note can release the volume.
+                member.observed.birth = Reading::default();
+            }
         }
         if before == Launcher::Running && member.observed.launcher != Launcher::Running {
             // What was read from the etcd that ended says nothing about the one to come.
             member.observed.local = Reading::default();
-            member.observed.local_list = None;
+            (member.observed.local_list, member.observed.local_list_index) = (None, None);
             member.confirmed = None;
             member.observed.leaderless_since = None;
             member.observed.outage = None;

@@ -11,6 +11,7 @@ mod old_limits;
 mod old_users;
 mod peers;
 mod read;
+mod rollback;
 mod snapshot;
 mod unread;
 mod volume;
@@ -73,6 +74,8 @@ pub(crate) struct Observer {
     old_limits: OldLimits,
     /// The agents' access to that cluster.
     old_users: OldUsers,
+    /// The rollback for which the WAL was checked, and whether it has a later membership change.
+    reconfigured: Option<(String, bool)>,
 }
 
 impl Observer {
@@ -87,6 +90,7 @@ impl Observer {
             exits_seen: 0,
             old_limits: OldLimits::default(),
             old_users: OldUsers::default(),
+            reconfigured: None,
         }
     }
 
@@ -115,10 +119,12 @@ impl Observer {
         }
         member.observed.retires = self.ctx.workload.retires();
         member.observed.order_hinted = self.ctx.workload.has_order();
+        member.observed.rollback_hinted = self.ctx.workload.has_rollback();
         self.look_at_etcd(member, at, peers, list).await;
         self.check_new_learner(member).await;
         forget_failed_starts(member);
         self.look_for_snapshot(member);
+        self.look_for_reconfiguration(member).await;
         let now = self.ctx.now();
         member.observed.drained = member.drain.done_at().is_some_and(|done| done <= now);
     }

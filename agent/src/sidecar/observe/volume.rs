@@ -1,6 +1,8 @@
 //! The volume: its identity, and what etcd left on it.
 
-use muster_membership::{ClusterId, Disk, Identity, MemberId, founding_cluster_id, founding_member_id, founding_urls};
+use muster_membership::{
+    ClusterId, Disk, Identity, MemberId, RollbackNotes, founding_cluster_id, founding_member_id, founding_urls,
+};
 
 use super::Observer;
 use crate::sidecar::member::LocalMember;
@@ -132,6 +134,17 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id)),
         snapshot: None,
         unreadable: unreadable.or(archiving),
+        rollback: rollback_notes(volume),
+    }
+}
+
+fn rollback_notes(volume: &Volume) -> RollbackNotes {
+    let staging = volume.staged_request();
+    RollbackNotes {
+        held: volume.identity().held,
+        staged: staging.as_ref().is_some_and(|id| volume.staged_snapshot(id).exists()),
+        staging,
+        reconfigured: None,
     }
 }
 

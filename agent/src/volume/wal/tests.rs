@@ -179,3 +179,22 @@ fn a_log_that_cannot_be_read_is_not_taken_for_any_kind() {
     std::fs::create_dir_all(volume.path().join("member/wal/0-0.wal")).unwrap();
     assert!(matches!(is_unborn(volume.path()), Err(VolumeError::Io { .. })));
 }
+
+#[test]
+fn a_membership_change_is_found_only_after_the_index() {
+    // The first entry of a new cluster adds its member.
+    for log in [V35, V36] {
+        let changes = |index| changes_membership_after(data(&[("0-0.wal", log)]).path(), index).unwrap();
+        assert!(changes(0) && !changes(1));
+    }
+}
+
+#[test]
+fn a_log_that_lacks_entries_after_the_index_may_have_had_a_change() {
+    let purged = data(&[("1-45.wal", V35_SECOND)]);
+    assert!(changes_membership_after(purged.path(), 0x44).unwrap());
+    assert!(!changes_membership_after(purged.path(), 0x45).unwrap());
+    let torn = &V35[..first_records(V35, 4) + 9];
+    assert!(changes_membership_after(data(&[("0-0.wal", torn), ("1-45.wal", V35_SECOND)]).path(), 9).unwrap());
+    assert!(!changes_membership_after(data(&[("0-0.wal", torn)]).path(), 9).unwrap());
+}

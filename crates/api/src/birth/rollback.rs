@@ -94,6 +94,9 @@ pub struct Progress {
     /// The cluster that is replaced.
     #[serde(rename = "clusterID")]
     pub cluster_id: HexId,
+    /// The cluster that replaces it, from `Begun` on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<HexId>,
     /// The state.
     pub state: State,
     /// With `Failed`: the cause, and what to do.

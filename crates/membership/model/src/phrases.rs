@@ -22,6 +22,7 @@ pub fn action(action: &Action) -> String {
         Action::BeginRecovery => "notes that a successor begins".into(),
         Action::EndForSuccessor => "ends its etcd, as another cluster takes its place".into(),
         Action::KeepDatabase => "sets its data aside, and keeps its database".into(),
+        Action::Rollback(step) => format!("takes the step {step:?} of a rollback"),
         Action::MarkFormed => "notes in the birth record that the cluster has formed".into(),
         Action::RepublishBirth { .. } => "writes the birth record again".into(),
         Action::ChangePeerUrl { .. } => "changes its own URL".into(),

@@ -238,6 +238,7 @@ fn alone(
         | Action::BeginRecovery
         | Action::EndForSuccessor
         | Action::KeepDatabase
+        | Action::Rollback(_)
         | Action::ChangePeerUrl { .. }
         | Action::PruneArchives
         | Action::PublishMembers => Ok(()),

@@ -162,6 +162,7 @@ impl View {
                 of_another: false,
                 snapshot: None,
                 unreadable: None,
+                rollback: core::RollbackNotes::default(),
             },
             launcher: if self.running {
                 Launcher::Running
@@ -172,6 +173,8 @@ impl View {
             hint: self.hint.map(|(wanted, deleting)| workload(wanted, deleting)),
             order: None,
             order_hinted: self.order_hinted,
+            rollback_hinted: false,
+            local_list_index: None,
             replicas: None,
             leaderless_since: None,
             outage: None,
@@ -299,6 +302,7 @@ impl View {
             begun: false,
             adopts: false,
             restore: None,
+            rollback: core::Rollback::default(),
         })
     }
 

@@ -4,6 +4,7 @@ mod demand;
 mod live;
 mod members;
 mod reading;
+mod rollback;
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,7 @@ pub use demand::{Order, Wanted, Workload};
 pub use live::Live;
 pub use members::{Member, MemberList};
 pub use reading::{Freshness, Reading, Unread};
+pub use rollback::{Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
 use crate::address::host_of;
 use crate::decision::Action;
@@ -90,6 +92,8 @@ pub struct Disk {
     pub of_another: bool,
     /// The sentence that says why the volume cannot be read, if it cannot.
     pub unreadable: Option<String>,
+    /// Its notes and files of a rollback.
+    pub rollback: RollbackNotes,
 }
 
 /// The etcd container, as far as its launcher tells.
@@ -155,6 +159,8 @@ pub struct Birth {
     pub joins: Vec<String>,
     /// True if the cluster is to begin with the data of volumes that came from elsewhere.
     pub adopts: bool,
+    /// The request for a rollback, and its progress.
+    pub rollback: Rollback,
 }
 
 impl Birth {
@@ -306,6 +312,8 @@ pub struct Observed {
     pub order: Option<Order>,
     /// True if the StatefulSet had an order when it was last seen. Only ever a reason to look, never to act.
     pub order_hinted: bool,
+    /// True if the StatefulSet announced a rollback when it was last seen. Only ever a reason to look, never to act.
+    pub rollback_hinted: bool,
     /// The StatefulSet's replicas, as the watch last told. Only for what people read.
     pub replicas: Option<u32>,
     /// The birth record; `None` if the API server says that there is none.
@@ -336,6 +344,9 @@ pub struct Observed {
     pub outage: Option<String>,
     /// The local etcd's member list, without a fence. Only ever a reason to look, never to act.
     pub local_list: Option<MemberList>,
+    /// A raft index that the local etcd had applied before it gave that list. Together they can start the switch of a rollback,
+    /// in which the members check that the list is still true.
+    pub local_list_index: Option<u64>,
     /// The time since which the local etcd has shown the same members and the same leader, by its own list. Only ever
     /// a reason to look, never to act.
     pub view_since: Option<Time>,
@@ -380,6 +391,7 @@ impl Observed {
             hint: None,
             order: None,
             order_hinted: false,
+            rollback_hinted: false,
             replicas: None,
             birth: Reading::default(),
             status_cluster: Reading::default(),
@@ -395,6 +407,7 @@ impl Observed {
             leaderless_since: None,
             outage: None,
             local_list: None,
+            local_list_index: None,
             view_since: None,
             voters_since: None,
             list: Reading::default(),

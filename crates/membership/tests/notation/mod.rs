@@ -51,10 +51,13 @@
 //! time: +5s | +5s, nothing read since | +60s, looking all the while
 //! ```
 //!
+//! [`rollback`] has the lines about a rollback.
+//!
 //! For everything that is read: `no answer`, `refused some words`, `unreadable some words`, and `unknown`
 //! (never asked).
 
 mod parse;
+mod rollback;
 mod show;
 
 use std::collections::BTreeMap;
@@ -161,7 +164,8 @@ impl Scene {
             },
             "listed at" => o.listed_at = (value != "unchanged").then(|| value.to_owned()),
             "list" => o.list = reading(value, list)?,
-            "own list" => o.local_list = Some(list(value)?),
+            "own list" => (o.local_list, o.local_list_index) = (Some(list(value)?), Some(100)),
+            "rollback" | "progress" => rollback::change(o, key, value)?,
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
             "removal refused" => o.removal_refused_at = (value == "now").then_some(self.now),
             "clients" => o.drained = clients(value)?,

@@ -89,6 +89,11 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("another's", _) => disk.of_another = true,
             ("claims", cluster) => disk.claimed = Some(ClusterId(id(cluster)?)),
             ("snapshot", whose) => disk.snapshot = whose.strip_prefix("for ").map(str::to_owned),
+            ("held", _) => disk.rollback.held = true,
+            (how @ ("staging" | "staged"), request) => {
+                (disk.rollback.staging, disk.rollback.staged) = (Some(request.into()), how == "staged");
+            }
+            (which @ ("same" | "other"), "members") => disk.rollback.reconfigured = Some(which == "other"),
             ("corrupt", "before") => disk.corrupt_before = true,
             ("unreadable", _) => disk.unreadable = Some("the volume cannot be read: input/output error".into()),
             _ => return Err(format!("a volume cannot hold `{word}`")),
@@ -139,6 +144,7 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
         begun: false,
         joins: vec![],
         adopts: false,
+        rollback: Rollback::default(),
         restore: None,
     };
     for word in value.split(", ") {

@@ -144,6 +144,7 @@ impl Choices<'_> {
             begun: self.rarely(2),
             adopts: self.rarely(8),
             restore: None,
+            rollback: Rollback::default(),
             joins: if self.rarely(6) {
                 vec!["http://old:2379".into()]
             } else {
@@ -193,6 +194,7 @@ impl Choices<'_> {
             corrupt_before: self.rarely(4),
             foreign: self.rarely(12),
             foreign_revision: 0,
+            rollback: RollbackNotes::default(),
             of_another: self.rarely(4),
             claimed: self.rarely(3).then(|| self.cluster()),
             snapshot: self.rarely(2).then(|| "t".into()),

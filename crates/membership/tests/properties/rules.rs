@@ -117,6 +117,7 @@ impl Seen<'_> {
             Action::WithdrawRecovery => self.withdraw_recovery(),
             Action::BeginRecovery => self.begin_recovery(),
             Action::EndForSuccessor => self.end_for_successor(),
+            Action::Rollback(_) => Err("no rollback was requested".into()),
             Action::KeepDatabase => self.keep_database(),
             Action::RepublishBirth { cluster } if self.waits_for_plan() => self.join_elsewhere(*cluster),
             Action::MarkFormed | Action::RepublishBirth { .. } => self.record(action),

@@ -4,22 +4,22 @@ use std::collections::BTreeMap;
 
 use muster_membership::{
     AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me, Member, MemberId,
-    MemberList, Observed, Peer, Reading, Seat, Time, Unread, Wanted, Workload, founding_cluster_id,
+    MemberList, Observed, Peer, Reading, Rollback, Seat, Time, Unread, Wanted, Workload, founding_cluster_id,
 };
 
 use super::{OLD, Record, SEATS, World};
 use crate::time::NOW;
 
-fn url(seat: usize) -> String {
+pub(crate) fn url(seat: usize) -> String {
     format!("http://c-{seat}.c-peer:2380")
 }
 
 /// The token of a cluster.
-pub(super) fn token(cluster: u8) -> String {
+pub(crate) fn token(cluster: u8) -> String {
     format!("t{cluster}")
 }
 
-fn member(cluster: u8, seat: usize) -> MemberId {
+pub(crate) fn member(cluster: u8, seat: usize) -> MemberId {
     MemberId(u64::from(cluster) * 16 + seat as u64)
 }
 
@@ -95,6 +95,7 @@ impl World {
             begun: record.begun,
             adopts: false,
             restore: None,
+            rollback: Rollback::default(),
         }
     }
 
@@ -177,11 +178,11 @@ impl World {
     }
 }
 
-fn read<T>(answers: bool, value: T) -> Reading<T> {
+pub(crate) fn read<T>(answers: bool, value: T) -> Reading<T> {
     if answers { Reading::saw(NOW, value) } else { silent() }
 }
 
-fn silent<T>() -> Reading<T> {
+pub(crate) fn silent<T>() -> Reading<T> {
     let mut reading = Reading::default();
     reading.fail(NOW, Unread::Silent);
     reading

@@ -65,6 +65,7 @@ pub(crate) fn name(action: &Action) -> &'static str {
         Action::RepublishBirth { .. } => "RepublishBirth",
         Action::RestartLearner => "RestartLearner",
         Action::ReturnClaim { .. } => "ReturnClaim",
+        Action::Rollback(_) => "Rollback",
         Action::Start(StartPlan::Existing { .. }) => "Start existing",
         Action::Start(StartPlan::New { .. }) => "Start new",
         Action::Start(StartPlan::Resume) => "Start resume",

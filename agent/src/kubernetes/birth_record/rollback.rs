@@ -1,0 +1,234 @@
+//! The birth record's part in a rollback: the writes of its progress, and the core's view of it.
+
+use k8s_openapi::jiff::Timestamp;
+use muster_api::HexId;
+use muster_api::birth::rollback::{Progress, State};
+use muster_api::birth::{BirthRecord, Claim, Founding};
+use muster_membership::{ClusterId, MemberId, Rollback, RollbackProgress, RollbackRequest, RollbackState, Seat};
+
+use super::{BirthFailure, BirthStore};
+
+const OVER: BirthFailure = BirthFailure::Changed("the rollback is over");
+
+impl BirthStore {
+    /// The raft index of the switch of the request `id`, as read last.
+    pub(crate) fn switch_index(&self, id: &str) -> Option<u64> {
+        let progress = self.known.lock().ok()?.as_ref()?.rollback_progress()?;
+        (progress.id == id).then_some(progress.index)
+    }
+
+    /// Writes that the members are to stop.
+    ///
+    /// # Errors
+    /// The record has changed, or no answer.
+    pub(crate) async fn switch(&self, voters: Vec<HexId>, index: u64) -> Result<(), BirthFailure> {
+        self.write(|record| {
+            let progress = Progress {
+                voters,
+                index,
+                ..first_progress(&record)?
+            };
+            Ok(record.with_rollback_progress(&progress))
+        })
+        .await
+    }
+
+    /// Writes that `member` has stopped.
+    ///
+    /// # Errors
+    /// The record has changed, or no answer.
+    pub(crate) async fn report_stopped(&self, member: HexId) -> Result<(), BirthFailure> {
+        self.write(|record| {
+            let mut progress = switching(&record).ok_or(OVER)?;
+            progress.stopped.push(member);
+            Ok(record.with_rollback_progress(&progress))
+        })
+        .await
+    }
+
+    /// Claims the record for the cluster that replaces the one in it. To an agent that does not know rollbacks, this is a
+    /// recovery that has begun.
+    ///
+    /// # Errors
+    /// The record has changed, or no answer.
+    pub(crate) async fn begin_rollback(&self, claim: Claim) -> Result<(), BirthFailure> {
+        let transport = self.api.config.certificates.transport();
+        self.write(|record| {
+            let (progress, request) = switching(&record).zip(record.rollback_request()).ok_or(OVER)?;
+            let progress = Progress {
+                state: State::Begun,
+                successor: Some(claim.cluster_id),
+                ..progress
+            };
+            // Without a name for the snapshot the cluster would start empty.
+            let source = Some(request.source).filter(|source| !source.is_empty());
+            let next = BirthRecord {
+                phase: Founding::Claimed(claim),
+                transport,
+                snapshot: source.or_else(|| Some(format!("rollback {}", request.id))),
+                recover: None,
+                predecessors: [record.predecessors.as_slice(), &[progress.cluster_id]].concat(),
+                begun: true,
+                ..record
+            };
+            Ok(next.with_rollback_progress(&progress))
+        })
+        .await
+    }
+
+    /// Writes that the rollback of the request `id` has failed.
+    ///
+    /// # Errors
+    /// The record has changed, or no answer.
+    pub(crate) async fn fail_rollback(&self, id: &str, why: &str) -> Result<(), BirthFailure> {
+        self.write(|record| {
+            let progress = switching(&record).map_or_else(|| first_progress(&record), Ok)?;
+            if progress.id != id {
+                return Err(OVER);
+            }
+            Ok(record.with_rollback_progress(&failed(progress, why)))
+        })
+        .await
+    }
+}
+
+/// The progress with which a request begins, if it has had none.
+fn first_progress(record: &BirthRecord) -> Result<Progress, BirthFailure> {
+    let request = record.rollback_request().ok_or(OVER)?;
+    if record
+        .rollback_progress()
+        .is_some_and(|progress| progress.id == request.id)
+    {
+        return Err(OVER);
+    }
+    Ok(Progress {
+        id: request.id,
+        cluster_id: request.cluster_id,
+        successor: None,
+        state: State::Switching,
+        message: String::new(),
+        voters: Vec::new(),
+        index: 0,
+        stopped: Vec::new(),
+    })
+}
+
+fn switching(record: &BirthRecord) -> Option<Progress> {
+    record
+        .rollback_progress()
+        .filter(|progress| progress.state == State::Switching)
+}
+
+fn failed(progress: Progress, why: &str) -> Progress {
+    Progress {
+        state: State::Failed,
+        message: why.to_owned(),
+        ..progress
+    }
+}
+
+/// Ends a rollback that has begun, in the write that marks its cluster as formed or names another one.
+pub(super) fn concluded(record: BirthRecord) -> BirthRecord {
+    let Some(progress) = record
+        .rollback_progress()
+        .filter(|progress| progress.state == State::Begun)
+    else {
+        return record;
+    };
+    let progress = match record.phase {
+        _ if record.cluster_id() != progress.successor => failed(progress, "the new cluster was abandoned"),
+        Founding::Formed(_) => Progress {
+            state: State::Done,
+            ..progress
+        },
+        Founding::Claimed(_) | Founding::Unclaimed => return record,
+    };
+    record.with_rollback_progress(&progress)
+}
+
+/// The rollback as the core knows it, read at `now`.
+pub(super) fn seen(record: &BirthRecord, now: Timestamp) -> Rollback {
+    let members = |ids: Vec<HexId>| ids.into_iter().map(|id| MemberId(id.0)).collect();
+    Rollback {
+        request: record.rollback_request().map(|request| RollbackRequest {
+            id: request.id,
+            cluster: ClusterId(request.cluster_id.0),
+            seat: Seat(request.seat),
+            expired: now >= request.expires,
+        }),
+        progress: record.rollback_progress().map(|progress| RollbackProgress {
+            id: progress.id,
+            cluster: ClusterId(progress.cluster_id.0),
+            successor: progress.successor.map(|id| ClusterId(id.0)),
+            state: match progress.state {
+                State::Switching => RollbackState::Switching,
+                State::Begun => RollbackState::Begun,
+                State::Done => RollbackState::Done,
+                State::Failed => RollbackState::Failed,
+            },
+            voters: members(progress.voters),
+            stopped: members(progress.stopped),
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::birth::rollback::{REQUEST, Request};
+
+    use super::*;
+
+    fn requested() -> BirthRecord {
+        let request = Request {
+            id: "a".into(),
+            cluster_id: HexId(1),
+            seat: 0,
+            source: "revision 7".into(),
+            expires: Timestamp::from_second(100).unwrap(),
+        };
+        let mut record = BirthRecord::formed("", HexId(1));
+        record.unknown.insert(REQUEST.into(), request.to_json());
+        record
+    }
+
+    #[test]
+    fn a_request_expires_and_gets_one_attempt() {
+        let expired = |second| {
+            seen(&requested(), Timestamp::from_second(second).unwrap())
+                .request
+                .unwrap()
+                .expired
+        };
+        assert!(!expired(99) && expired(100));
+        let over = failed(first_progress(&requested()).unwrap(), "no");
+        assert!(first_progress(&requested().with_rollback_progress(&over)).is_err());
+    }
+
+    #[test]
+    fn a_rollback_that_has_begun_is_done_when_its_cluster_forms_and_fails_when_another_is_named() {
+        let begun = Progress {
+            state: State::Begun,
+            successor: Some(HexId(2)),
+            ..first_progress(&requested()).unwrap()
+        };
+        let state = |record: BirthRecord| {
+            concluded(record.with_rollback_progress(&begun))
+                .rollback_progress()
+                .unwrap()
+                .state
+        };
+        let claim = Claim {
+            token: "t".into(),
+            seat: 0,
+            volume: None,
+            cluster_id: HexId(2),
+        };
+        let claimed = BirthRecord {
+            phase: Founding::Claimed(claim),
+            ..requested()
+        };
+        assert_eq!(state(claimed), State::Begun);
+        assert_eq!(state(BirthRecord::formed("", HexId(2))), State::Done);
+        assert_eq!(state(requested()), State::Failed);
+    }
+}

@@ -1,0 +1,92 @@
+//! The seat that a request names, before the switch: it takes a snapshot, or refuses.
+
+use super::{RollbackStep, begun, standing, switching};
+use crate::advice;
+use crate::ids::Time;
+use crate::observed::{Birth, Demand, Launcher, Observed, RollbackRequest};
+use crate::recovery::{claims, is_left_alone};
+
+impl Observed {
+    /// The ID of the request for which this seat takes a snapshot now. The record may be of any age, since staging changes
+    /// nothing.
+    #[must_use]
+    pub fn stages(&self, now: Time) -> Option<&str> {
+        let request = new_request(self, self.known_record()?)?;
+        let waits = !has_staged(self, &request.id) && self.launcher != Launcher::Blocked;
+        (waits && refusal(self, now).is_none()).then_some(&request.id)
+    }
+}
+
+/// The write that answers a new request. The switch waits until the agent is `idle`, because a membership change would cancel it.
+pub(super) fn next(observed: &Observed, birth: &Birth, idle: bool, now: Time) -> Option<RollbackStep> {
+    let request = new_request(observed, birth).filter(|_| observed.launcher == Launcher::Running)?;
+    if let Some(why) = refusal(observed, now) {
+        let id = request.id.clone();
+        return Some(RollbackStep::Fail { id, why });
+    }
+    let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
+    let list = observed
+        .local_list
+        .as_ref()
+        .filter(|list| list.cluster == request.cluster)?;
+    let index = observed.local_list_index?;
+    let ready = idle && led && has_staged(observed, &request.id) && !observed.container_ends;
+    ready.then(|| RollbackStep::Switch {
+        voters: list.voters().map(|(id, _)| *id).collect(),
+        index,
+    })
+}
+
+/// The standing request, if it names this seat and its data, and has no progress yet.
+fn new_request<'a>(observed: &Observed, birth: &'a Birth) -> Option<&'a RollbackRequest> {
+    let request = standing(birth).filter(|request| request.seat == observed.me.seat)?;
+    let own = observed.disk.wal.filter(|_| !observed.disk.foreign)?.cluster;
+    let progress = birth.rollback.progress.as_ref();
+    (own == request.cluster && progress.is_none_or(|progress| progress.id != request.id)).then_some(request)
+}
+
+pub(super) fn has_staged(observed: &Observed, id: &str) -> bool {
+    let notes = &observed.disk.rollback;
+    notes.staged && notes.staging.as_deref() == Some(id)
+}
+
+/// Why this seat cannot bootstrap the new cluster, if it cannot.
+pub(super) fn unfit(observed: &Observed) -> Option<String> {
+    if observed.lacks_etcdutl {
+        return Some(format!("the etcd image has no etcdutl: {}", advice::change_image()));
+    }
+    matches!(observed.hinted_demand(), Demand::Unwanted(_)).then(|| {
+        let name = &observed.me.name;
+        format!("{name} is being scaled away: order the rollback again after the scale-down")
+    })
+}
+
+fn refusal(observed: &Observed, now: Time) -> Option<String> {
+    let name = &observed.me.name;
+    let mut members = observed.local_list.iter().flat_map(|list| list.members.values());
+    if members.any(|member| member.seat.is_none()) {
+        Some("the cluster has external members, which no agent can stop: finish the migration or remove them".into())
+    } else if is_left_alone(observed, now) {
+        let recover = advice::recover(&observed.me);
+        Some(format!(
+            "{name} has no quorum: wait until it is back, or first {recover}"
+        ))
+    } else if observed.local.fresh(now).is_some_and(|status| status.learner) {
+        Some(format!("{name} is a learner: order the rollback again when it votes"))
+    } else {
+        unfit(observed)
+    }
+}
+
+/// True if there are staged files that no rollback can use any more.
+pub(super) fn is_obsolete(observed: &Observed, birth: Option<&Birth>) -> bool {
+    let Some(id) = observed.disk.rollback.staging.as_ref() else {
+        return false;
+    };
+    let is_needed = |birth: &Birth| {
+        new_request(observed, birth).is_some_and(|request| request.id == *id)
+            || switching(birth).is_some_and(|progress| progress.id == *id)
+            || (begun(birth).is_some() && claims(observed, birth) && observed.disk.wal.is_some())
+    };
+    !birth.is_some_and(is_needed)
+}

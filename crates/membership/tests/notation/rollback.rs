@@ -1,0 +1,79 @@
+//! The lines about a rollback. They change the record of the line before, and `record:` forgets them.
+//!
+//! ```text
+//! rollback: r1 of c1 by 0 | r1 of c1 by 0, expired | none        the request, which the StatefulSet also announces
+//! progress: r1 of c1 switching | begun | done | failed, and: voters a0 a1, stopped a0, as c2
+//! volume: …, staging r1, staged r1, held, same members, other members      the last two: what its WAL shows
+//! ```
+
+use std::collections::BTreeSet;
+
+use muster_membership::*;
+
+use super::parse::{id, number};
+
+/// Carries out a line `rollback` or `progress`.
+pub(super) fn change(o: &mut Observed, key: &str, value: &str) -> Result<(), String> {
+    let Some((_, Some(birth))) = &mut o.birth.seen else {
+        return Err("there is no record".into());
+    };
+    match key {
+        "progress" => birth.rollback.progress = Some(progress(value)?),
+        _ => (birth.rollback.request, o.rollback_hinted) = (request(value)?, value != "none"),
+    }
+    Ok(())
+}
+
+fn request(value: &str) -> Result<Option<RollbackRequest>, String> {
+    match value.trim_end_matches(", expired").split(' ').collect::<Vec<_>>()[..] {
+        ["none"] => Ok(None),
+        [request, "of", cluster, "by", seat] => Ok(Some(RollbackRequest {
+            id: request.into(),
+            cluster: ClusterId(id(cluster)?),
+            seat: Seat(number(seat)?),
+            expired: value.ends_with(", expired"),
+        })),
+        _ => Err("rollback: r1 of c1 by 0".into()),
+    }
+}
+
+fn progress(value: &str) -> Result<RollbackProgress, String> {
+    let part = |name: &str| value.split(", ").find_map(|part| part.strip_prefix(name));
+    let members = |name: &str| -> Result<BTreeSet<_>, String> {
+        let ids = part(name).into_iter().flat_map(|ids| ids.split(' '));
+        ids.map(|member| id(member).map(MemberId)).collect()
+    };
+    let [request, "of", cluster, state, ..] = value.split([' ', ',']).collect::<Vec<_>>()[..] else {
+        return Err("progress: r1 of c1 switching".into());
+    };
+    Ok(RollbackProgress {
+        id: request.into(),
+        cluster: ClusterId(id(cluster)?),
+        successor: part("as ").map(id).transpose()?.map(ClusterId),
+        state: match state {
+            "switching" => RollbackState::Switching,
+            "begun" => RollbackState::Begun,
+            "done" => RollbackState::Done,
+            "failed" => RollbackState::Failed,
+            _ => return Err(format!("a rollback cannot be `{state}`")),
+        },
+        voters: members("voters ")?,
+        stopped: members("stopped ")?,
+    })
+}
+
+/// A step as text.
+pub(super) fn show(step: &RollbackStep) -> String {
+    match step {
+        RollbackStep::Switch { voters, index } => {
+            format!("write that {} voters are to stop, as of index {index}", voters.len())
+        }
+        RollbackStep::Hold => "note on the volume: held".into(),
+        RollbackStep::Report { member } => format!("write that {member} has stopped"),
+        RollbackStep::Begin { token, .. } => format!("begin the rollback, token {token}"),
+        RollbackStep::Replace => "set the data aside for the staged snapshot".into(),
+        RollbackStep::Fail { id, why } => format!("write that {id} has failed: {why}"),
+        RollbackStep::Release => "note on the volume: no longer held".into(),
+        RollbackStep::Discard => "delete the staged files".into(),
+    }
+}
