@@ -14,6 +14,7 @@ use crate::auth::AuthStatus;
 use crate::endpoints::Endpoints;
 use crate::id::HexId;
 use crate::replacement::{Answer, Order};
+use crate::rollback::RollbackStatus;
 use crate::snapshot_source::SnapshotSource;
 use crate::users::UserStatus;
 
@@ -111,6 +112,9 @@ pub struct EtcdClusterStatus {
     /// Answer to the latest order to replace a member. Reported by the leader's agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replacement: Option<Answer>,
+    /// Progress or result of the latest rollback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback: Option<RollbackStatus>,
     /// State of etcd authentication at the last check. Reported by the leader's agent
     /// if spec.auth is set, or if etcd denies the agents access.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -88,6 +88,7 @@ pub(crate) async fn report_released(context: &Context, observed: &ObservedCluste
             .cloned()
             .collect(),
         last_backup: None,
+        rollback: None,
         // The agents' fields.
         cluster_id: None,
         leader: None,
