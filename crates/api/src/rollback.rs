@@ -13,6 +13,8 @@ use crate::backup::target::RestoreTarget;
 use crate::cluster::EtcdCluster;
 use crate::id::HexId;
 
+pub mod sources;
+
 /// Annotation of an EtcdCluster: an [`Order`]. It is not in the birth record, because etcd pods can write that.
 pub const ROLLBACK: &str = "etcd.etcd.io/rollback";
 
@@ -22,17 +24,23 @@ pub const ROLLBACK_MANAGER: &str = "muster-rollback";
 /// An order whose time is further than this from the operator's clock is not started.
 pub const TIME_TO_START: Duration = Duration::from_secs(600);
 
+/// The longest valid order, in bytes.
+const LONGEST: usize = 1024;
+
 const EXAMPLE: &str = "cluster=5f1c0e7a9b3d2468,to=88312,ordered=2027-01-01T09:00:00Z";
 
 /// The order to replace a cluster's data with an earlier state of it.
 ///
-/// It is written `cluster=ID,to=TARGET[,timeline=ID],ordered=TIME` or `cluster=ID,backup=NAME,ordered=TIME`.
+/// It is written `cluster=ID,to=TARGET[,timeline=ID],ordered=TIME` or `cluster=ID,backup=NAME,ordered=TIME`, with an
+/// optional `secret=NAME`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     /// The etcd cluster to replace. Its successor has another ID, so an order takes effect at most once.
     pub cluster: HexId,
     /// The data to continue with.
     pub source: Source,
+    /// A Secret that replaces the store's, for example one that also has the age identity.
+    pub secret: Option<String>,
     /// When the order was given.
     pub ordered: DateTime<Utc>,
 }
@@ -79,6 +87,7 @@ impl fmt::Display for Order {
             }
             Source::Backup(name) => write!(f, ",backup={name}")?,
         }
+        self.secret.iter().try_for_each(|name| write!(f, ",secret={name}"))?;
         let ordered = self.ordered.to_rfc3339_opts(SecondsFormat::AutoSi, true);
         write!(f, ",ordered={ordered}")
     }
@@ -94,9 +103,9 @@ impl FromStr for Order {
 }
 
 fn read(text: &str) -> Result<Order, String> {
-    const KEYS: [&str; 5] = ["cluster", "to", "timeline", "backup", "ordered"];
-    if text.len() > 512 {
-        return Err("it is longer than 512 characters".to_owned());
+    const KEYS: [&str; 6] = ["cluster", "to", "timeline", "backup", "secret", "ordered"];
+    if text.len() > LONGEST {
+        return Err(format!("it is longer than {LONGEST} bytes"));
     }
     let mut values = [None; KEYS.len()];
     for part in text.split(',') {
@@ -107,7 +116,7 @@ fn read(text: &str) -> Result<Order, String> {
             return Err(format!("{key} must have exactly one value"));
         }
     }
-    let [cluster, to, timeline, backup, ordered] = values;
+    let [cluster, to, timeline, backup, secret, ordered] = values;
     let source = match (to, timeline, backup) {
         (Some(to), _, None) => Source::Point {
             target: to.parse().map_err(|error| format!("to: {error}"))?,
@@ -122,6 +131,7 @@ fn read(text: &str) -> Result<Order, String> {
     Ok(Order {
         cluster: cluster.parse().map_err(|error| format!("cluster: {error}"))?,
         source,
+        secret: secret.map(|secret| name("secret", secret)).transpose()?,
         ordered: ordered
             .ok_or("ordered must be the present time, with its zone")?
             .to_utc(),
@@ -137,10 +147,15 @@ fn name(key: &str, value: &str) -> Result<String, String> {
     }
 }
 
-/// The text of a cluster's order, if it has the annotation.
+/// The text of a cluster's order, if it has the annotation. One that is too long is cut, and remains invalid.
 #[must_use]
 pub fn ordered(cluster: &EtcdCluster) -> Option<&str> {
-    cluster.annotations().get(ROLLBACK).map(String::as_str)
+    let text = cluster.annotations().get(ROLLBACK)?;
+    Some(
+        text.char_indices()
+            .nth(LONGEST + 1)
+            .map_or(text, |(end, _)| &text[..end]),
+    )
 }
 
 /// Progress of a rollback.
@@ -192,7 +207,7 @@ mod tests {
             "to=88312",
             "to=2027-01-01T03:00:00Z",
             "to=end,timeline=a-1",
-            "backup=123",
+            "backup=123,secret=identity",
         ] {
             let text = EXAMPLE.replace("to=88312", source);
             assert_eq!(text.parse::<Order>().unwrap().to_string(), text);
