@@ -4,6 +4,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::LocalObjectReference;
 use kube::ResourceExt;
 use muster_api::Reason;
+use muster_api::birth::rollback::Request;
 use muster_api::cluster::EtcdCluster;
 use muster_api::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::workload::replicas;
@@ -83,6 +84,11 @@ impl Access {
     /// The URL at which the founding seat takes a snapshot.
     pub(crate) fn snapshot_url(&self) -> String {
         format!("{}/snapshot", self.url(0, SNAPSHOT_PORT))
+    }
+
+    /// The URL at which a seat takes the snapshot for a rollback.
+    pub(crate) fn rollback_url(&self, request: &Request) -> String {
+        format!("{}{}", self.url(request.seat, SNAPSHOT_PORT), request.path())
     }
 
     fn url(&self, seat: u32, port: u16) -> String {

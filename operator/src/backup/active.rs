@@ -30,7 +30,7 @@ pub(crate) async fn schedules(
 ///
 /// # Errors
 /// The request failed.
-pub(super) async fn all_schedules(
+pub(crate) async fn all_schedules(
     context: &Context,
     namespace: &str,
     cluster: &str,

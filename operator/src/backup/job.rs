@@ -194,7 +194,7 @@ impl JobSettings<'_> {
         }
     }
 
-    fn job(&self, name: &str, owner: OwnerReference, settings: Option<&BackupJob>, spec: JobSpec) -> Job {
+    pub(super) fn job(&self, name: &str, owner: OwnerReference, settings: Option<&BackupJob>, spec: JobSpec) -> Job {
         Job {
             metadata: ObjectMeta {
                 name: Some(name.to_owned()),

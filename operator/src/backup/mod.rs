@@ -6,7 +6,7 @@
 //!   EtcdBackup ─▶ observe ─▶ plan ─▶ job ─▶ status          ended: it gets a label, and is not watched any more
 //! ```
 //!
-//! The cluster controller uses the same Jobs for a restore and for the backup before an upgrade.
+//! The cluster controller uses the same Jobs for a restore, a rollback, and the backup before an upgrade.
 //!
 //! The store belongs to `muster-backup`: nothing here talks to it, and nothing here deletes a snapshot.
 
@@ -36,6 +36,7 @@ pub(crate) mod reconcile;
 pub(crate) mod report;
 pub(crate) mod resources;
 pub(crate) mod revive;
+pub(crate) mod rollback_job;
 mod schedule;
 mod sidecar;
 mod summary;

@@ -43,8 +43,8 @@ pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
             ..told(BackupPhase::Completed, saved.doubtful.then(doubt))
         },
         (None, _) => {
-            let message = "The Job succeeded, but its pod was deleted before the snapshot key was recorded. Run \
-                 `muster-backup list` to find the key.";
+            let message = "The Job succeeded, but its pod was deleted before the snapshot key was recorded. To find \
+                 the key, run `muster-backup list` or, with a continuous schedule, `kubectl muster backups`.";
             told(
                 BackupPhase::Failed,
                 Some(BackupCause::new(Reason::BackupInterrupted, message)),

@@ -45,7 +45,8 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
         }),
         reason: Some(Reason::BackupInterrupted.name().to_owned()),
         message: Some(
-            "This object was restored without its status. `muster-backup list` shows the snapshots in its store."
+            "This object was restored without its status. `muster-backup list` shows the snapshots in its store, and \
+             so does `kubectl muster backups` if a continuous schedule uses that store."
                 .to_owned(),
         ),
         ..EtcdBackupStatus::default()

@@ -4,6 +4,7 @@
 //!   stage                  API      result
 //!   steady                 none     nothing to do, according to the cache; or the stages below
 //!   observe                reads    ObservedCluster
+//!   rollback               writes   its Job, request and status, if one is ordered; then all stages start again
 //!   spec, desired          none     ResolvedSpec
 //!   apply::prerequisites   writes   the backup before an upgrade, the TLS Secrets, the root password, the users' Secrets
 //!   desired                none     DesiredCluster
@@ -22,6 +23,7 @@ use kube::runtime::controller::Action;
 use muster_api::cluster::EtcdCluster;
 use muster_api::status::EtcdClusterStatus;
 
+use self::rollback::Advance;
 use self::writes::Writes;
 use super::apply::prerequisites::{self, Ensured};
 use super::build::prepared::prepare;
@@ -37,6 +39,7 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
 
 mod healing;
+mod rollback;
 mod stop;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -74,7 +77,7 @@ fn when_steady(name: &str, state: &ControllerState) -> Option<Action> {
     is_steady(cached, users, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
 }
 
-/// Reads the cluster from the API server, validates its spec, and acts on it.
+/// Reads the cluster from the API server, and acts on a rollback and on the spec.
 async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Result<Action, ReconcileError> {
     let context = &state.context;
     let namespace = cluster.namespace().unwrap_or_default();
@@ -94,20 +97,34 @@ async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Resul
         Err(error) => return Err(error),
     };
 
-    let published = observed.published();
-    let existing = ExistingData::of(&observed, &published);
+    // Before the spec is validated, so that an order can be refused or cancelled whatever else is wrong.
+    let rollback = rollback::advance(context, &observed).await;
+    if let Ok(Advance::Written) = rollback {
+        return Ok(Action::requeue(Duration::ZERO));
+    }
+    let next = follow_spec(state, &observed).await?;
+    Ok(match rollback? {
+        Advance::Waiting => Action::requeue(rollback::POLL),
+        Advance::Idle | Advance::Written => next,
+    })
+}
+
+/// Validates the spec, and acts on it.
+async fn follow_spec(state: &ControllerState, observed: &ObservedCluster) -> Result<Action, ReconcileError> {
+    let (context, published) = (&state.context, observed.published());
+    let existing = ExistingData::of(observed, &published);
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
         Err(invalid) => {
-            stop::with_outcome(context, &observed, Outcome::invalid(&invalid)).await?;
+            stop::with_outcome(context, observed, Outcome::invalid(&invalid)).await?;
             return Ok(Action::await_change());
         }
     };
 
-    match act(state, &observed, &published, &existing, resolved).await {
+    match act(state, observed, &published, &existing, resolved).await {
         Err(error) => {
-            let persists = state.timers(cluster, |timers| timers.failures.persists());
-            stop::with_error(context, &observed, error, persists).await?;
+            let persists = state.timers(&observed.cluster, |timers| timers.failures.persists());
+            stop::with_error(context, observed, error, persists).await?;
             Ok(after_backoff(state, &observed.cluster))
         }
         done => done,

@@ -20,7 +20,7 @@ use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequ
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::requeue::while_unready;
 use crate::cluster::plan::retain::RetainPlan;
-use crate::cluster::plan::{Plan, plan};
+use crate::cluster::plan::{Plan, plan, rollback};
 use crate::cluster::status::health::HealthInput;
 use crate::cluster::status::{Outcome, is_current, render, render_unreadable};
 use crate::k8s::{decode, managed_fields};
@@ -53,7 +53,7 @@ pub(crate) fn is_steady(
         revision: None,
         obstacles: BTreeMap::new(),
     };
-    if !RetainPlan::plan(&observed).is_empty() {
+    if !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) {
         return false;
     }
     let published = observed.published();

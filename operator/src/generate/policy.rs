@@ -11,6 +11,7 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::bounds::MAX_SIZE;
 use muster_api::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
+use muster_api::rollback::ROLLBACK;
 
 use super::operator::{NAME, everywhere};
 use super::{crd, manifest, yaml};
@@ -100,7 +101,16 @@ fn of_clusters() -> ValidatingAdmissionPolicy {
         others.join(" && "),
         "the operator may change only the size in an EtcdCluster's spec",
     );
-    policy("clusters", vec![of(GROUP, &["etcdclusters"], &["UPDATE"])], vec![size])
+    let order = |object: &str| {
+        let all = format!("{object}.metadata.annotations");
+        format!("(has({all}) && '{ROLLBACK}' in {all} ? [{all}['{ROLLBACK}']] : [])")
+    };
+    let rollback = validation(
+        format!("{} == {}", order("object"), order("oldObject")),
+        format!("the operator may not order a rollback or change the annotation {ROLLBACK}"),
+    );
+    let updates = of(GROUP, &["etcdclusters"], &["UPDATE"]);
+    policy("clusters", vec![updates], vec![size, rollback])
 }
 
 /// The deletion of an EtcdCluster while its seats and the members of a cluster that moves in are one cluster: without the seats the

@@ -67,6 +67,8 @@ const WITHOUT_MODE: &[Reason] = &[
     R::Restoring,
     R::Resumed,
     R::Resuming,
+    R::RollbackStaging,
+    R::RolledBack,
     R::SeatNotWanted,
     R::SeatRefused,
     R::SeatsSilent,

@@ -40,6 +40,7 @@ mod pods;
 pub(crate) mod prerequisites;
 mod pvcs;
 pub(crate) mod restore;
+mod rollback;
 mod secret_owners;
 #[cfg(test)]
 mod tests;

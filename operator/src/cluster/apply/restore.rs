@@ -268,7 +268,8 @@ async fn of_backup(
         (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),
         (Ok(_), None, Some(BackupPhase::Completed)) => Err(format!(
             "EtcdBackup {name} was restored without its status, so its snapshot key is unknown. Recreate this \
-             EtcdCluster with restore.store and restore.key; `muster-backup list` shows the keys."
+             EtcdCluster with restore.store and restore.key; `muster-backup list` shows the keys, and so does \
+             `kubectl muster backups` if a continuous schedule uses that store."
         )),
         (Ok(_), None, Some(BackupPhase::Failed)) => Err(format!(
             "EtcdBackup {name} failed and has no snapshot. Recreate this EtcdCluster from another backup."

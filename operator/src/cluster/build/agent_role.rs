@@ -102,6 +102,13 @@ mod tests {
         }
     }
 
+    /// A write to the status subresource cannot change annotations.
+    #[test]
+    fn agents_cannot_order_a_rollback() {
+        let [_, owned] = both();
+        assert_eq!(rule_of(&owned, "etcdclusters").verbs, ["get"]);
+    }
+
     #[test]
     fn agents_may_read_the_pods_of_their_cluster_only() {
         for cluster in both() {

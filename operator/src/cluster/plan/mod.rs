@@ -18,8 +18,8 @@
 //! If an object belongs to something else, planning fails and none of these writes happens. Only those of
 //! `apply::prerequisites` come before the plan.
 //!
-//! Four modules are not part of [`Plan`]: [`missing_pods`] and [`requeue`] run after the writes, [`other_volumes`]
-//! gives a status message, and [`retain`] serves reconciliations that stop early.
+//! Five modules are not part of [`Plan`]: [`rollback`] runs before it, [`missing_pods`] and [`requeue`] run after the
+//! writes, [`other_volumes`] gives a status message, and [`retain`] serves reconciliations that stop early.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::status::EtcdClusterStatus;
@@ -50,6 +50,7 @@ pub(crate) mod pvc_expansion;
 pub(crate) mod pvcs;
 pub(crate) mod requeue;
 pub(crate) mod retain;
+pub(crate) mod rollback;
 pub(crate) mod rollout;
 pub(crate) mod size;
 pub(crate) mod size_input;
@@ -100,10 +101,13 @@ pub(crate) fn plan(
 
     let mut origin = origin::to_record(cluster, observed.record.as_ref(), published.cluster_id.is_some());
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
-    let size_input = size_input::size_input(cluster, observed, published);
+    let mut size_input = size_input::size_input(cluster, observed, published);
+    rollback::hold_size(observed, &mut size_input);
     let size = size::plan(&size_input);
     let template = pod_template::kept(observed, cluster, &size);
-    let rollout = rollout::plan(&RolloutInput::new(observed, published, cluster, &size), &size);
+    let rollout_input = RolloutInput::new(observed, published, cluster, &size);
+    let mut rollout = rollout::plan(&rollout_input, &size);
+    rollback::hold_rollout(observed, &rollout_input, &mut rollout);
     let healing = healing::plan(cluster, observed, published, &size, Timestamp::now());
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);

@@ -15,7 +15,7 @@ use crate::cluster::plan::birth_record::RecordStep;
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
-use crate::cluster::plan::{Plan, origin, other_volumes};
+use crate::cluster::plan::{Plan, origin, other_volumes, rollback};
 use crate::k8s::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
 use crate::k8s::diagnose::Obstacle;
 
@@ -341,6 +341,10 @@ impl<'a> HealthInput<'a> {
     }
 
     fn progress(&self) -> Option<Progress> {
+        if let Some((reason, message)) = rollback::progress(self.status) {
+            let phase = Phase::Updating;
+            return Some(Progress { phase, reason, message });
+        }
         let (phase, reason) = match self.plan.step {
             SizeStep::Create => (Phase::Creating, Reason::Creating),
             SizeStep::Grow => (Phase::Growing, Reason::Growing),

@@ -18,6 +18,8 @@ use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
 
+mod rollback;
+
 /// The sentences with which a policy refuses a request.
 fn refused(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value, request: AdmissionRequest) -> Vec<String> {
     let spec = policy.spec.as_ref().unwrap();
@@ -45,7 +47,7 @@ fn escaped(expression: &str) -> String {
         key.replace('-', "__dash__")
     };
     let keys = [BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, APP_ARMOR].into_iter();
-    let keys = keys.chain([muster_api::names::ARCHIVER_LABEL]);
+    let keys = keys.chain([muster_api::names::ARCHIVER_LABEL, ROLLBACK]);
     let text = expression.replace(".namespace", ".__namespace__");
     keys.fold(text, |text, key| text.replace(key, &escape(key)))
 }

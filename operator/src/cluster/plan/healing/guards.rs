@@ -7,6 +7,7 @@ use muster_api::workload::peer_listener;
 
 use super::Scene;
 use crate::cluster::plan::pvcs::is_known;
+use crate::cluster::plan::rollback;
 use crate::cluster::plan::size::SizeStep;
 
 impl Scene<'_> {
@@ -17,6 +18,9 @@ impl Scene<'_> {
             return Some(format!(
                 "a member can be replaced only in a cluster of 3 or more, and the size is {size}"
             ));
+        }
+        if rollback::is_under_way(self.observed) {
+            return Some("a rollback is in progress".into());
         }
         let votes = |member: &MemberStatus| member.role == Role::Voter && member.started;
         let serves = |seat: u32| self.has_quorum(seat) && self.member(seat).is_some_and(votes);

@@ -1,0 +1,59 @@
+//! The writes of a rollback to the birth record, the StatefulSet and the status.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::Patch;
+use kube::{Api, Resource, ResourceExt};
+use muster_api::birth::rollback::{HINT, REQUEST};
+use muster_api::cluster::EtcdCluster;
+use muster_api::rollback::{ROLLBACK_MANAGER, RollbackStatus};
+use serde_json::json;
+
+use super::Target;
+use crate::k8s::error::ReconcileError;
+use crate::k8s::lenient::Lenient;
+use crate::k8s::patch::{apply_status, merging};
+
+impl Target<'_> {
+    /// Writes or withdraws the request, unless the record has changed since it was read: the switch may have begun.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn request_rollback(&self, record: &ConfigMap, json: Option<&str>) -> Result<(), ReconcileError> {
+        let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { REQUEST: json } });
+        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
+        let written = records
+            .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
+            .await;
+        written.map(drop).map_err(ReconcileError::writing(
+            "update the rollback request in the birth record",
+        ))
+    }
+
+    /// Sets or removes the annotation that makes the agents read the birth record.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn hint_rollback(&self, set: &StatefulSet, id: Option<&str>) -> Result<(), ReconcileError> {
+        let patch = json!({ "metadata": { "uid": set.uid(), "annotations": { HINT: id } } });
+        self.annotate_set(set, patch).await.map(drop)
+    }
+
+    /// Writes `status.rollback`. It has a field manager of its own, so that no other write of the status removes it.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn report_rollback(
+        &self,
+        cluster: &EtcdCluster,
+        status: &RollbackStatus,
+    ) -> Result<(), ReconcileError> {
+        let patch = json!({
+            "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster", "status": { "rollback": status },
+        });
+        let written = apply_status(self.client, cluster, ROLLBACK_MANAGER, &patch).await;
+        written
+            .map(drop)
+            .map_err(ReconcileError::writing("update status.rollback"))
+    }
+}

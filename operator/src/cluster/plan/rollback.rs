@@ -1,0 +1,240 @@
+//! Plans a rollback in place, from the annotation to the agents' request and the Job. See docs/guides/restore.md.
+//!
+//! ```text
+//!   order ─▶ guards ─▶ Job ─▶ request ─▶ the Job stages the snapshot ─▶ the agents switch ─▶ Completed
+//! ```
+//!
+//! The Job is written first and carries the request, so an operator that starts at any point continues. The status is
+//! written last: it says that the data is unchanged only after a compare-and-swap has withdrawn the request. etcd pods
+//! can write both the status and the birth record, so only the annotation ever starts a Job.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
+use muster_api::backup::EtcdBackup;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::birth::rollback::{HINT, Progress, REQUEST, Request, State};
+use muster_api::birth::{BirthRecord, Founding};
+use muster_api::names::{BACKUP_OF, CLUSTER_LABEL, Names};
+use muster_api::rollback::{Order, RollbackPhase, RollbackStatus, ordered};
+use muster_api::status::EtcdClusterStatus;
+use muster_api::{Reason, digest};
+
+use super::rollout::{RolloutInput, RolloutPlan};
+use super::size_input::SizeInput;
+use crate::backup::observe::JobView;
+use crate::backup::rollback_job::{JOB_REQUEST, RollbackJob};
+use crate::cluster::observe::ObservedCluster;
+use crate::k8s::ownership::belongs_to;
+
+mod follow;
+mod guards;
+mod start;
+#[cfg(test)]
+pub(crate) mod tests;
+
+/// The objects that a new order may take its data from.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Sources {
+    pub(crate) schedules: Vec<EtcdBackupSchedule>,
+    /// The EtcdBackup that the order names.
+    pub(crate) backup: Option<EtcdBackup>,
+}
+
+/// The state that a rollback's objects should have, in the order of the writes.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RollbackPlan {
+    pub(crate) create_job: Option<RollbackJob>,
+    /// The request in the birth record; `None` withdraws it.
+    pub(crate) request: Option<Request>,
+    /// The value of the StatefulSet's annotation [`HINT`].
+    pub(crate) hint: Option<String>,
+    pub(crate) delete_job: bool,
+    /// The status, and the reason of the Event if its phase is new. `None` keeps the stored status.
+    pub(crate) report: Option<(Reason, RollbackStatus)>,
+}
+
+fn stored(observed: &ObservedCluster) -> Option<&RollbackStatus> {
+    observed.cluster.status.as_ref()?.rollback.as_ref()
+}
+
+/// The birth record, if it is the cluster's.
+pub(crate) fn own_record(observed: &ObservedCluster) -> Option<&ConfigMap> {
+    let record = observed.record.as_ref();
+    record.filter(|record| belongs_to(&record.metadata, &observed.cluster.metadata, CLUSTER_LABEL))
+}
+
+/// The StatefulSet, if it is the cluster's.
+pub(crate) fn own_set(observed: &ObservedCluster) -> Option<&StatefulSet> {
+    let set = observed.set.as_ref();
+    set.filter(|set| belongs_to(&set.metadata, &observed.cluster.metadata, CLUSTER_LABEL))
+}
+
+/// The text of the request in the birth record.
+pub(crate) fn requested(observed: &ObservedCluster) -> Option<&String> {
+    own_record(observed)?.data.as_ref()?.get(REQUEST)
+}
+
+/// The text of an order that the status does not know yet.
+pub(crate) fn new_order(observed: &ObservedCluster) -> Option<&str> {
+    ordered(&observed.cluster).filter(|text| stored(observed).is_none_or(|status| status.order != *text))
+}
+
+/// Whether a rollback has started and not ended.
+pub(crate) fn is_under_way(observed: &ObservedCluster) -> bool {
+    stored(observed).is_some_and(|status| status.phase.is_under_way()) || requested(observed).is_some()
+}
+
+/// Whether there is anything to start, follow or clean up.
+pub(crate) fn is_open(observed: &ObservedCluster) -> bool {
+    let hinted = own_set(observed).is_some_and(|set| set.annotations().contains_key(HINT));
+    hinted || is_under_way(observed) || new_order(observed).is_some()
+}
+
+/// Keeps the size during a rollback, which needs its seat and a majority of the present voters.
+pub(super) fn hold_size(observed: &ObservedCluster, input: &mut SizeInput) {
+    if let Some(applied) = input.set.and_then(|set| set.applied).filter(|_| is_under_way(observed)) {
+        input.size = applied.size;
+    }
+}
+
+/// Evicts no pod during a rollback, unless it cannot run: the rollback may be waiting for that very pod.
+pub(super) fn hold_rollout(observed: &ObservedCluster, input: &RolloutInput<'_>, plan: &mut RolloutPlan) {
+    let is_stuck = |seat| input.failing.contains(&seat) || input.await_image.contains(&seat);
+    plan.evict.take_if(|pod| is_under_way(observed) && !is_stuck(pod.seat));
+}
+
+/// The reason and the message of the `Reconciling` condition during a rollback.
+pub(crate) fn progress(status: &EtcdClusterStatus) -> Option<(Reason, String)> {
+    let rollback = status.rollback.as_ref()?;
+    let reason = match rollback.phase {
+        RollbackPhase::Preparing => Reason::RollbackStaging,
+        RollbackPhase::Switching => Reason::RollingBack,
+        _ => return None,
+    };
+    Some((reason, rollback.message.clone()))
+}
+
+/// Plans the next step. `job` is the Job with the rollback's name, whatever owns it.
+pub(crate) fn plan(
+    observed: &ObservedCluster,
+    job: Option<&JobView>,
+    sources: &Sources,
+    now: Timestamp,
+) -> RollbackPlan {
+    // An order that is under way ends before the next one is considered.
+    let running = stored(observed).filter(|status| status.phase.is_under_way());
+    let text = running.map(|status| status.order.as_str()).or(new_order(observed));
+    let data = own_record(observed).and_then(|record| record.data.as_ref());
+    let uid = observed.cluster.uid().unwrap_or_default();
+    let scene = Scene {
+        observed,
+        published: observed.published(),
+        names: Names::new(observed.cluster.name_any()),
+        record: data.and_then(|data| BirthRecord::from_data(data).ok()),
+        job,
+        text: text.unwrap_or_default(),
+        id: digest(format!("{uid} {}", text.unwrap_or_default()).as_bytes()),
+        now,
+    };
+    let mut plan = match text.map(str::parse::<Order>) {
+        None => scene.ended(),
+        Some(Err(invalid)) => scene.failed(Reason::RollbackRefused, &invalid.to_string()),
+        Some(Ok(order)) if running.is_some() || scene.has_started() => scene.follow(&order),
+        Some(Ok(order)) => scene.start(&order, sources),
+    };
+    // Stopped members must keep reading the record until the switch has an outcome.
+    let requested = plan.request.as_ref().map(|request| request.id.clone());
+    plan.hint = requested.or_else(|| Some(scene.switch()?.id));
+    plan
+}
+
+impl RollbackPlan {
+    /// The plan in place of one whose Job the API server has rejected.
+    pub(crate) fn rejected(self, error: &str) -> Self {
+        let cause = format!("The Job was rejected: {}.", error.trim_end_matches('.'));
+        let report = self.report.map(|(_, status)| failure(status.order, &cause));
+        Self {
+            report: report.map(|status| (Reason::RollbackFailed, status)),
+            ..Self::default()
+        }
+    }
+}
+
+fn failure(order: String, cause: &str) -> RollbackStatus {
+    RollbackStatus {
+        order,
+        phase: RollbackPhase::Failed,
+        message: format!("{cause} The cluster's data is unchanged, and this order is not retried."),
+    }
+}
+
+/// The facts that a rollback depends on.
+struct Scene<'a> {
+    observed: &'a ObservedCluster,
+    published: EtcdClusterStatus,
+    names: Names,
+    record: Option<BirthRecord>,
+    job: Option<&'a JobView>,
+    /// The order that is planned for, and the ID of its request.
+    text: &'a str,
+    id: String,
+    now: Timestamp,
+}
+
+impl Scene<'_> {
+    /// The Job, if it is that of any rollback of this cluster.
+    fn own_job(&self) -> Option<&JobView> {
+        let cluster = &self.observed.cluster.metadata;
+        self.job.filter(|job| belongs_to(&job.metadata, cluster, BACKUP_OF))
+    }
+
+    /// This order's Job, with the request that it was created for.
+    fn job_of_order(&self) -> Option<(&JobView, Request)> {
+        let job = self.own_job()?;
+        let request: Request = serde_json::from_str(job.metadata.annotations.as_ref()?.get(JOB_REQUEST)?).ok()?;
+        (request.id == self.id).then_some((job, request))
+    }
+
+    /// The agents' progress with this order.
+    fn progress(&self) -> Option<Progress> {
+        let progress = self.record.as_ref()?.rollback_progress();
+        progress.filter(|progress| progress.id == self.id)
+    }
+
+    /// The switch that the agents are in, for whichever order. A record that has moved on to another cluster has none.
+    fn switch(&self) -> Option<Progress> {
+        let record = self.record.as_ref().filter(|record| !record.is_given_up())?;
+        record.rollback_progress().filter(|progress| match progress.state {
+            State::Switching => record.cluster_id() == Some(progress.cluster_id),
+            State::Begun => matches!(record.phase, Founding::Claimed(_)),
+            State::Done | State::Failed => false,
+        })
+    }
+
+    fn has_started(&self) -> bool {
+        self.job_of_order().is_some() || self.progress().is_some()
+    }
+
+    /// Withdraws the request. A Job that has failed stays for its log.
+    fn ended(&self) -> RollbackPlan {
+        let is_due = |job: &JobView| follow::job_failure(job).is_none() && job.metadata.deletion_timestamp.is_none();
+        RollbackPlan {
+            delete_job: self.own_job().is_some_and(is_due),
+            ..RollbackPlan::default()
+        }
+    }
+
+    fn failed(&self, reason: Reason, cause: &str) -> RollbackPlan {
+        RollbackPlan {
+            report: Some((reason, failure(self.text.to_owned(), cause))),
+            ..self.ended()
+        }
+    }
+
+    fn report(&self, reason: Reason, phase: RollbackPhase, message: String) -> Option<(Reason, RollbackStatus)> {
+        let order = self.text.to_owned();
+        Some((reason, RollbackStatus { order, phase, message }))
+    }
+}

@@ -1,0 +1,157 @@
+//! An order that has started: its Job until the snapshot is staged, and the agents' progress from then on.
+
+use k8s_openapi::jiff::SignedDuration;
+use muster_api::Reason;
+use muster_api::backup_result::BackupResult;
+use muster_api::birth::BirthRecord;
+use muster_api::birth::rollback::{Progress, Request, State};
+use muster_api::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
+
+use super::{RollbackPlan, Scene};
+use crate::backup::observe::JobView;
+use crate::backup::rollback_job;
+
+/// The time for an agent to start the switch once the Job has delivered the snapshot.
+const TIME_TO_SWITCH: SignedDuration = SignedDuration::from_mins(5);
+
+/// The cause for which the Job has failed. Its result counts at once, because a sidecar may keep the pod running.
+pub(super) fn job_failure(job: &JobView) -> Option<String> {
+    let ended = job.end.as_ref().and_then(|end| end.failure.as_deref());
+    let why = match (&job.result, ended, &job.obstacle) {
+        (Some(BackupResult::Failed(failure)), ..) => {
+            format!("{} ({})", failure.message.trim_end_matches('.'), failure.reason)
+        }
+        (_, Some(_), Some(obstacle)) => obstacle.clause.clone(),
+        (_, Some(message), None) => message.trim_end_matches('.').to_owned(),
+        (_, None, _) => return None,
+    };
+    Some(format!("Job {} failed: {why}.", job.metadata.name.as_deref()?))
+}
+
+impl Scene<'_> {
+    /// The plan for an order that has a Job or a progress, or had one.
+    pub(super) fn follow(&self, order: &Order) -> RollbackPlan {
+        match (self.progress(), &self.record) {
+            (Some(progress), Some(record)) => self.follow_agents(order, &progress, record),
+            _ if self.is_cancelled() => self.cancelled(),
+            _ => self.follow_job(order),
+        }
+    }
+
+    fn is_cancelled(&self) -> bool {
+        ordered(&self.observed.cluster) != Some(self.text)
+    }
+
+    fn cancelled(&self) -> RollbackPlan {
+        let message = format!(
+            "The rollback was cancelled, because the annotation {ROLLBACK} was removed or changed. The cluster's data \
+             is unchanged."
+        );
+        RollbackPlan {
+            report: self.report(Reason::RollbackFailed, RollbackPhase::Cancelled, message),
+            ..self.ended()
+        }
+    }
+
+    fn follow_job(&self, order: &Order) -> RollbackPlan {
+        if let Some(cause) = self.conflict(order) {
+            return self.failed(Reason::RollbackRefused, &cause);
+        }
+        let name = rollback_job::name(&self.names);
+        let Some((job, request)) = self.job_of_order() else {
+            return self.failed(Reason::RollbackFailed, &format!("Job {name} was deleted."));
+        };
+        if let Some(cause) = job_failure(job) {
+            return self.failed(Reason::RollbackFailed, &cause);
+        }
+        let obstacle = job.obstacle.as_ref();
+        let obstacle = obstacle.map(|it| format!(" The pod of Job {name} does not run: {}.", it.clause));
+        if request.expires <= self.now {
+            let (at, obstacle) = (request.expires, obstacle.unwrap_or_default());
+            let cause = format!("The order expired at {at}, before its data was ready.{obstacle}");
+            return self.failed(Reason::RollbackExpired, &cause);
+        }
+        let delivered = job.end.as_ref().and_then(|end| end.at.as_ref());
+        if delivered.is_some_and(|at| self.now.duration_since(at.0) > TIME_TO_SWITCH) {
+            let pod = self.names.pod(request.seat);
+            let cause = format!("{pod} received the snapshot, but did not start the switch. Check its agent's log.");
+            return self.failed(Reason::RollbackFailed, &cause);
+        }
+        self.preparing(order, request, obstacle)
+    }
+
+    /// The plan while the Job works.
+    pub(super) fn preparing(&self, order: &Order, request: Request, obstacle: Option<String>) -> RollbackPlan {
+        let message = format!(
+            "Rolling back to {}: Job {} is fetching and verifying the data for {}, while the cluster serves.{}",
+            order.source,
+            rollback_job::name(&self.names),
+            self.names.pod(request.seat),
+            obstacle.unwrap_or_default()
+        );
+        RollbackPlan {
+            request: Some(request),
+            report: self.report(Reason::RollbackStaging, RollbackPhase::Preparing, message),
+            ..RollbackPlan::default()
+        }
+    }
+
+    fn follow_agents(&self, order: &Order, progress: &Progress, record: &BirthRecord) -> RollbackPlan {
+        // A request that is gone stays gone: the agents may already have acted on its absence.
+        let request = record.rollback_request().filter(|request| request.id == self.id);
+        let switching = |request, step: &str| RollbackPlan {
+            request,
+            report: self.report(
+                Reason::RollingBack,
+                RollbackPhase::Switching,
+                format!("Rolling back to {}: {step}.", order.source),
+            ),
+            ..RollbackPlan::default()
+        };
+        let is_live = self.switch().is_some();
+        match progress.state {
+            State::Failed if self.is_cancelled() => self.cancelled(),
+            State::Failed => {
+                let why = progress.message.trim_end_matches('.');
+                self.failed(Reason::RollbackFailed, &format!("The agents gave up: {why}."))
+            }
+            State::Switching if is_live && (self.is_cancelled() || request.is_none()) => {
+                switching(None, "the request was withdrawn, and the members are resuming")
+            }
+            State::Switching if is_live => switching(request, "the data is verified, and the members are stopping"),
+            State::Begun if is_live => switching(
+                request,
+                "the first member is starting from the restored data. This can no longer be cancelled",
+            ),
+            State::Switching | State::Begun => self.overtaken(),
+            // Until then, the published members are the old ones, and the cluster would seem ready.
+            State::Done if self.published.cluster_id == Some(order.cluster) && self.observed.cluster.spec.size > 0 => {
+                switching(None, "the first member has started from the restored data")
+            }
+            State::Done => self.completed(order, record),
+        }
+    }
+
+    /// The plan for a switch whose cluster was abandoned or recovered meanwhile.
+    fn overtaken(&self) -> RollbackPlan {
+        let message = "The cluster was abandoned or recovered during the switch. Check status.restoredFrom for the \
+                       data that it has now.";
+        RollbackPlan {
+            report: self.report(Reason::RollbackFailed, RollbackPhase::Failed, message.to_owned()),
+            ..self.ended()
+        }
+    }
+
+    fn completed(&self, order: &Order, record: &BirthRecord) -> RollbackPlan {
+        let restored = record.restored_from.as_ref();
+        let message = format!(
+            "Rolled back to {}. The previous data, of cluster ID {}, is archived on the volumes.",
+            restored.map_or_else(|| order.source.to_string(), |source| source.describe()),
+            order.cluster
+        );
+        RollbackPlan {
+            report: self.report(Reason::RolledBack, RollbackPhase::Completed, message),
+            ..self.ended()
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! The start of a new order: its age, the source of its data, and its Job.
+
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use muster_api::backup::EtcdBackupSpec;
+use muster_api::birth::rollback::Request;
+use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
+use muster_api::rollback::{Order, Source, TIME_TO_START};
+use muster_api::{HexId, Reason};
+
+use super::{RollbackPlan, Scene, Sources};
+use crate::backup::rollback_job::{self, RollbackData, RollbackJob};
+use crate::cluster::desired::existing::running_version;
+
+/// The seconds from an order to the switch at most, unless `job.activeDeadlineSeconds` allows more.
+const LIFETIME: i64 = 3600;
+
+impl Scene<'_> {
+    /// The plan for an order that has no Job yet.
+    pub(super) fn start(&self, order: &Order, sources: &Sources) -> RollbackPlan {
+        let ordered = Timestamp::from_second(order.ordered.timestamp()).unwrap_or(Timestamp::MIN);
+        if self.now.duration_since(ordered).unsigned_abs() > TIME_TO_START {
+            let cause = format!(
+                "The order is dated {ordered}, more than {} min from the operator's clock. Order the rollback again \
+                 with the present time.",
+                TIME_TO_START.as_secs() / 60
+            );
+            return self.failed(Reason::RollbackExpired, &cause);
+        }
+        let job = match self.job_for(order, sources, ordered) {
+            Ok(job) => job,
+            Err(cause) => return self.failed(Reason::RollbackRefused, &cause),
+        };
+        // The Job of an earlier order, or its switch, has to end first.
+        if self.job.is_some() || self.switch().is_some() {
+            return RollbackPlan {
+                delete_job: self.job.is_some_and(|job| job.metadata.deletion_timestamp.is_none()),
+                ..RollbackPlan::default()
+            };
+        }
+        RollbackPlan {
+            create_job: Some(job.clone()),
+            ..self.preparing(order, job.request, None)
+        }
+    }
+
+    /// The Job of an order, or the cause of its refusal.
+    fn job_for(&self, order: &Order, sources: &Sources, ordered: Timestamp) -> Result<RollbackJob, String> {
+        if let Some(cause) = self.conflict(order).or_else(|| self.unsettled()) {
+            return Err(cause);
+        }
+        if self.job.is_some() && self.own_job().is_none() {
+            let name = rollback_job::name(&self.names);
+            return Err(format!(
+                "Job {name} exists and does not belong to this EtcdCluster. Delete it."
+            ));
+        }
+        let (spec, data) = self.data(order, sources)?;
+        let (mut store, settings) = (spec.store.clone(), spec.job.clone().unwrap_or_default());
+        store.secret_name = order.secret.clone().or(store.secret_name);
+        let lifetime = settings.active_deadline_seconds.unwrap_or(0).max(LIFETIME);
+        let expires = ordered.checked_add(SignedDuration::from_secs(lifetime));
+        Ok(RollbackJob {
+            request: Request {
+                id: self.id.clone(),
+                cluster_id: order.cluster,
+                seat: self.seat()?,
+                source: order.source.to_string(),
+                expires: expires.unwrap_or(Timestamp::MAX),
+            },
+            lifetime,
+            version: running_version(self.observed, &self.published),
+            data,
+            store,
+            settings,
+        })
+    }
+
+    /// The spec with the store and the Job's settings, and what to read from that store.
+    fn data<'s>(&self, order: &Order, sources: &'s Sources) -> Result<(&'s EtcdBackupSpec, RollbackData), String> {
+        let cluster = self.names.cluster();
+        match &order.source {
+            Source::Point { target, timeline } => {
+                let schedule = continuous_schedule(cluster, &sources.schedules)?;
+                let (target, timeline) = (*target, timeline.clone());
+                Ok((&schedule.spec.template, RollbackData::Point { target, timeline }))
+            }
+            Source::Backup(name) => {
+                let snapshot = snapshot_of(cluster, name, sources.backup.as_ref())?;
+                match &sources.backup {
+                    Some(backup) if self.descends_from(snapshot.cluster_id) => {
+                        Ok((&backup.spec, RollbackData::Key(snapshot.key)))
+                    }
+                    _ => Err(format!(
+                        "EtcdBackup {name} is of cluster ID {}, an earlier cluster of this name whose data this one \
+                         never had. To use its data, restore it into a new EtcdCluster.",
+                        snapshot.cluster_id
+                    )),
+                }
+            }
+        }
+    }
+
+    /// Whether `id` is the cluster's own, or that of a cluster which it was recovered, rolled back or restored from.
+    fn descends_from(&self, id: HexId) -> bool {
+        self.record.as_ref().is_some_and(|record| {
+            let restored = record.restored_from.as_ref().and_then(|source| source.cluster_id);
+            record.cluster_id() == Some(id) || record.predecessors.contains(&id) || restored == Some(id)
+        })
+    }
+}
