@@ -7,8 +7,8 @@ use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser, Subcommand};
 
 use crate::commands::{
-    backup, complete, defrag, doctor, etcdctl, events, hibernate, members, promote_leader, recover, replace, report,
-    restart, restore, snapshot, status, why,
+    backup, backups, complete, defrag, doctor, etcdctl, events, hibernate, members, promote_leader, recover, replace,
+    report, restart, restore, rollback, snapshot, status, why,
 };
 use crate::kubernetes::ConnectFlags;
 use crate::output::print;
@@ -54,6 +54,8 @@ enum PluginCommand {
     Snapshot(snapshot::SnapshotArguments),
     Restore(restore::HandInArguments),
     Backup(backup::BackupArguments),
+    Backups(backups::BackupsArguments),
+    Rollback(rollback::RollbackArguments),
     Doctor(doctor::DoctorArguments),
     Report(report::ReportArguments),
     Defrag(defrag::DefragArguments),
@@ -132,6 +134,8 @@ pub(crate) async fn run() -> Result<i32> {
         PluginCommand::Snapshot(arguments) => snapshot::run(&kubernetes, &arguments).await?,
         PluginCommand::Restore(arguments) => restore::run(&kubernetes, &arguments).await?,
         PluginCommand::Backup(arguments) => backup::run(&kubernetes, &arguments).await?,
+        PluginCommand::Backups(arguments) => backups::run(&kubernetes, &arguments).await?,
+        PluginCommand::Rollback(arguments) => rollback::run(&kubernetes, &arguments).await?,
         PluginCommand::Doctor(arguments) => return doctor::run(&kubernetes, &arguments).await,
         PluginCommand::Report(arguments) => report::run(&kubernetes, &arguments).await?,
         PluginCommand::Defrag(arguments) => defrag::run(&kubernetes, &arguments).await?,

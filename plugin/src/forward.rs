@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, bail};
 use etcd_client::{Certificate, Channel, Client, Identity, TlsOptions};
 use http_body_util::{BodyExt as _, Empty, Limited};
 use hyper::Request;
@@ -85,7 +85,10 @@ fn figures(metrics: &str) -> Option<LogProgress> {
 }
 
 /// Makes a request in plain text, and returns the body of a good answer.
-async fn get(
+///
+/// # Errors
+/// No good answer within `limit`, or one of more than `longest` bytes.
+pub(crate) async fn get(
     kubernetes: &ApiAccess,
     pod: &str,
     port: u16,
@@ -101,14 +104,16 @@ async fn get(
         let request = Request::get(path).header("host", pod).body(Empty::<Bytes>::new())?;
         let answer = sender.send_request(request).await;
         let answer = answer.with_context(|| format!("port {port} of {pod} is not responding"))?;
-        ensure!(
-            answer.status().is_success(),
-            "port {port} of {pod} returned {}",
-            answer.status()
-        );
+        let status = answer.status();
         let body = Limited::new(answer.into_body(), longest).collect().await;
         let body = body.map_err(|error| anyhow!("cannot read the response from {pod}: {error}"))?;
-        anyhow::Ok(body.to_bytes())
+        let body = body.to_bytes();
+        if !status.is_success() {
+            let text = String::from_utf8_lossy(&body);
+            let cause = text.lines().next().map(|line| format!(": {line:.500}"));
+            bail!("port {port} of {pod} returned {status}{}", cause.unwrap_or_default());
+        }
+        anyhow::Ok(body)
     };
     let answer = tokio::time::timeout(limit, work).await;
     answer.unwrap_or_else(|_| {

@@ -10,6 +10,7 @@
 use std::process;
 
 mod alarm;
+mod archiver;
 mod cli;
 mod commands;
 mod confirm;

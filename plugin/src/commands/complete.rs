@@ -121,7 +121,13 @@ mod tests {
     fn a_line_is_completed_by_what_may_stand_there() {
         assert!(has(&for_line("sta"), "status") && !has(&for_line("__"), "__complete"));
         assert!(has(&for_line("-n apps s"), "snapshot"));
-        for line in ["why d", "-n apps snapshot ", "defrag --context a "] {
+        for line in [
+            "why d",
+            "-n apps snapshot ",
+            "defrag --context a ",
+            "rollback --to 7 ",
+            "backups ",
+        ] {
             assert_eq!(for_line(line), Candidates::Clusters, "{line}");
         }
         assert_eq!(for_line("snapshot db "), Candidates::Files);

@@ -1,6 +1,7 @@
 //! The commands, one file each.
 
 pub(crate) mod backup;
+pub(crate) mod backups;
 pub(crate) mod complete;
 pub(crate) mod defrag;
 pub(crate) mod doctor;
@@ -14,6 +15,7 @@ pub(crate) mod replace;
 pub(crate) mod report;
 pub(crate) mod restart;
 pub(crate) mod restore;
+pub(crate) mod rollback;
 pub(crate) mod snapshot;
 pub(crate) mod status;
 pub(crate) mod why;

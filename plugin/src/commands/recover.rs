@@ -51,8 +51,8 @@ pub(crate) struct RecoverArguments {
     /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
-    /// Recover even if other members have a quorum, another recovery has started, or a backup is newer. Their later writes
-    /// are lost
+    /// Recover even if other members have a quorum, another recovery has started, or a backup or the continuous backup is
+    /// newer. Their later writes are lost
     #[arg(long, requires = "yes")]
     force: bool,
 }

@@ -4,6 +4,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use muster_api::endpoints::Endpoints;
+use muster_api::rollback::{ROLLBACK, RollbackStatus};
 use muster_api::snapshot_source::SnapshotSource;
 use muster_api::status::LastBackup;
 use muster_api::{HexId, workload};
@@ -36,6 +37,9 @@ pub(crate) struct ClusterLine {
     /// The snapshot that the cluster was restored from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) restored_from: Option<SnapshotSource>,
+    /// The rollback that is under way, or that of the annotation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) rollback: Option<RollbackStatus>,
     /// Where clients connect.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) endpoints: Option<Endpoints>,
@@ -60,6 +64,9 @@ impl ClusterLine {
             certificates_end: set.and_then(workload::certificates_end),
             last_backup: status.last_backup,
             restored_from: status.restored_from,
+            rollback: status
+                .rollback
+                .filter(|it| it.phase.is_under_way() || cluster.annotations().get(ROLLBACK) == Some(&it.order)),
             endpoints: status.endpoints,
         }
     }

@@ -6,6 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::endpoints::Endpoints;
+use muster_api::rollback::RollbackPhase;
 use muster_api::status::LastBackup;
 use muster_api::users::UserStatus;
 use serde::Serialize;
@@ -87,6 +88,15 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
     }
     if let Some(source) = &cluster.restored_from {
         let _ = writeln!(text, "Restored from {}", source.describe());
+    }
+    // The Reconciling condition has one that is under way, and the line above one that has completed.
+    if let Some(rollback) = cluster.rollback.as_ref().filter(|it| it.phase == RollbackPhase::Failed) {
+        let _ = writeln!(
+            text,
+            "{} {}",
+            paint(WARN, "The last rollback failed:"),
+            rollback.message
+        );
     }
     text.extend(cluster.endpoints.as_ref().map(endpoints));
     text
@@ -208,6 +218,16 @@ mod tests {
         let shown = detail_of(&healthy());
         golden("status", &detail(&shown, false, NOW));
         golden("status-wide", &detail(&shown, true, NOW));
+    }
+
+    #[test]
+    fn a_failed_rollback_is_shown_until_its_annotation_is_removed() {
+        let mut example = healthy();
+        let failed = serde_json::json!({ "order": "o", "phase": "Failed", "message": "No segment." });
+        example.cluster.status.as_mut().unwrap().rollback = serde_json::from_value(failed).unwrap();
+        assert!(!detail(&detail_of(&example), false, NOW).contains("No segment."));
+        example.cluster.metadata.annotations = Some([(muster_api::rollback::ROLLBACK.into(), "o".into())].into());
+        assert!(detail(&detail_of(&example), false, NOW).contains("No segment."));
     }
 
     #[test]

@@ -1,16 +1,23 @@
 //! The comparison of a survivor with the cluster's backups. A member that was cut off may have less than last night's snapshot.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::HexId;
 use muster_api::backup::{EtcdBackup, EtcdBackupStatus};
 use muster_api::birth::Founding;
+use muster_api::catalog::Catalog;
 use muster_api::status::LastBackup;
 
+use crate::archiver::{catalogs, newest_of};
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::output::tell;
+
+/// Time for an archiver to answer. A recovery does not wait long for one.
+const ANSWER: Duration = Duration::from_secs(10);
 
 /// The warning that a backup has writes which `seat`, at `revision`, lacks; none if no backup has.
 ///
@@ -42,7 +49,57 @@ pub(super) async fn newer_than(
         .as_ref()
         .and_then(|status| status.last_backup.clone());
     let backups = listed.iter().filter_map(completed).chain(published);
-    Ok(warning(backups, cluster, seat, revision))
+    let archived = archived(kubernetes, look.names.cluster(), seat).await;
+    let rollback = |timeline: &str| {
+        let arguments = format!("rollback {} --to end --timeline {timeline}", look.names);
+        look.kubectl.muster(&arguments)
+    };
+    let of_archive = cluster.and_then(|id| archive_warning(&archived, id, (seat, revision), rollback));
+    let warnings: Vec<_> = of_archive
+        .into_iter()
+        .chain(warning(backups, cluster, seat, revision))
+        .collect();
+    Ok((!warnings.is_empty()).then(|| warnings.join(". Also, ")))
+}
+
+/// The catalogs of the archivers that answer.
+async fn archived(kubernetes: &ApiAccess, cluster: &str, seat: &str) -> Vec<Catalog> {
+    let answers = match catalogs(kubernetes, cluster, ANSWER).await {
+        Ok(answers) => answers.into_values().collect(),
+        Err(error) => vec![Err(error)],
+    };
+    let note = |error: anyhow::Error| tell(&format!("Not comparing {seat} with the continuous backup: {error:#}"));
+    answers
+        .into_iter()
+        .filter_map(|answer| answer.map_err(note).ok())
+        .collect()
+}
+
+/// The warning that the continuous backup of the etcd cluster `id` has writes which `seat` lacks. `rollback` gives the
+/// command that restores a timeline.
+fn archive_warning(
+    catalogs: &[Catalog],
+    id: HexId,
+    (seat, revision): (&str, Option<u64>),
+    rollback: impl Fn(&str) -> String,
+) -> Option<String> {
+    let ends = catalogs.iter().filter_map(|catalog| newest_of(catalog, id));
+    let (timeline, end) = ends.max_by_key(|(_, end)| end.revision)?;
+    Some(format!(
+        "the continuous backup has {end}, but {}. To keep those writes, pass --yes --force, and then run {} before \
+         clients write again; or restore a new cluster with until: {{end: true}} (docs/guides/continuous-backup.md)",
+        shortfall(seat, revision, end.revision)?,
+        rollback(&timeline.id)
+    ))
+}
+
+/// The clause that `seat`, at `revision`, may lack the revision `saved`; none if it has it.
+fn shortfall(seat: &str, revision: Option<u64>, saved: i64) -> Option<String> {
+    match revision {
+        Some(revision) if i128::from(revision) >= i128::from(saved) => None,
+        Some(revision) => Some(format!("{seat} has only revision {revision}")),
+        None => Some(format!("{seat} does not report its revision")),
+    }
 }
 
 /// The snapshot of an EtcdBackup that has one.
@@ -67,12 +124,8 @@ fn warning(
 ) -> Option<String> {
     let of_cluster = backups.filter(|backup| backup.cluster_id == cluster);
     let best = of_cluster.max_by_key(|backup| backup.revision)?;
-    let saved = u64::try_from(best.revision?).ok()?;
-    let survivor = match revision {
-        Some(revision) if revision >= saved => return None,
-        Some(revision) => format!("{seat} has only revision {revision}"),
-        None => format!("{seat} does not report its revision"),
-    };
+    let saved = best.revision?;
+    let survivor = shortfall(seat, revision, saved)?;
     Some(format!(
         "EtcdBackup {} of {} has revision {saved}, but {survivor}. Restore that backup (docs/guides/restore.md), \
          or pass --yes --force to recover from {seat} without those writes",
@@ -83,6 +136,16 @@ fn warning(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_archive_of_this_cluster_id_counts() {
+        let catalogs = [crate::archiver::tests::catalog()];
+        let warned = |id, revision| archive_warning(&catalogs, HexId(id), ("db-2", Some(revision)), str::to_uppercase);
+        assert_eq!((warned(7, 400), warned(6, 150), warned(8, 1)), (None, None, None));
+        let warning = warned(7, 399).unwrap();
+        let facts = "has revision 400 at 2026-01-01T23:00:00.000Z, but db-2 has only revision 399";
+        assert!(warning.contains(facts) && warning.contains("run NEW"), "{warning}");
+    }
 
     #[test]
     fn only_a_backup_of_this_cluster_with_more_writes_stands_in_the_way() {

@@ -23,7 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     ),
     scenario!(
         "manual-backup",
-        "the commands of the backup and restore guides, and the data in each cluster that they restore",
+        "the commands of the backup and restore guides, and the data in each cluster that they restore or roll back",
         backup_and_restore
     )
     .within(600),
@@ -92,16 +92,17 @@ impl<'a> Shell<'a> {
         let steps = page::steps(&text);
         ensure!(!steps.is_empty(), "{name} has no commands");
         for step in steps {
+            // Each rollback rightly replaces the cluster with one other.
+            if step.script.contains("muster rollback etcd ") || step.script.contains("etcd.etcd.io/rollback=") {
+                self.cx.watch.given_up("etcd");
+                self.cx.watch.recovered("etcd");
+            }
             let found = self.run(&step.script).await.with_context(|| name.to_owned())?;
             if let Some(expected) = step.output {
                 ensure!(
                     page::output_matches(&expected, &found),
                     "{name} shows\n{expected}but the output is\n{found}"
                 );
-            }
-            // The next cluster of this name is rightly another one.
-            if step.script.starts_with("kubectl delete etcdcluster etcd\n") {
-                self.cx.watch.given_up("etcd");
             }
         }
         Ok(())

@@ -1,0 +1,227 @@
+//! `backups`: what can be restored of a cluster.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use anyhow::Result;
+use clap::Args;
+use kube::ResourceExt as _;
+use kube::api::ListParams;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBackupStatus};
+use muster_api::catalog::Catalog;
+use serde::Serialize;
+
+use crate::archiver::{LISTING, catalogs};
+use crate::kubernetes::{ApiAccess, ask};
+use crate::objects::cluster;
+use crate::output::{Form, for_programs, print};
+use crate::text::{bytes, paragraph, row, table};
+
+/// Show what can be restored: snapshots, continuous ranges and gaps
+///
+/// Lists the cluster's EtcdBackups. With a continuous schedule, it also asks the archiver for the content of the store, so
+/// you need no credentials for it.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kubectl muster backups db
+  kubectl muster backups db -o json | jq '.catalogs[].timelines'")]
+pub(crate) struct BackupsArguments {
+    /// Name of the EtcdCluster
+    name: String,
+    /// Output format. Default: text
+    #[arg(short, long, value_name = "FORMAT")]
+    output: Option<Form>,
+}
+
+/// What is known of a cluster's backups.
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Inventory {
+    /// The oldest first.
+    backups: Vec<BackupLine>,
+    /// The content of the stores, by the name of the schedule.
+    catalogs: BTreeMap<String, Catalog>,
+    /// Why the catalog of a continuous schedule is missing, by its name.
+    unavailable: BTreeMap<String, String>,
+}
+
+/// An EtcdBackup.
+#[derive(Debug, Serialize)]
+struct BackupLine {
+    name: String,
+    phase: BackupPhase,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    snapshot: Option<BackupSnapshot>,
+}
+
+/// Carries the command out.
+pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) -> Result<()> {
+    let (name, all) = (&arguments.name, ListParams::default());
+    let (backups, schedules) = (kubernetes.api::<EtcdBackup>(), kubernetes.api::<EtcdBackupSchedule>());
+    let (backups, schedules, answers) = tokio::try_join!(
+        ask("list the EtcdBackups", backups.list(&all)),
+        ask("list the EtcdBackupSchedules", schedules.list(&all)),
+        catalogs(kubernetes, name, LISTING),
+    )?;
+    let found = Inventory::new(name, backups.items, &schedules.items, answers);
+    // The backups of a deleted cluster are shown, but a mistyped name is an error.
+    if found.backups.is_empty() && found.catalogs.is_empty() && found.unavailable.is_empty() {
+        cluster(kubernetes, name).await?;
+    }
+    print(&for_programs(arguments.output, &found)?.unwrap_or_else(|| found.text(name)))
+}
+
+impl Inventory {
+    fn new(
+        cluster: &str,
+        mut backups: Vec<EtcdBackup>,
+        schedules: &[EtcdBackupSchedule],
+        mut answers: BTreeMap<String, Result<Catalog>>,
+    ) -> Self {
+        backups.retain(|backup| backup.spec.cluster_name == cluster);
+        backups.sort_by_key(|backup| backup.creation_timestamp());
+        let mut found = Self {
+            backups: backups.into_iter().map(BackupLine::new).collect(),
+            ..Self::default()
+        };
+        let archives =
+            |it: &&EtcdBackupSchedule| it.spec.template.cluster_name == cluster && it.spec.continuous.is_some();
+        for name in schedules.iter().filter(archives).map(|schedule| schedule.name_any()) {
+            let why = match answers.remove(&name) {
+                Some(Ok(catalog)) => {
+                    found.catalogs.insert(name, catalog);
+                    continue;
+                }
+                Some(Err(error)) => format!("{error:#}"),
+                None => "its archiver is not running; see the schedule's Archiving condition".to_owned(),
+            };
+            found.unavailable.insert(name, why);
+        }
+        found
+    }
+
+    fn text(&self, cluster: &str) -> String {
+        let mut text = format!("{cluster} has no EtcdBackups.\n");
+        if !self.backups.is_empty() {
+            let head = row([
+                "ETCDBACKUP",
+                "PHASE",
+                "TAKEN AT",
+                "REVISION",
+                "SIZE",
+                "CLUSTER ID",
+                "NOTE",
+            ]);
+            let rows = [head].into_iter().chain(self.backups.iter().map(BackupLine::cells));
+            text = table(&rows.collect::<Vec<_>>());
+        }
+        for (schedule, catalog) in &self.catalogs {
+            let _ = write!(text, "\nIn the store of EtcdBackupSchedule {schedule}:\n\n{catalog}");
+            if catalog.timelines.is_empty() {
+                text.push_str("\nThe archiver has not stored a timeline yet.\n");
+            }
+        }
+        let missing = self.unavailable.iter().map(|(schedule, why)| {
+            format!("Not shown: the snapshots, ranges and gaps in the store of EtcdBackupSchedule {schedule}: {why}.")
+        });
+        let mut notes: Vec<String> = missing.collect();
+        if self.catalogs.is_empty() && notes.is_empty() {
+            notes.push(format!(
+                "Not shown: snapshots that have no EtcdBackup. No schedule of {cluster} has spec.continuous, so no \
+                 archiver can list the store."
+            ));
+        }
+        if !notes.is_empty() {
+            notes.push("`muster-backup list` reads a store directly: see docs/guides/backup-stores.md.".to_owned());
+            let _ = write!(text, "\n{}", paragraph("", &notes.join(" ")));
+        }
+        text
+    }
+}
+
+impl BackupLine {
+    fn new(backup: EtcdBackup) -> Self {
+        let (name, noted) = (backup.name_any(), EtcdBackupStatus::from_annotation(&backup.metadata));
+        let status = backup.status.filter(|status| status.phase.is_some());
+        let status = status.or(noted).unwrap_or_default();
+        Self {
+            name,
+            phase: status.phase.unwrap_or(BackupPhase::Pending),
+            snapshot: status.snapshot,
+        }
+    }
+
+    fn cells(&self) -> Vec<String> {
+        let mut cells = row([&self.name, self.phase.name()]);
+        if let Some(snapshot) = &self.snapshot {
+            let notes = [(snapshot.doubtful, "doubtful"), (snapshot.encrypted, "encrypted")];
+            let notes: Vec<_> = notes
+                .iter()
+                .filter(|(holds, _)| *holds)
+                .map(|(_, note)| *note)
+                .collect();
+            cells.extend([
+                snapshot.taken_at.clone(),
+                snapshot.revision.to_string(),
+                bytes(u64::try_from(snapshot.size).unwrap_or_default()),
+                snapshot.cluster_id.to_string(),
+                notes.join(", "),
+            ]);
+        }
+        cells
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::archiver::tests::catalog;
+    use crate::view::golden::golden;
+
+    fn inventory(continuous: &Value, answer: Option<Result<Catalog>>) -> String {
+        let spec = |cluster: &str| json!({ "clusterName": cluster, "store": { "claimName": "c" } });
+        let snapshot = json!({
+            "key": "apps/db/1", "takenAt": "2026-01-01T03:00:00Z", "revision": 12, "size": 20480, "storedSize": 900,
+            "sha256": "", "clusterID": "6", "etcdVersion": "3.6.16", "doubtful": true,
+        });
+        let backups = json!([
+            { "metadata": { "name": "once" }, "spec": spec("db"), "status": { "phase": "Completed", "snapshot": snapshot } },
+            { "metadata": { "name": "next" }, "spec": spec("db") },
+            { "metadata": { "name": "other" }, "spec": spec("web") },
+        ]);
+        let schedule = json!({ "schedule": "@daily", "continuous": continuous, "template": spec("db") });
+        let schedules = [EtcdBackupSchedule::new(
+            "nightly",
+            serde_json::from_value(schedule).unwrap(),
+        )];
+        let answers = answer
+            .into_iter()
+            .map(|answer| ("nightly".to_owned(), answer))
+            .collect();
+        Inventory::new("db", serde_json::from_value(backups).unwrap(), &schedules, answers).text("db")
+    }
+
+    #[test]
+    fn the_catalog_follows_the_etcd_backups() {
+        golden("backups", &inventory(&json!({}), Some(Ok(catalog()))));
+    }
+
+    #[test]
+    fn without_a_catalog_the_output_says_what_is_missing() {
+        for (continuous, answer, cause) in [
+            (json!({}), None, "archiver is not running"),
+            (json!({}), Some(Err(anyhow::anyhow!("returned 503"))), "returned 503"),
+            (Value::Null, None, "has spec.continuous"),
+        ] {
+            let text = inventory(&continuous, answer).replace('\n', " ");
+            assert!(
+                text.contains("once") && text.contains("Not shown") && text.contains(cause),
+                "{text}"
+            );
+        }
+    }
+}

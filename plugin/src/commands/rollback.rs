@@ -1,0 +1,266 @@
+//! `rollback`: a cluster returns to an earlier state, in place. The plugin writes the order, and the operator carries it out.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use clap::Args;
+use futures::future::join_all;
+use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
+use kube::api::ListParams;
+use muster_api::backup::EtcdBackup;
+use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::backup::target::{RestoreTarget, TargetError};
+use muster_api::catalog::Catalog;
+use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
+use muster_api::rollback::{Order, Source};
+use muster_api::{HexId, Names};
+
+use self::preview::{Goal, Preview};
+use super::why::ANSWER;
+use crate::archiver::{LISTING, catalogs, newest_of};
+use crate::confirm::confirm;
+use crate::forward::progress;
+use crate::kubernetes::{ApiAccess, ask};
+use crate::objects::{ClusterObject, cluster, has_etcd, pods};
+use crate::output::{print, tell};
+
+mod follow;
+mod preview;
+mod reach;
+
+/// Pause between two requests for the catalog, while the target is not in the store yet.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Time for the archiver to write a segment and list it, beyond its interval.
+const FLUSH: Duration = Duration::from_secs(10);
+
+/// Roll a cluster back in place, to a time, a revision or an EtcdBackup
+///
+/// Shows what will be lost, and asks. The data is fetched and verified while the cluster serves. Then the members restart
+/// from it under a new cluster ID, and their present data is kept in `archive/`. The name, Services, CA, users and roles
+/// stay. A time or revision needs a continuous backup. See docs/guides/restore.md.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kubectl muster backups db                                what can be restored
+  kubectl muster rollback db --to 2027-01-01T03:00:00Z
+  kubectl muster rollback db --to 88312 --yes
+  kubectl muster rollback db --to nightly-29979540         an EtcdBackup
+  kubectl muster rollback db --to end --timeline ID        undo a rollback")]
+pub(crate) struct RollbackArguments {
+    /// Name of the EtcdCluster
+    name: String,
+    /// A time with its zone, a revision, `end` of a timeline, or an EtcdBackup as NAME or etcdbackup/NAME
+    #[arg(long, value_name = "TIME|REVISION|BACKUP", value_parser = source)]
+    to: Source,
+    /// Timeline as shown by `backups`. Default: the only one that contains the target
+    #[arg(long, value_name = "ID")]
+    timeline: Option<String>,
+    /// Secret to use in place of the store's, for example one that also has the key age-identity
+    #[arg(long, value_name = "NAME")]
+    secret: Option<String>,
+    /// Do not ask for confirmation. Required without a terminal
+    #[arg(long)]
+    yes: bool,
+}
+
+fn source(text: &str) -> Result<Source, String> {
+    let name = text.strip_prefix("etcdbackup/").unwrap_or(text);
+    let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || "-.".contains(letter);
+    // A bare date is a valid name, but far more likely an incomplete time.
+    let is_name = name.chars().all(is_plain) && text.contains(|letter: char| letter.is_ascii_lowercase());
+    match text.parse::<RestoreTarget>() {
+        Ok(target) => Ok(Source::Point { target, timeline: None }),
+        Err(TargetError::Unknown(_)) if is_name && !name.is_empty() => Ok(Source::Backup(name.to_owned())),
+        Err(error @ TargetError::Unknown(_)) => Err(format!("{error}, or name an EtcdBackup")),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Carries the command out.
+pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -> Result<()> {
+    let name = &arguments.name;
+    let id = replaceable(&cluster(kubernetes, name).await?)?;
+    let revision = revision(kubernetes, name).await?;
+    let (source, goal, catalog) = match &arguments.to {
+        Source::Backup(backup) => of_backup(kubernetes, arguments, backup).await?,
+        Source::Point { target, .. } => of_point(kubernetes, arguments, *target, (id, revision)).await?,
+    };
+    let undo = catalog.as_ref().and_then(|catalog| newest_of(catalog, id));
+    let undo = undo.map(|(timeline, _)| format!("rollback {name} --to end --timeline {}", timeline.id));
+    let undo = undo.map(|command| kubernetes.kubectl.muster(&command));
+    let preview = Preview {
+        cluster: format!("{}/{name}", kubernetes.namespace),
+        id,
+        revision,
+        source: &source,
+        goal,
+        undo: undo.as_deref(),
+    };
+    let order = |source: Source| -> Result<Order> {
+        let order = Order {
+            cluster: id,
+            source,
+            secret: arguments.secret.clone(),
+            ordered: format!("{:.3}", Timestamp::now()).parse()?,
+        };
+        Ok(order.to_string().parse()?)
+    };
+    // A malformed --secret or --timeline is refused before the question.
+    order(source.clone())?;
+    print(&preview.text(Timestamp::now()))?;
+    if !arguments.yes {
+        confirm().await?;
+    }
+    let present = cluster(kubernetes, name).await?;
+    ensure!(
+        replaceable(&present)? == id,
+        "nothing was changed: {name} has another cluster ID by now. Run the command again"
+    );
+    let message = follow::carry_out(kubernetes, &present, &order(source)?).await?;
+    let status = kubernetes.kubectl.muster(&format!("status {name} --watch"));
+    let undo = undo.map(|undo| format!("To undo the rollback, run {undo}.\n"));
+    print(&format!(
+        "{message}\nAny other seats will rejoin. Follow the progress with {status}.\n{}",
+        undo.unwrap_or_default()
+    ))
+}
+
+/// The ID of the cluster to replace. The operator has the complete guards; these spare the question.
+fn replaceable(cluster: &ClusterObject) -> Result<HexId> {
+    let (name, status) = (cluster.name_any(), cluster.status.clone().unwrap_or_default());
+    ensure!(!cluster.spec.paused, "{name} is paused. Set spec.paused to false first");
+    ensure!(cluster.spec.size > 0, "{name} is hibernated. Wake it first");
+    if let Some(rollback) = status.rollback.filter(|rollback| rollback.phase.is_under_way()) {
+        bail!("another rollback of {name} is in progress. {}", rollback.message);
+    }
+    let id = status.cluster_id;
+    id.with_context(|| format!("{name} is not bootstrapped. To start it from a backup, see docs/guides/restore.md"))
+}
+
+/// The highest revision that a member reports.
+async fn revision(kubernetes: &ApiAccess, name: &str) -> Result<Option<i64>> {
+    let pods = pods(kubernetes, &Names::new(name)).await?;
+    let running = pods.values().filter(|pod| has_etcd(pod));
+    let answers = running.map(async |pod| progress(kubernetes, &pod.name_any(), ANSWER).await.ok());
+    let revisions = join_all(answers).await.into_iter().flatten();
+    Ok(revisions.filter_map(|it| i64::try_from(it.revision).ok()).max())
+}
+
+/// The source for the order, what it restores, and the catalog if an archiver has given one.
+type Checked = (Source, Goal, Option<Catalog>);
+
+async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup: &str) -> Result<Checked> {
+    ensure!(
+        arguments.timeline.is_none(),
+        "--timeline goes with a time, a revision or end, not with an EtcdBackup"
+    );
+    let found = ask("read the EtcdBackup", kubernetes.api::<EtcdBackup>().get_opt(backup)).await?;
+    let listing = kubernetes.kubectl.muster(&format!("backups {}", arguments.name));
+    let snapshot = snapshot_of(&arguments.name, backup, found.as_ref());
+    let snapshot = snapshot.map_err(|cause| anyhow!("{cause} See {listing}"))?;
+    // The catalog only tells whether the rollback can be undone.
+    let answers = catalogs(kubernetes, &arguments.name, ANSWER).await.unwrap_or_default();
+    let catalog = answers.into_values().find_map(Result::ok);
+    Ok((Source::Backup(backup.to_owned()), Goal::from(&snapshot), catalog))
+}
+
+/// `present` is the cluster's ID and revision.
+async fn of_point(
+    kubernetes: &ApiAccess,
+    arguments: &RollbackArguments,
+    target: RestoreTarget,
+    present: (HexId, Option<i64>),
+) -> Result<Checked> {
+    let (name, timeline) = (&arguments.name, arguments.timeline.clone());
+    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
+    let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await?;
+    let schedule = continuous_schedule(name, &schedules.items).map_err(|cause| anyhow!(cause))?;
+    let interval = schedule.spec.continuous.as_ref().and_then(|it| it.interval().ok());
+    let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default() + FLUSH;
+    let (asked_at, mut waits) = (Timestamp::now(), false);
+    loop {
+        let answer = catalogs(kubernetes, name, LISTING).await?.remove(&schedule.name_any());
+        let catalog = match answer.unwrap_or_else(|| Err(anyhow!("the archiver is not running"))) {
+            Ok(catalog) => catalog,
+            Err(error) => {
+                tell(&format!(
+                    "Cannot check the target: {error:#}. The rollback's Job checks it before anything changes."
+                ));
+                return Ok((Source::Point { target, timeline }, Goal::from(target), None));
+            }
+        };
+        match reach::find(&catalog, target, timeline.as_deref()) {
+            Ok((id, goal)) => {
+                let timeline = Some(id);
+                return Ok((Source::Point { target, timeline }, goal, Some(catalog)));
+            }
+            Err(_)
+                if reach::is_pending(&catalog, target, present, asked_at)
+                    && tokio::time::Instant::now() < stored_by => {}
+            Err(cause) => bail!("{cause}. See {}", kubernetes.kubectl.muster(&format!("backups {name}"))),
+        }
+        if !std::mem::replace(&mut waits, true) {
+            tell("Waiting for the archiver to store the target");
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::rollback::{RollbackPhase, RollbackStatus};
+
+    use super::*;
+
+    #[test]
+    fn a_target_is_a_time_a_revision_or_a_backup() {
+        let read = |text: &str| source(text).map_or_else(|error| error, |source| source.to_string());
+        for (text, expected) in [
+            ("2027-01-01T04:00:00+01:00", "2027-01-01T03:00:00Z"),
+            ("88312", "revision 88312"),
+            ("nightly-1", "EtcdBackup nightly-1"),
+            ("etcdbackup/88312", "EtcdBackup 88312"),
+        ] {
+            assert_eq!(read(text), expected);
+        }
+        for text in [
+            "2027-01-01T03:00:00",
+            "2027-01-01 03:00",
+            "2027-01-01",
+            "03:00",
+            "etcdbackup/",
+        ] {
+            assert!(source(text).unwrap_err().contains("2027-01-01T03:00:00Z"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_cluster_that_cannot_be_rolled_back_is_refused_before_the_question() {
+        type Change = fn(&mut ClusterObject);
+        let changes: [(Change, &str); 4] = [
+            (|it| it.spec.paused = true, "paused"),
+            (|it| it.spec.size = 0, "hibernated"),
+            (|it| it.status = None, "not bootstrapped"),
+            (
+                |it| {
+                    it.status.as_mut().unwrap().rollback = Some(RollbackStatus {
+                        order: String::new(),
+                        phase: RollbackPhase::Preparing,
+                        message: String::new(),
+                    });
+                },
+                "another rollback",
+            ),
+        ];
+        for (change, cause) in changes {
+            let mut cluster = crate::view::tests::cluster();
+            assert_eq!(replaceable(&cluster).unwrap(), HexId(0xcc));
+            change(&mut cluster);
+            assert!(
+                replaceable(&cluster).unwrap_err().to_string().contains(cause),
+                "{cause}"
+            );
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! What a rollback loses and keeps, as shown before the question.
+
+use k8s_openapi::jiff::Timestamp;
+use muster_api::HexId;
+use muster_api::backup::BackupSnapshot;
+use muster_api::backup::target::RestoreTarget;
+use muster_api::rollback::Source;
+
+use crate::text::{age, paragraph};
+
+/// What is known of the data that a rollback restores.
+#[derive(Debug, Default)]
+pub(super) struct Goal {
+    /// The etcd cluster that wrote it.
+    pub(super) id: Option<HexId>,
+    pub(super) revision: Option<i64>,
+    /// A lower bound of the revision of a time. Only the Job reads the segment that has the exact one.
+    pub(super) at_least: Option<i64>,
+    pub(super) time: Option<Timestamp>,
+}
+
+impl From<RestoreTarget> for Goal {
+    fn from(target: RestoreTarget) -> Self {
+        let mut goal = Self::default();
+        match target {
+            RestoreTarget::Time(_) => goal.time = target.to_string().parse().ok(),
+            RestoreTarget::Revision(revision) => goal.revision = Some(revision),
+            RestoreTarget::End => {}
+        }
+        goal
+    }
+}
+
+impl From<&BackupSnapshot> for Goal {
+    fn from(snapshot: &BackupSnapshot) -> Self {
+        Self {
+            id: Some(snapshot.cluster_id),
+            revision: Some(snapshot.revision),
+            at_least: None,
+            time: snapshot.taken_at.parse().ok(),
+        }
+    }
+}
+
+/// A rollback that has passed the plugin's checks.
+pub(super) struct Preview<'a> {
+    /// `NAMESPACE/NAME`.
+    pub(super) cluster: String,
+    /// The present cluster ID and revision.
+    pub(super) id: HexId,
+    pub(super) revision: Option<i64>,
+    pub(super) source: &'a Source,
+    pub(super) goal: Goal,
+    /// The command that returns to the present data, if a continuous backup has it.
+    pub(super) undo: Option<&'a str>,
+}
+
+impl Preview<'_> {
+    pub(super) fn text(&self, now: Timestamp) -> String {
+        let describe = |revision: Option<i64>, time: Option<String>, id: Option<HexId>| {
+            let revision = revision.map(|revision| format!("revision {revision}"));
+            let facts = [revision, time, id.map(|id| format!("cluster ID {id}"))];
+            facts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+        };
+        let then = self
+            .goal
+            .time
+            .map(|time| format!("{time} ({} ago)", age(Some(time), now)));
+        let undo = match self.undo {
+            Some(command) => format!("The present timeline stays restorable, up to its last segment: {command}."),
+            None => "No continuous backup is known to have the present data. To be able to return to it, take a \
+                     backup first."
+                .to_owned(),
+        };
+        let kept = "The name, Services, certificates, and the present users and roles. The present data is moved to \
+                    archive/ on the volumes.";
+        let clients = "Requests fail during the switch. Then the cluster has a new ID and a higher revision, and \
+                       watchers must list again.";
+        let lines = [
+            (
+                "Now:      ",
+                describe(self.revision, Some(format!("{now:.0}")), Some(self.id)),
+            ),
+            ("Target:   ", describe(self.goal.revision, then, self.goal.id)),
+            ("Lost:     ", self.lost()),
+            ("Kept:     ", kept.to_owned()),
+            ("Clients:  ", clients.to_owned()),
+            ("Undo:     ", undo),
+        ];
+        let lines = lines.iter().filter(|(_, text)| !text.is_empty());
+        let lines: String = lines.map(|(label, text)| paragraph(label, text)).collect();
+        format!("This rolls {} back to {}.\n\n{lines}\n", self.cluster, self.source)
+    }
+
+    fn lost(&self) -> String {
+        let goal = &self.goal;
+        let since = |revision: Option<i64>| Some((self.revision? - revision?).max(0));
+        let count = match (goal.id, since(goal.revision), since(goal.at_least)) {
+            (Some(id), ..) if id != self.id => {
+                return "Every write to the present cluster ID, and every write to the target's after the target."
+                    .to_owned();
+            }
+            (Some(_), Some(count), _) => format!(" (revisions so far: {count})"),
+            (Some(_), None, Some(count)) => format!(" (revisions so far: at most {count})"),
+            _ => String::new(),
+        };
+        format!("Every write after the target{count}, including those made until the switch.")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::reach::find;
+    use super::*;
+    use crate::archiver::tests::catalog;
+    use crate::view::golden::golden;
+    use crate::view::tests::NOW;
+
+    #[test]
+    fn the_loss_is_counted_only_within_the_present_cluster() {
+        let previews = ["350", "2026-01-01T22:00:00Z", "50"].map(|text| {
+            let target = text.parse().unwrap();
+            let (timeline, goal) = find(&catalog(), target, None).unwrap();
+            let timeline = Some(timeline);
+            let preview = Preview {
+                cluster: "apps/db".into(),
+                id: HexId(7),
+                revision: Some(410),
+                source: &Source::Point { target, timeline },
+                goal,
+                undo: (text != "50").then_some("`kubectl muster rollback db --to end --timeline new -n apps`"),
+            };
+            preview.text(NOW)
+        });
+        golden("rollback", &previews.concat());
+    }
+}
