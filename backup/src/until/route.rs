@@ -228,3 +228,52 @@ impl<'a> Route<'a> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use muster_api::HexId;
+
+    use super::*;
+
+    #[test]
+    fn only_what_a_running_archiver_may_still_store_is_waited_for() {
+        let at = |seconds| DateTime::UNIX_EPOCH + TimeDelta::seconds(seconds);
+        let (old, new) = (
+            TimelineId::new(at(0), HexId(1), None),
+            TimelineId::new(at(1), HexId(2), None),
+        );
+        let name = |timeline, last, to| SegmentName {
+            timeline,
+            after: 1,
+            last,
+            from: at(2),
+            to: at(to),
+            catch_up: false,
+            size: 1,
+            checksum: 1,
+        };
+        let history = History {
+            segments: vec![name(old, 90, 10), name(new, 50, 1000)],
+            ..History::default()
+        };
+        for (target, timeline, now, is_due) in [
+            (RestoreTarget::Time(at(1005)), None, 1006, true),
+            (RestoreTarget::Time(at(1008)), None, 1006, true),
+            (RestoreTarget::Revision(51), None, 1006, true),
+            (RestoreTarget::Time(at(500)), None, 1006, false),
+            (RestoreTarget::Time(at(1020)), None, 1006, false),
+            (RestoreTarget::Time(at(1005)), None, 1400, false),
+            (RestoreTarget::Time(at(1005)), Some(old), 1006, false),
+            (RestoreTarget::Revision(50), None, 1006, false),
+            (RestoreTarget::End, None, 1006, false),
+        ] {
+            let cluster = "prod/db";
+            let wanted = Wanted {
+                cluster,
+                target,
+                timeline,
+            };
+            assert_eq!(wanted.is_due(&history, at(now)), is_due, "{target} at {now}");
+        }
+    }
+}
