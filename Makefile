@@ -8,6 +8,7 @@
 # JOBS=n                 e2e: scenarios at a time, where they do not disturb each other; faults: cases
 # MINUTES=n SEED=n[,n]   churn: how long, and which schedules (each on a cluster of its own)
 # STEPS=n SEED=n[,n]     drill: how many moves, and which
+# ROUNDS=n SEED=n[,n]    archive: how many rounds of writes with a fault, and which
 # CLUSTERS=n PODS=1      bench-operator: how many, and with a pod each
 # CHANGES=minutes        bench-operator: how long sizes are changed at the end
 # SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
@@ -40,6 +41,7 @@ JOBS ?= 1
 FAULT_JOBS := $(if $(filter-out file,$(origin JOBS)),$(JOBS),4)
 MINUTES ?= 5
 SEED ?= 1
+ROUNDS ?= 5
 STEPS ?= 30
 CLUSTERS ?= 1000
 PODS ?=
@@ -68,7 +70,7 @@ demo: ## a local Kubernetes, and a cluster of 3 scaled to 5 and back to 3 (Linux
 	@hack/demo.sh
 
 .PHONY: test
-test: ## verify, unit, users, replay, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+test: ## verify, unit, users, replay, archive, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
 	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
@@ -76,6 +78,7 @@ test: ## verify, unit, users, replay, faults-quick, the e2e suite ci, 3 minutes 
 	@$(MAKE) unit
 	@$(MAKE) users
 	@$(MAKE) replay
+	@$(MAKE) archive
 	@$(MAKE) faults-quick
 	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=3; } \
 		|| { $(testbed) down; exit 1; }
@@ -228,6 +231,11 @@ replay: ## snapshots made from a base and later revisions, checked by bbolt and 
 		MUSTER_BBOLT=$$bbolt MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
 			cargo test --locked -q --workspace --test etcd -- --ignored || exit 1; \
 	done
+
+.PHONY: archive
+archive: ## continuous backups of random workloads, restored and compared on real etcd 3.5, 3.6 and 3.7 (SEED= ROUNDS=; Linux)
+	$(call say,archive: real etcd)
+	@hack/archive.sh $(ROUNDS) $(subst $(comma), ,$(SEED))
 
 .PHONY: model
 model: ## the long searches of the protocol's model, and its deliberate bugs (up to an hour)

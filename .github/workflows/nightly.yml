@@ -22,6 +22,8 @@ jobs:
             command: make e2e SUITE=hard JOBS=3
           - name: plugin
             command: make plugin
+          - name: continuous backup
+            command: make archive SEED=2,3,4 ROUNDS=20
           - name: chart
             command: make bed-up chart bed-down
           - name: all faults

@@ -9,12 +9,12 @@ use crate::save::save;
 use crate::world::{CLUSTER, World, age};
 
 /// A world in which the program finds age.
-fn command_path() -> String {
+pub(crate) fn command_path() -> String {
     format!("{}:{}", age().display(), std::env::var("PATH").unwrap())
 }
 
 /// A new pair: the secret key's file as text, and the public key.
-fn key() -> (String, String) {
+pub(crate) fn key() -> (String, String) {
     let output = Command::new(age().join("age-keygen")).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     let public = text

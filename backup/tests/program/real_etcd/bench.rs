@@ -1,0 +1,162 @@
+//! A cluster under load, its archiver, and a store.
+
+use std::fs::File;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
+use muster_api::backup_result::BackupResult;
+use muster_api::catalog::Catalog;
+use muster_api::restore_point::RestorePoint;
+use muster_test_support::wait::{secs, until};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::process::Child;
+
+use super::members::{Members, Port};
+use super::sample::Sample;
+use super::workload::Workload;
+use crate::bucket::Bucket;
+use crate::encryption::{command_path, key};
+use crate::world::{CLUSTER, World};
+
+/// A running `muster-backup archive`.
+pub(super) struct Archiver {
+    pub(super) process: Child,
+    port: Port,
+}
+
+impl Archiver {
+    /// Waits until the store has this revision, and returns the last one that it has.
+    pub(super) async fn reach(&self, revision: i64) -> i64 {
+        let stored = async || -> Result<i64> {
+            let mut stream = TcpStream::connect(self.port.address()).await?;
+            stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
+            let mut text = String::new();
+            stream.read_to_string(&mut text).await?;
+            let line = text
+                .lines()
+                .find_map(|line| line.strip_prefix("muster_archive_revision "));
+            let stored = line.context("no such metric")?.parse()?;
+            ensure!(stored >= revision, "revision {stored}");
+            Ok(stored)
+        };
+        let what = format!("the archiver to store revision {revision}");
+        until(&what, secs(90), stored).await.unwrap()
+    }
+}
+
+pub(super) struct Bench {
+    pub(super) members: Members,
+    pub(super) workload: Workload,
+    pub(super) bucket: Bucket,
+    pub(super) world: World,
+    recipient: Option<String>,
+}
+
+impl Bench {
+    pub(super) async fn start(size: usize, seed: u64, encrypted: bool) -> Self {
+        let (members, bucket) = (Members::start(size).await, Bucket::start(&[]).await);
+        let mut world = bucket.world();
+        world.export("PATH", &command_path());
+        std::fs::create_dir(world.path("scratch")).unwrap();
+        let recipient = encrypted.then(key).map(|(secret, public)| {
+            world.set("age-identity", &secret);
+            public
+        });
+        Self {
+            workload: Workload::new(seed, &members, size).await,
+            members,
+            bucket,
+            world,
+            recipient,
+        }
+    }
+
+    /// Starts an archiver. All archivers write to one log, which a failed test prints.
+    pub(super) fn archiver(&self) -> Archiver {
+        let (port, endpoints) = (Port::reserve(), self.members.endpoints());
+        let mut command = self
+            .world
+            .command(&["archive", "--cluster", CLUSTER, "--endpoints", &endpoints]);
+        command.args(["--interval=1s", "--window=72h", "--listen", &port.address()]);
+        command.args(["--marker-interval=1s", "--check-interval=1s"]);
+        command.args(self.flags());
+        let log = File::options()
+            .create(true)
+            .append(true)
+            .open(self.world.path("archiver.log"));
+        let process = command.stderr(log.unwrap()).spawn().unwrap();
+        Archiver { process, port }
+    }
+
+    fn flags(&self) -> Vec<&str> {
+        let recipient = self.recipient.iter().flat_map(|recipient| ["--recipient", recipient]);
+        recipient.chain(["--schedule=nightly", "--instance=1"]).collect()
+    }
+
+    /// Takes one of the schedule's snapshots, and returns its key.
+    pub(super) async fn save(&self) -> String {
+        self.world.save(&self.members.endpoints(), &self.flags()).await.key
+    }
+
+    /// Waits until the archiver has stored all that etcd has, and returns that revision.
+    pub(super) async fn settle(&self, archiver: &Archiver) -> i64 {
+        let revision = self.members.revision().await;
+        archiver.reach(revision).await;
+        revision
+    }
+
+    pub(super) async fn catalog(&self) -> Catalog {
+        let listed = self.world.run(&["list", "--output=json", CLUSTER]).await;
+        serde_json::from_str(&listed.unwrap()).unwrap()
+    }
+
+    pub(super) async fn resolve(&self, target: &str, more: &[&str]) -> RestorePoint {
+        let arguments = [&["resolve", "--latest-of", CLUSTER, "--until", target], more].concat();
+        let printed = self.world.run(&arguments).await.unwrap();
+        let BackupResult::ResolvedPoint(point) = self.world.result() else {
+            panic!("{:?}", self.world.result());
+        };
+        assert_eq!(printed.trim(), point.pinned().to_string());
+        point
+    }
+
+    /// Runs `fetch --until`, and returns the file or the log. It must leave no scratch file, and after a failure no output.
+    pub(super) async fn fetch(&self, target: &str, more: &[&str]) -> Result<PathBuf, String> {
+        let (file, scratch) = (self.world.path("fetched.db"), self.world.path("scratch"));
+        _ = std::fs::remove_file(&file);
+        let paths = ["--scratch", scratch.to_str().unwrap(), file.to_str().unwrap()];
+        let arguments = [&["fetch", "--latest-of", CLUSTER, "--until", target], more, &paths].concat();
+        let fetched = self.world.run(&arguments).await;
+        assert_eq!(std::fs::read_dir(scratch).unwrap().count(), 0);
+        assert_eq!(file.exists(), fetched.is_ok(), "{fetched:?}");
+        fetched.map(|_| file)
+    }
+
+    /// Asserts that `fetch --until` fails for this reason, and returns the message.
+    pub(super) async fn refused(&self, target: &str, reason: Reason) -> String {
+        let log = self.fetch(target, &[]).await.expect_err(target);
+        let line = log.lines().next_back().unwrap();
+        assert!(line.ends_with(&format!("reason={reason}")), "{target}: {log}");
+        line.to_owned()
+    }
+
+    /// Asserts that a target gives the data of a sample.
+    pub(super) async fn assert_restores(&self, target: &str, sample: &Sample) {
+        let file = self
+            .fetch(target, &[])
+            .await
+            .unwrap_or_else(|log| panic!("{target}: {log}"));
+        sample.assert_restored(&file, &self.workload.leases).await;
+    }
+}
+
+impl Drop for Bench {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let log = std::fs::read_to_string(self.world.path("archiver.log"));
+            eprintln!("the archivers' log:\n{}", log.unwrap_or_default());
+        }
+    }
+}

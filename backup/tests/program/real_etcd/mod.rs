@@ -1,0 +1,11 @@
+//! The continuous backup against real etcd: what the archiver has stored is restored, and compared with the source.
+//!
+//! `make archive` runs these tests with each minor version.
+
+mod bench;
+mod cases;
+mod damage;
+mod members;
+mod sample;
+mod seeded;
+mod workload;

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# archive.sh ROUNDS SEED...: the continuous backup against real etcd. The versions run side by side, as the tests mostly wait.
+set -euo pipefail
+# shellcheck source=hack/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+MUSTER_BBOLT=$(hack/bbolt.sh)
+export MUSTER_BBOLT MUSTER_ROUNDS=$1
+seeds=("${@:2}")
+tests=(cargo test --locked -q --workspace --test program)
+hack/age.sh >/dev/null
+"${tests[@]}" --no-run
+
+# prove VERSION FOLDER: the fixed cases once, and the random workload with each seed
+prove() {
+	local only=real_etcd seed
+	for seed in "${seeds[@]}"; do
+		echo "seed $seed"
+		MUSTER_ETCD=$2 MUSTER_SEED=$seed "${tests[@]}" "$only" -- --ignored --test-threads=3 || return 1
+		only=real_etcd::seeded
+	done 2>&1 | sed "/^$/d; s/^/etcd $1: /"
+}
+
+jobs=()
+for name in pinned newest-3.6 newest-3.7; do
+	version=$("$TESTBED" versions | awk -v name="$name" '$1 == name { print $2 }')
+	folder=$("$TESTBED" etcd-dir "$version")
+	prove "$version" "$folder" &
+	jobs+=($!)
+done
+failed=0
+for job in "${jobs[@]}"; do wait "$job" || failed=1; done
+exit "$failed"
