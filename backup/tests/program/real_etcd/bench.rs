@@ -26,18 +26,47 @@ pub(super) struct Archiver {
     port: Port,
 }
 
+/// The status code and the body of an HTTP request.
+pub(super) async fn get(address: &str, path: &str) -> Result<(u16, String)> {
+    let mut stream = TcpStream::connect(address).await?;
+    stream
+        .write_all(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes())
+        .await?;
+    let mut text = String::new();
+    stream.read_to_string(&mut text).await?;
+    let (head, body) = text.split_once("\r\n\r\n").context("no body")?;
+    Ok((head.split(' ').nth(1).context("no code")?.parse()?, body.to_owned()))
+}
+
 impl Archiver {
+    /// Starts an archiver. All archivers of a world write to one log.
+    pub(super) fn start(world: &World, endpoints: &str, flags: &[&str]) -> Self {
+        let port = Port::reserve();
+        let mut command = world.command(&["archive", "--cluster", CLUSTER, "--endpoints", endpoints]);
+        command.args(["--listen", &port.address()]).args(flags);
+        let log = File::options()
+            .create(true)
+            .append(true)
+            .open(world.path("archiver.log"));
+        let process = command.stderr(log.unwrap()).spawn().unwrap();
+        Self { process, port }
+    }
+
+    pub(super) async fn get(&self, path: &str) -> Result<(u16, String)> {
+        get(&self.port.address(), path).await
+    }
+
+    /// The metric `muster_archive_NAME`.
+    pub(super) async fn metric(&self, name: &str) -> Result<f64> {
+        let (text, name) = (self.get("/metrics").await?.1, format!("muster_archive_{name} "));
+        let value = text.lines().find_map(|line| line.strip_prefix(&name));
+        Ok(value.context("no such metric")?.parse()?)
+    }
+
     /// Waits until the store has this revision, and returns the last one that it has.
     pub(super) async fn reach(&self, revision: i64) -> i64 {
         let stored = async || -> Result<i64> {
-            let mut stream = TcpStream::connect(self.port.address()).await?;
-            stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
-            let mut text = String::new();
-            stream.read_to_string(&mut text).await?;
-            let line = text
-                .lines()
-                .find_map(|line| line.strip_prefix("muster_archive_revision "));
-            let stored = line.context("no such metric")?.parse()?;
+            let stored = self.metric("revision").await? as i64;
             ensure!(stored >= revision, "revision {stored}");
             Ok(stored)
         };
@@ -73,21 +102,14 @@ impl Bench {
         }
     }
 
-    /// Starts an archiver. All archivers write to one log, which a failed test prints.
+    /// Starts an archiver. A failed test prints its log.
     pub(super) fn archiver(&self) -> Archiver {
-        let (port, endpoints) = (Port::reserve(), self.members.endpoints());
-        let mut command = self
-            .world
-            .command(&["archive", "--cluster", CLUSTER, "--endpoints", &endpoints]);
-        command.args(["--interval=1s", "--window=72h", "--listen", &port.address()]);
-        command.args(["--marker-interval=1s", "--check-interval=1s"]);
-        command.args(self.flags());
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(self.world.path("archiver.log"));
-        let process = command.stderr(log.unwrap()).spawn().unwrap();
-        Archiver { process, port }
+        let flags = [
+            vec!["--interval=1s", "--window=72h", "--check-interval=1s"],
+            self.flags(),
+        ]
+        .concat();
+        Archiver::start(&self.world, &self.members.endpoints(), &flags)
     }
 
     fn flags(&self) -> Vec<&str> {

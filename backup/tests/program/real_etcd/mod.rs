@@ -2,6 +2,7 @@
 //!
 //! `make archive` runs these tests with each minor version.
 
+mod archiving;
 mod bench;
 mod cases;
 mod damage;
