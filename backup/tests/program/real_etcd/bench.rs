@@ -104,11 +104,8 @@ impl Bench {
 
     /// Starts an archiver. A failed test prints its log.
     pub(super) fn archiver(&self) -> Archiver {
-        let flags = [
-            vec!["--interval=1s", "--window=72h", "--check-interval=1s"],
-            self.flags(),
-        ]
-        .concat();
+        let mut flags = vec!["--interval=1s", "--marker-interval=1s", "--check-interval=1s"];
+        flags.extend(self.flags());
         Archiver::start(&self.world, &self.members.endpoints(), &flags)
     }
 
