@@ -16,7 +16,7 @@ prove() {
 	local only=real_etcd seed
 	for seed in "${seeds[@]}"; do
 		echo "seed $seed"
-		MUSTER_ETCD=$2 MUSTER_SEED=$seed "${tests[@]}" "$only" -- --ignored --test-threads=3 || return 1
+		MUSTER_ETCD=$2 MUSTER_SEED=$seed "${tests[@]}" "$only" -- --ignored --test-threads=8 || return 1
 		only=real_etcd::seeded
 	done 2>&1 | sed "/^$/d; s/^/etcd $1: /"
 }
