@@ -1,4 +1,4 @@
-//! Checks the membership core: `check`, `walk`, `bugs`, `table`, `recovery`.
+//! Checks the membership core: `check`, `walk`, `bugs`, `table`, `recovery`, `rollback`.
 
 mod table;
 
@@ -12,7 +12,7 @@ use muster_membership_model::model::Model;
 use muster_membership_model::moves::{Settings, Trace};
 use muster_membership_model::search::{Bounds, search};
 use muster_membership_model::state::Places;
-use muster_membership_model::{From, explain, recovery, starts, walk};
+use muster_membership_model::{From, exhaustive, explain, recovery, rollback, starts, walk};
 
 #[derive(Parser)]
 #[command(about = "Checks the membership decisions against a model of etcd, Kubernetes and their faults")]
@@ -79,6 +79,21 @@ enum Command {
         /// The most orders to go on from one seat.
         #[arg(long, default_value_t = 1)]
         orders: u8,
+    },
+    /// Searches every state around a rollback, in a model of its own.
+    Rollback {
+        /// The number of members at the beginning; the cluster grows to three.
+        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=3))]
+        members: u8,
+        /// The most faults on one way.
+        #[arg(long, default_value_t = 2)]
+        faults: u8,
+        /// The most orders.
+        #[arg(long, default_value_t = 1)]
+        orders: u8,
+        /// The deliberate bug to search with.
+        #[arg(long)]
+        bug: Option<rollback::Bug>,
     },
 }
 
@@ -170,21 +185,31 @@ fn main() -> ExitCode {
         }
         Command::Bugs => bugs(),
         Command::Table { orders } => table::print(orders),
-        Command::Recovery { faults, orders } => match recovery::search(recovery::World::serving(faults, orders)) {
-            Ok(states) => {
-                println!(
-                    "{faults} faults, {orders} orders: {states} states, complete; {:.1} s",
-                    began.elapsed().as_secs_f64()
-                );
-                false
-            }
-            Err(way) => {
-                println!("{way}");
-                true
-            }
-        },
+        Command::Recovery { faults, orders } => small(recovery::World::serving(faults, orders), faults, orders),
+        Command::Rollback {
+            members,
+            faults,
+            orders,
+            bug,
+        } => small(
+            rollback::World::serving(members.into(), faults, orders, bug),
+            faults,
+            orders,
+        ),
     };
     if trace { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// Searches a small model; true if it has a counterexample.
+fn small(start: impl exhaustive::SmallWorld, faults: u8, orders: u8) -> bool {
+    let began = Instant::now();
+    let found = exhaustive::search(start);
+    let took = began.elapsed().as_secs_f64();
+    match &found {
+        Ok(states) => println!("{faults} faults, {orders} orders: {states} states, complete; {took:.1} s"),
+        Err(way) => println!("{way}"),
+    }
+    found.is_err()
 }
 
 fn show(model: &mut Model, trace: Option<Trace>) -> bool {

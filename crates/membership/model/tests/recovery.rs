@@ -1,6 +1,7 @@
 //! Every order of steps, faults and orders around a recovery, within these bounds; `make model` goes further.
 
-use muster_membership_model::recovery::{OLD, Record, SeatVolume, World, search};
+use muster_membership_model::exhaustive::search;
+use muster_membership_model::recovery::{OLD, Record, SeatVolume, World};
 
 fn ends_in_one_cluster(faults: u8, orders: u8) {
     match search(World::serving(faults, orders)) {

@@ -4,12 +4,13 @@
 //! them runs where. So membership is left out: a seat without data joins whatever cluster serves.
 
 mod step;
-mod view;
+pub(crate) mod view;
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::HashSet;
 
 use muster_membership::Action;
-pub use step::Broken;
+
+use crate::exhaustive::{Broken, SmallWorld};
 
 /// The number of seats.
 pub const SEATS: usize = 3;
@@ -161,19 +162,6 @@ impl World {
         seat.outage = (seat.outage + 1) % 3;
     }
 
-    /// Everything that can come next.
-    #[must_use]
-    pub fn next(&self) -> Vec<Result<Self, Broken>> {
-        let mut next = vec![];
-        for seat in 0..SEATS {
-            next.extend(self.turn(seat));
-            next.extend(self.settled(seat).map(Ok));
-        }
-        next.extend(self.faults().into_iter().map(Ok));
-        next.extend(self.orders().into_iter().map(Ok));
-        next
-    }
-
     fn faults(&self) -> Vec<Self> {
         let mut next = vec![];
         if self.cut.is_some() {
@@ -295,25 +283,6 @@ impl World {
         it.up && it.running && !it.starting && !self.serves(seat, it.volume.data)
     }
 
-    /// Runs without further faults, with a person who orders what is needed; true if all seats serve one cluster in the end, or
-    /// nobody has data to go on from. Where it comes by is added to `good`, for everything that comes by there later.
-    fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
-        let mut world = self.clone();
-        world.cut = None;
-        world.seats.iter_mut().for_each(|seat| seat.up = true);
-        let mut passed = vec![];
-        for _ in 0..60 {
-            world.left = (0, 1);
-            if good.contains(&world) || world.is_at_its_end() {
-                good.extend(passed);
-                return true;
-            }
-            passed.push(world.clone());
-            world = world.one_round();
-        }
-        false
-    }
-
     /// The data of a withdrawn recovery is only in the archive, from which the user restores it like any other snapshot.
     fn is_at_its_end(&self) -> bool {
         let first = self.seats[0].volume.data;
@@ -349,33 +318,34 @@ impl World {
     }
 }
 
-/// Searches everything that can come of `start`: the number of states.
-///
-/// # Errors
-/// The way to the first state that breaks an invariant, or from which the cluster does not come back.
-pub fn search(start: World) -> Result<usize, String> {
-    let mut reached = HashSet::from([start.clone()]);
-    let mut before: HashMap<World, World> = HashMap::new();
-    let mut queue = VecDeque::from([start]);
-    let mut good = HashSet::new();
-    while let Some(world) = queue.pop_front() {
-        if !world.ends_well(&mut good) {
-            return Err(way(&before, &world, "the cluster does not come back"));
+impl SmallWorld for World {
+    fn next(&self) -> Vec<Result<Self, Broken>> {
+        let mut next = vec![];
+        for seat in 0..SEATS {
+            next.extend(self.turn(seat));
+            next.extend(self.settled(seat).map(Ok));
         }
-        for next in world.next() {
-            let next = next.map_err(|broken| way(&before, &world, &broken.0))?;
-            if reached.insert(next.clone()) {
-                before.insert(next.clone(), world.clone());
-                queue.push_back(next);
-            }
-        }
+        next.extend(self.faults().into_iter().map(Ok));
+        next.extend(self.orders().into_iter().map(Ok));
+        next
     }
-    Ok(reached.len())
-}
 
-fn way(before: &HashMap<World, World>, end: &World, broken: &str) -> String {
-    let states = std::iter::successors(Some(end), |world| before.get(*world));
-    let mut states: Vec<_> = states.map(|world| format!("{world:?}")).collect();
-    states.reverse();
-    format!("{}\nbroken: {broken}", states.join("\n"))
+    /// Runs without further faults, with a person who orders what is needed; true if all seats serve one cluster in the end, or
+    /// nobody has data to go on from.
+    fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
+        let mut world = self.clone();
+        world.cut = None;
+        world.seats.iter_mut().for_each(|seat| seat.up = true);
+        let mut passed = vec![];
+        for _ in 0..60 {
+            world.left = (0, 1);
+            if good.contains(&world) || world.is_at_its_end() {
+                good.extend(passed);
+                return true;
+            }
+            passed.push(world.clone());
+            world = world.one_round();
+        }
+        false
+    }
 }

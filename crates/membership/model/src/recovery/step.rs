@@ -4,15 +4,8 @@ use muster_membership::{Action, ArchiveReason, Memory, StartPlan, decide};
 
 use super::view::token;
 use super::{OLD, Plan, Record, SeatVolume, World};
+use crate::exhaustive::{Broken, ensure};
 use crate::time::NOW;
-
-/// An invariant that does not hold.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Broken(pub String);
-
-fn ensure(holds: bool, why: &str) -> Result<(), Broken> {
-    if holds { Ok(()) } else { Err(Broken(why.to_owned())) }
-}
 
 impl World {
     /// The states that can come of this seat's turn, the most useful first. A write to the record whose reply is lost is the same as one after
