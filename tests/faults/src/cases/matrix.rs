@@ -65,8 +65,13 @@ const LAST_COPY: Reason = Reason {
     why: "the seat has the last copy of the data, and nothing is left to go on from",
 };
 
+const STOPPED: Reason = Reason {
+    letter: 'j',
+    why: "the members have stopped for the rollback, or are about to",
+};
+
 /// All reasons, by letter.
-pub(crate) const REASONS: [Reason; 9] = [
+pub(crate) const REASONS: [Reason; 10] = [
     NOTHING_SENT,
     NO_ETCD_YET,
     ALONE,
@@ -76,6 +81,7 @@ pub(crate) const REASONS: [Reason; 9] = [
     ALREADY,
     MINUTES,
     LAST_COPY,
+    STOPPED,
 ];
 
 /// The steps before any etcd runs.
@@ -99,6 +105,8 @@ pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
             Some(NO_ETCD_YET)
         }
         (Story::Found | Story::Restore | Story::Recover, Fault::LeaderChange) => Some(ALONE),
+        (Story::Rollback, Fault::LeaderChange) => Some(STOPPED),
+        (Story::Rollback, Fault::PauseEtcd) if step.name != "rollback-switch" => Some(STOPPED),
         (Story::Recover, Fault::Wipe | Fault::StaleVolume) => Some(LAST_COPY),
         (Story::Found | Story::Restore | Story::MoveIn, Fault::StaleVolume) => Some(NO_OLDER_VOLUME),
         (Story::Hook, Fault::Wipe | Fault::StaleVolume | Fault::StaleDns) => Some(NO_POD_AFTER),
@@ -150,6 +158,7 @@ pub(crate) const QUICK: &[&str] = &[
     "grow-start.no-dns",
     "restore-make.kill-both",
     "recover-claimed.kill-agent",
+    "rollback-begin.kill-both",
 ];
 
 #[cfg(test)]
@@ -174,6 +183,6 @@ mod tests {
         let faults: BTreeSet<_> = quick.iter().map(|case| case.fault).collect();
         let stories: BTreeSet<_> = quick.iter().map(|case| case.step.name.split('-').next()).collect();
         assert_eq!(faults.len(), FAULTS.len());
-        assert_eq!(stories.len(), 15);
+        assert_eq!(stories.len(), 16);
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod matrix;
 pub(crate) mod play;
 pub(crate) mod recover;
 pub(crate) mod restore;
+pub(crate) mod rollback;
 pub(crate) mod seam;
 pub(crate) mod step;
 pub(crate) mod story;

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use super::fault::Fault;
 use super::matrix::Case;
 use super::story::Story;
-use super::{heal, large, restore};
+use super::{heal, large, restore, rollback};
 use crate::cluster::judge::{self, Settled};
 use crate::cluster::sampler::Sampler;
 use crate::cluster::templates::Templates;
@@ -104,7 +104,7 @@ async fn strike_and_heal(
         writer.forget();
     }
     let armed = step.seam.arm(cluster, story.subject());
-    story.begin(cluster).await.context("the story")?;
+    story.begin(cluster, templates).await.context("the story")?;
     let held = armed.seen(cluster, story.subject(), story.lasts()).await?;
     let (verdict, aftermath) = case.fault.strike(cluster, step).await.context("the fault")?;
     if let Some(held) = held {
@@ -114,6 +114,10 @@ async fn strike_and_heal(
     let over = Instant::now();
     if is_lost(case) {
         allowed.insert(give_up(cluster).await.context("the cluster is lost")?);
+        writer.forget();
+    }
+    if story == Story::Rollback {
+        allowed.extend(rollback::is_done(cluster).await?);
         writer.forget();
     }
     let wanted = story.members_after();
@@ -135,7 +139,7 @@ async fn strike_and_heal(
     })
     .await?;
     outcome.healed = over.elapsed();
-    if matches!(story, Story::Restore | Story::Recover) {
+    if matches!(story, Story::Restore | Story::Recover | Story::Rollback) {
         restore::is_there(cluster, &templates.snapshot).await?;
     }
     if story == Story::Large {
@@ -210,7 +214,7 @@ async fn give_up(cluster: &Cluster) -> Result<u64> {
 /// Members of wanted seats that have another ID now, although they kept their volume.
 fn replaced(case: Case, before: &Settled, after: &Settled) -> Vec<String> {
     let story = case.step.story;
-    if story == Story::Recover {
+    if matches!(story, Story::Recover | Story::Rollback) {
         return vec![];
     }
     let may_be = |seat: u32| match story {

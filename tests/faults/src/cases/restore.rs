@@ -15,9 +15,9 @@ use crate::cluster::Cluster;
 use crate::cluster::templates::TakenSnapshot;
 
 /// The time for an attempt.
-const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 /// The pause between two attempts.
-const PAUSE: Duration = Duration::from_millis(300);
+pub(super) const PAUSE: Duration = Duration::from_millis(300);
 
 /// The record of a cluster that is to begin with a snapshot.
 pub(crate) fn record() -> BirthRecord {
@@ -36,7 +36,7 @@ pub(crate) fn keep_handing_in(cluster: &Rc<Cluster>, snapshot: &Rc<TakenSnapshot
             record.is_some_and(|record| matches!(record.phase, Founding::Formed(_)))
         };
         while !formed() && !cluster.is_over() {
-            let outcome = timeout(PATIENCE, hand_in(&cluster, &snapshot.file)).await;
+            let outcome = timeout(PATIENCE, hand_in(&cluster, "/snapshot", &snapshot.file)).await;
             if let Ok(Ok(())) = outcome {
                 cluster.gate.note("the snapshot is handed in");
             }
@@ -45,14 +45,15 @@ pub(crate) fn keep_handing_in(cluster: &Rc<Cluster>, snapshot: &Rc<TakenSnapshot
     });
 }
 
-async fn hand_in(cluster: &Cluster, snapshot: &[u8]) -> Result<()> {
+/// Uploads a snapshot to seat 0.
+pub(super) async fn hand_in(cluster: &Cluster, path: &str, snapshot: &[u8]) -> Result<()> {
     let stream = TcpStream::connect((cluster.pod(0)?.address, SNAPSHOT_PORT)).await?;
     let mut stream = match &cluster.kit.tls {
         Some(tls) => tls.connect(stream, SNAPSHOT_PORT).await?,
         None => Box::new(stream),
     };
     let head = format!(
-        "PUT /snapshot HTTP/1.1\r\nhost: seat-0\r\nconnection: close\r\ncontent-length: {}\r\n\r\n",
+        "PUT {path} HTTP/1.1\r\nhost: seat-0\r\nconnection: close\r\ncontent-length: {}\r\n\r\n",
         snapshot.len()
     );
     stream.write_all(head.as_bytes()).await?;

@@ -9,7 +9,7 @@ use muster_api::birth::BirthRecord;
 use muster_api::transport::{PeerListener, Transport};
 use rustix::process::Signal;
 
-use super::{heal, large, recover, restore};
+use super::{heal, large, recover, restore, rollback};
 use crate::cluster::templates::Templates;
 use crate::cluster::{Cluster, elsewhere};
 use crate::run::Kit;
@@ -25,6 +25,8 @@ pub(crate) enum Story {
     Restore,
     /// Two of three members are gone, and a person has the cluster go on from the data of seat 2.
     Recover,
+    /// Three members serve, and are rolled back to a snapshot that seat 0 stages.
+    Rollback,
     /// Seat 2 joins two members.
     Join,
     /// Seats 2 and 3 join two members, at the same time where etcd has places for several learners.
@@ -66,7 +68,7 @@ impl Story {
     /// The seat that takes the steps.
     pub(crate) fn subject(self) -> u32 {
         match self {
-            Self::Found | Self::Restore | Self::MoveIn => 0,
+            Self::Found | Self::Restore | Self::MoveIn | Self::Rollback => 0,
             Self::Tidy | Self::Promote | Self::Evict | Self::Republish | Self::Heal => 0,
             _ => 2,
         }
@@ -86,7 +88,7 @@ impl Story {
         match self {
             Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Target | Self::Tidy => 2,
             Self::Join | Self::Recover | Self::Replace | Self::Resume | Self::Rejoin | Self::Large => 3,
-            Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return => 3,
+            Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return | Self::Rollback => 3,
             Self::Grow | Self::Promote | Self::Evict | Self::Republish => 4,
         }
     }
@@ -181,7 +183,7 @@ impl Story {
     }
 
     /// Begins what the story is about.
-    pub(crate) async fn begin(self, cluster: &Rc<Cluster>) -> Result<()> {
+    pub(crate) async fn begin(self, cluster: &Rc<Cluster>, templates: &Templates) -> Result<()> {
         match self {
             Self::Found | Self::Restore | Self::MoveIn => cluster.ensure_pods(),
             Self::Replace | Self::Resume | Self::NextKind(..) => cluster.ensure_pods(),
@@ -189,6 +191,7 @@ impl Story {
                 recover::keep_ordering(cluster, self.subject());
                 cluster.start_pod(0)
             }
+            Self::Rollback => rollback::keep_ordering(cluster, &templates.snapshot).await,
             Self::Heal => heal::lose_node(cluster).await,
             Self::Return => {
                 heal::lose_node(cluster).await?;

@@ -14,6 +14,7 @@ use hyper::body::{Bytes, Frame, Incoming};
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
+use muster_api::birth::rollback::{PROGRESS, Progress};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -92,7 +93,7 @@ impl Server {
             (_, None, _) if watches => format!("WATCH {kind}"),
             (&Method::GET, None, _) => format!("LIST {kind}"),
             (method, _, "configmaps") if method != Method::GET => {
-                format!("{method} {kind} {}", body["data"]["phase"].as_str().unwrap_or_default())
+                format!("{method} {kind} {}", phase(&body["data"]))
             }
             (method, ..) if body["status"]["replacement"]["state"] == "Removed" => format!("{method} {kind} Removed"),
             (method, ..) => format!("{method} {kind}"),
@@ -182,4 +183,13 @@ fn response(answer: Written) -> Response<Body> {
 fn json_type(response: &mut Response<Body>) {
     let kind = hyper::header::HeaderValue::from_static("application/json");
     response.headers_mut().insert(hyper::header::CONTENT_TYPE, kind);
+}
+
+/// The phase of a birth record, and the state of its rollback if it has one.
+fn phase(data: &Value) -> String {
+    let phase = data["phase"].as_str().unwrap_or_default();
+    match serde_json::from_str::<Progress>(data[PROGRESS].as_str().unwrap_or_default()) {
+        Ok(progress) => format!("{phase} {:?}", progress.state),
+        Err(_) => phase.to_owned(),
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
-use muster_api::birth::BirthRecord;
+use muster_api::birth::{BirthRecord, rollback};
 use muster_api::names::Names;
 use muster_api::replacement::{Order, REPLACE};
 use muster_api::transport::PeerListener;
@@ -42,6 +42,8 @@ pub(crate) struct Objects {
     listener: Cell<Option<PeerListener>>,
     /// The operator's order to replace a member.
     order: RefCell<Option<Order>>,
+    /// True while the operator announces a rollback.
+    rolls_back: Cell<bool>,
     birth: RefCell<Option<Value>>,
     status: RefCell<Value>,
     /// The pods by seat.
@@ -63,6 +65,7 @@ impl Objects {
             scale_version: Cell::new(1),
             listener: Cell::new(None),
             order: RefCell::new(None),
+            rolls_back: Cell::new(false),
             birth: RefCell::new(None),
             status: RefCell::new(json!({})),
             pods: RefCell::default(),
@@ -104,6 +107,12 @@ impl Objects {
         self.order.borrow().clone()
     }
 
+    /// Announces a rollback on the StatefulSet, or ends that.
+    pub(crate) fn announce_rollback(&self, announced: bool) {
+        self.rolls_back.set(announced);
+        self.set_changes();
+    }
+
     fn set_changes(&self) {
         self.next_version();
         self.scale_version.set(self.version.get());
@@ -119,6 +128,7 @@ impl Objects {
         let annotations = [
             (SHRINK, shrink.clone()),
             (REPLACE, self.order().map(|order| order.to_string())),
+            (rollback::HINT, self.rolls_back.get().then(|| "any".into())),
             (PEER_LISTENER, self.listener().map(|listener| listener.to_string())),
             // Agents have a use for it only if there are members elsewhere, which go when the seats vote.
             (RETIRE, Some("true".into())),
