@@ -169,7 +169,7 @@ impl Scene<'_> {
                 Some(_) => "",
                 None => ", provided that Kubernetes has evicted the pod by then",
             };
-            let message = format!("{cause} Unless the member returns, it is replaced at {due}{proviso}.");
+            let message = format!("{cause} Unless the member returns, its replacement starts at {due}{proviso}.");
             return HealingPlan::reporting((Reason::HealingScheduled, message)).until(due);
         }
         if suspect.given_up.is_none() {

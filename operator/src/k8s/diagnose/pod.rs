@@ -67,7 +67,7 @@ pub(crate) fn stuck(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     (now.duration_since(end) >= ENDING).then(|| {
         let clause = format!(
             "the pod should have terminated at {end}, but its node has not confirmed this: if the node is permanently \
-             gone, delete its Node object"
+             gone and the member is not being replaced already, delete its Node object"
         );
         Obstacle::new(Reason::StuckTerminating, clause)
     })

@@ -165,7 +165,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
             (Some(why), _) => (
                 format!("etcd in {name} is not responding: {why}"),
                 format!(
-                    "Read its log with `{}`.",
+                    "If its node is up, read its log with `{}`.",
                     examined.kubectl.command(&format!("logs {name} -c etcd"))
                 ),
             ),

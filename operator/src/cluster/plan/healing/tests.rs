@@ -149,7 +149,7 @@ fn a_healthy_cluster_has_no_plan() {
 fn the_order_is_announced_and_given_at_the_end_of_the_waiting_time() {
     let case = lost();
     let message = case.waits(AFTER - 1, Reason::HealingScheduled);
-    assert!(message.ends_with("replaced at 1970-01-01T00:15:00Z."), "{message}");
+    assert!(message.ends_with("starts at 1970-01-01T00:15:00Z."), "{message}");
     assert_eq!(case.plan(AFTER - 1).due, Some(at(AFTER)));
     let order = case.order(AFTER).unwrap();
     assert_eq!((order.seat, order.member, &*order.pvc_uid), (1, HexId(0xa1), "pvc-1"));
