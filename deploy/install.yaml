@@ -1066,6 +1066,44 @@ spec:
                         x-kubernetes-validations:
                         - message: set exactly one of store.url (for a bucket) and store.claimName (for a PVC)
                           rule: has(self.url) != has(self.claimName)
+                      timeline:
+                        description: ID of the timeline to restore. Required only if several contain until.
+                        maxLength: 128
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      until:
+                        description: |-
+                          Restores the continuous backup of the cluster in latestOf up to a time, a
+                          revision or its end. The restore fails if it cannot reach that point.
+                        nullable: true
+                        properties:
+                          end:
+                            description: Restores everything that was archived.
+                            type: boolean
+                          revision:
+                            description: Last etcd revision to restore.
+                            format: int64
+                            maximum: 9.223372036854775e+18
+                            minimum: 1.0
+                            nullable: true
+                            type: integer
+                          time:
+                            description: Time with its zone, in quotes, for example "2027-01-01T03:00:00Z".
+                            maxLength: 40
+                            nullable: true
+                            type: string
+                            x-kubernetes-validations:
+                            - message: >-
+                                spec.bootstrap.restore.until.time must be a time with seconds and a zone, for
+                                example 2027-01-01T03:00:00Z or 2027-01-01T04:00:00+01:00
+                              rule: >-
+                                self.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt
+                                ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[-+]([01][0-9]|2[0-3]):[0-5][0-9])$')
+                        type: object
+                        x-kubernetes-validations:
+                        - message: "spec.bootstrap.restore.until must set exactly one of time, revision and end: true"
+                          rule: "[has(self.time), has(self.revision), has(self.end) && self.end].filter(named, named).size() == 1"
                     type: object
                     x-kubernetes-validations:
                     - message: >-
@@ -1076,6 +1114,10 @@ spec:
                         spec.bootstrap.restore.skipHashCheck requires store and key; for a file, pass
                         --skip-hash-check to kubectl muster restore
                       rule: "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)"
+                    - message: >-
+                        spec.bootstrap.restore.until requires store and latestOf, and timeline requires
+                        until
+                      rule: "has(self.until) ? has(self.latestOf) : !has(self.timeline)"
                   volumes:
                     description: |-
                       Set to {} to bootstrap from existing PVCs that have this cluster's PVC names but
@@ -5554,7 +5596,7 @@ spec:
               conditions:
                 description: |-
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded and
-                  QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
+                  QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
@@ -5789,6 +5831,30 @@ spec:
                       another tool, this is the modification time.
                     nullable: true
                     type: string
+                  timeline:
+                    description: |-
+                      Timeline of the continuous backup, after a restore with `until`. Then key is the
+                      base snapshot, and takenAt is when the revision was archived.
+                    nullable: true
+                    type: string
+                type: object
+              rollback:
+                description: Progress or result of the latest rollback.
+                nullable: true
+                properties:
+                  message:
+                    default: ""
+                    description: Human-readable message that explains the phase.
+                    type: string
+                  order:
+                    description: The order, as in the annotation etcd.etcd.io/rollback.
+                    type: string
+                  phase:
+                    description: Preparing, Switching, Completed, Failed or Cancelled.
+                    type: string
+                required:
+                - order
+                - phase
                 type: object
               seats:
                 description: |-
@@ -5897,6 +5963,9 @@ spec:
                         version, except during a downgrade. Absent until etcd has served requests.
                       nullable: true
                       type: string
+                    supportsRollback:
+                      description: True if the seat's agent supports a rollback in place.
+                      type: boolean
                     version:
                       description: etcd version that the seat's member reports. Absent until etcd has responded.
                       nullable: true
@@ -6013,22 +6082,28 @@ spec:
             oldSelf.spec.bootstrap.restore.skipHashCheck) &&
             has(self.spec.bootstrap.restore.latestOf) == has(oldSelf.spec.bootstrap.restore.latestOf) &&
             (!has(self.spec.bootstrap.restore.latestOf) || self.spec.bootstrap.restore.latestOf ==
-            oldSelf.spec.bootstrap.restore.latestOf) && has(self.spec.bootstrap.restore.fromFile) ==
-            has(oldSelf.spec.bootstrap.restore.fromFile) &&
+            oldSelf.spec.bootstrap.restore.latestOf) && has(self.spec.bootstrap.restore.until) ==
+            has(oldSelf.spec.bootstrap.restore.until) && (!has(self.spec.bootstrap.restore.until) ||
+            self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until) &&
+            has(self.spec.bootstrap.restore.timeline) ==
+            has(oldSelf.spec.bootstrap.restore.timeline) && (!has(self.spec.bootstrap.restore.timeline) ||
+            self.spec.bootstrap.restore.timeline == oldSelf.spec.bootstrap.restore.timeline) &&
+            has(self.spec.bootstrap.restore.fromFile) == has(oldSelf.spec.bootstrap.restore.fromFile) &&
             (!has(self.spec.bootstrap.restore.fromFile) || self.spec.bootstrap.restore.fromFile ==
-            oldSelf.spec.bootstrap.restore.fromFile)))) && ((has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ==
-            (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.join)) &&
-            (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ||
-            (has(self.spec.bootstrap.join.endpoints) == has(oldSelf.spec.bootstrap.join.endpoints) &&
-            (!has(self.spec.bootstrap.join.endpoints) || self.spec.bootstrap.join.endpoints ==
-            oldSelf.spec.bootstrap.join.endpoints)))) && (has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.volumes)) == (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.volumes)))
-            || (has(oldSelf.status) && ((!(has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.restore)) && !(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) &&
-            !(has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
-            has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped) || ((has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.volumes)) && !has(oldSelf.status.clusterID) &&
-            has(oldSelf.status.reason) && oldSelf.status.reason == 'SeatRefused')))
+            oldSelf.spec.bootstrap.restore.fromFile)))) && ((has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.join)) == (has(oldSelf.spec.bootstrap) &&
+            has(oldSelf.spec.bootstrap.join)) && (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ||
+            (has(self.spec.bootstrap.join.endpoints) ==
+            has(oldSelf.spec.bootstrap.join.endpoints) && (!has(self.spec.bootstrap.join.endpoints) ||
+            self.spec.bootstrap.join.endpoints == oldSelf.spec.bootstrap.join.endpoints)))) && (has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.volumes)) == (has(oldSelf.spec.bootstrap) &&
+            has(oldSelf.spec.bootstrap.volumes))) || (has(oldSelf.status) &&
+            ((!(has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) && !(has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.join)) && !(has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.volumes)) && has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped) ||
+            ((has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
+            !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason ==
+            'SeatRefused')))
         - fieldPath: .spec.agent.resources.requests
           message: >-
             spec.agent.resources.requests.cpu must be a number of CPUs such as 2, "0.5" or
@@ -7681,6 +7756,38 @@ spec:
           spec:
             description: Recurring backups of an etcd cluster.
             properties:
+              continuous:
+                description: |-
+                  Also archives every change between the snapshots, so that any revision or time
+                  can be restored. Set to {} for the defaults. The store, recipients and job
+                  settings of the template apply. See docs/guides/continuous-backup.md.
+                nullable: true
+                properties:
+                  interval:
+                    description: |-
+                      How often changes are written to the store, from 1s to 5m. The writes of the
+                      last interval can be lost with the cluster. Default: 10s.
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: spec.continuous.interval must be a duration from 1s to 5m, for example 10s
+                      rule: >-
+                        self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+$') &&
+                        duration(self) >= duration('1s') && duration(self) <= duration('5m')
+                  window:
+                    description: |-
+                      How far back any revision can be restored, for example 72h or 7d. Older changes
+                      are deleted. Default: 72h.
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: >-
+                        spec.continuous.window must be a duration from 1m to 3650d, for example 72h or
+                        7d
+                      rule: "self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$') && (self.contains('d') ? self.matches('[1-9]') : duration(self) >= duration('1m'))"
+                type: object
               retention:
                 description: |-
                   Which of this schedule's snapshots to keep. A snapshot is kept if any of the
@@ -7741,7 +7848,9 @@ spec:
                 nullable: true
                 type: integer
               suspend:
-                description: "Suspends the schedule, so that no new backups start. Default: false."
+                description: |-
+                  Suspends the schedule, so that no new backups start and continuous backup
+                  stops. Default: false.
                 type: boolean
               template:
                 description: Spec of the EtcdBackups that the schedule creates.
@@ -8642,6 +8751,37 @@ spec:
             description: The observed state of a schedule.
             nullable: true
             properties:
+              conditions:
+                description: The condition Archiving, while spec.continuous is set.
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      maximum: 9.223372036854775e+18
+                      minimum: -9.223372036854775e+18
+                      type: integer
+                    reason:
+                      type: string
+                    status:
+                      type: string
+                    type:
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               lastBackup:
                 description: Name of the most recently started EtcdBackup.
                 nullable: true
@@ -8853,6 +8993,10 @@ spec:
       has(object.spec.version) == has(oldObject.spec.version) && (!has(object.spec.version)
       || object.spec.version == oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
+  - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
+    message: >-
+      the operator may not order a rollback or change the annotation
+      etcd.etcd.io/rollback
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -8941,6 +9085,7 @@ spec:
       - UPDATE
       resources:
       - statefulsets
+      - deployments
     - apiGroups:
       - batch
       apiVersions:
@@ -9710,6 +9855,222 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   labels:
     app.kubernetes.io/name: muster-operator
+  name: muster-operator-deployments
+spec:
+  policyName: muster-operator-deployments
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-deployments
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: >-
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
+    name: operator
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+  validations:
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (has(object.spec.template.spec.automountServiceAccountToken) &&
+      !object.spec.template.spec.automountServiceAccountToken && (!has(object.spec.template.spec.volumes) ||
+      object.spec.template.spec.volumes.all(it, !has(it.projected))))
+    message: backup pods must not mount a service account token
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.spec.hostNetwork) ||
+      !object.spec.template.spec.hostNetwork) && (!has(object.spec.template.spec.hostPID) ||
+      !object.spec.template.spec.hostPID) && (!has(object.spec.template.spec.hostIPC) ||
+      !object.spec.template.spec.hostIPC) && object.spec.template.spec.containers.all(it, (!has(it.ports) ||
+      it.ports.all(port, (!has(port.hostPort) || port.hostPort == 0)))) &&
+      (!has(object.spec.template.spec.initContainers) || object.spec.template.spec.initContainers.all(it,
+      (!has(it.ports) || it.ports.all(port, (!has(port.hostPort) || port.hostPort ==
+      0))))))
+    message: backup pods must not use host namespaces or host ports
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (!has(object.spec.template.spec.volumes) || object.spec.template.spec.volumes.all(it,
+      !has(it.hostPath)))
+    message: backup pods must not use hostPath volumes
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, has(it.securityContext) &&
+      has(it.securityContext.allowPrivilegeEscalation) &&
+      !it.securityContext.allowPrivilegeEscalation && (!has(it.securityContext.privileged) || !it.securityContext.privileged) &&
+      (!has(it.securityContext.procMount) || it.securityContext.procMount == 'Default')
+      && (!has(it.securityContext.capabilities) ||
+      (!has(it.securityContext.capabilities.add) || it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE',
+      'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
+      'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT'])))) &&
+      (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, has(it.securityContext) && has(it.securityContext.allowPrivilegeEscalation) &&
+      !it.securityContext.allowPrivilegeEscalation &&
+      (!has(it.securityContext.privileged) || !it.securityContext.privileged) && (!has(it.securityContext.procMount) ||
+      it.securityContext.procMount == 'Default') &&
+      (!has(it.securityContext.capabilities) || (!has(it.securityContext.capabilities.add) ||
+      it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER',
+      'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP',
+      'SETUID', 'SYS_CHROOT']))))))
+    message: "backup pods must run unprivileged containers with allowPrivilegeEscalation: false"
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, (!has(it.securityContext) ||
+      ((!has(it.securityContext.seccompProfile) || it.securityContext.seccompProfile.type !=
+      'Unconfined') && (!has(it.securityContext.appArmorProfile) ||
+      it.securityContext.appArmorProfile.type != 'Unconfined') && (!has(it.securityContext.seLinuxOptions) ||
+      (!has(it.securityContext.seLinuxOptions.user) &&
+      !has(it.securityContext.seLinuxOptions.role) && (!has(it.securityContext.seLinuxOptions.type) ||
+      it.securityContext.seLinuxOptions.type in ['container_t', 'container_init_t', 'container_kvm_t',
+      'container_engine_t']))) && (!has(it.securityContext.windowsOptions) ||
+      (!has(it.securityContext.windowsOptions.hostProcess) ||
+      !it.securityContext.windowsOptions.hostProcess))))) && (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, (!has(it.securityContext) ||
+      ((!has(it.securityContext.seccompProfile) || it.securityContext.seccompProfile.type !=
+      'Unconfined') && (!has(it.securityContext.appArmorProfile) ||
+      it.securityContext.appArmorProfile.type != 'Unconfined') && (!has(it.securityContext.seLinuxOptions) ||
+      (!has(it.securityContext.seLinuxOptions.user) &&
+      !has(it.securityContext.seLinuxOptions.role) && (!has(it.securityContext.seLinuxOptions.type) ||
+      it.securityContext.seLinuxOptions.type in ['container_t', 'container_init_t', 'container_kvm_t',
+      'container_engine_t']))) && (!has(it.securityContext.windowsOptions) ||
+      (!has(it.securityContext.windowsOptions.hostProcess) ||
+      !it.securityContext.windowsOptions.hostProcess)))))) && (!has(object.spec.template.spec.securityContext) ||
+      ((!has(object.spec.template.spec.securityContext.seccompProfile) ||
+      object.spec.template.spec.securityContext.seccompProfile.type != 'Unconfined') &&
+      (!has(object.spec.template.spec.securityContext.appArmorProfile) ||
+      object.spec.template.spec.securityContext.appArmorProfile.type != 'Unconfined') &&
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions) ||
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions.user) &&
+      !has(object.spec.template.spec.securityContext.seLinuxOptions.role) &&
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions.type) || object.spec.template.spec.securityContext.seLinuxOptions.type in
+      ['container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t']))) &&
+      (!has(object.spec.template.spec.securityContext.windowsOptions) ||
+      (!has(object.spec.template.spec.securityContext.windowsOptions.hostProcess) ||
+      !object.spec.template.spec.securityContext.windowsOptions.hostProcess)))))
+    message: >-
+      backup pods must keep seccomp, AppArmor and SELinux confinement, and not run
+      host processes
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.metadata) ||
+      (!has(object.spec.template.metadata.annotations) || object.spec.template.metadata.annotations.all(key,
+      !key.startsWith('container.apparmor.security.beta.kubernetes.io/') ||
+      object.spec.template.metadata.annotations[key] != 'unconfined'))))
+    message: backup pods must keep AppArmor confinement
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.spec.securityContext) ||
+      (!has(object.spec.template.spec.securityContext.sysctls) ||
+      object.spec.template.spec.securityContext.sysctls.all(it, it.name in ['kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range',
+      'net.ipv4.ip_local_reserved_ports', 'net.ipv4.ip_unprivileged_port_start',
+      'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout', 'net.ipv4.tcp_keepalive_intvl',
+      'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
+      'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem']))))
+    message: backup pods must set only safe sysctls
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, (!has(it.livenessProbe) ||
+      ((!has(it.livenessProbe.httpGet) || (!has(it.livenessProbe.httpGet.host) ||
+      it.livenessProbe.httpGet.host == '')) && (!has(it.livenessProbe.tcpSocket) ||
+      (!has(it.livenessProbe.tcpSocket.host) || it.livenessProbe.tcpSocket.host == '')))) &&
+      (!has(it.readinessProbe) || ((!has(it.readinessProbe.httpGet) ||
+      (!has(it.readinessProbe.httpGet.host) || it.readinessProbe.httpGet.host == '')) &&
+      (!has(it.readinessProbe.tcpSocket) || (!has(it.readinessProbe.tcpSocket.host) ||
+      it.readinessProbe.tcpSocket.host == '')))) && (!has(it.startupProbe) || ((!has(it.startupProbe.httpGet) ||
+      (!has(it.startupProbe.httpGet.host) || it.startupProbe.httpGet.host == '')) &&
+      (!has(it.startupProbe.tcpSocket) || (!has(it.startupProbe.tcpSocket.host) ||
+      it.startupProbe.tcpSocket.host == '')))) && (!has(it.lifecycle) ||
+      ((!has(it.lifecycle.postStart) || ((!has(it.lifecycle.postStart.httpGet) ||
+      (!has(it.lifecycle.postStart.httpGet.host) || it.lifecycle.postStart.httpGet.host == '')) &&
+      (!has(it.lifecycle.postStart.tcpSocket) || (!has(it.lifecycle.postStart.tcpSocket.host) ||
+      it.lifecycle.postStart.tcpSocket.host == '')))) && (!has(it.lifecycle.preStop) ||
+      ((!has(it.lifecycle.preStop.httpGet) || (!has(it.lifecycle.preStop.httpGet.host) ||
+      it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket)
+      || (!has(it.lifecycle.preStop.tcpSocket.host) ||
+      it.lifecycle.preStop.tcpSocket.host == ''))))))) && (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, (!has(it.livenessProbe) ||
+      ((!has(it.livenessProbe.httpGet) || (!has(it.livenessProbe.httpGet.host) ||
+      it.livenessProbe.httpGet.host == '')) && (!has(it.livenessProbe.tcpSocket) ||
+      (!has(it.livenessProbe.tcpSocket.host) || it.livenessProbe.tcpSocket.host == '')))) &&
+      (!has(it.readinessProbe) || ((!has(it.readinessProbe.httpGet) ||
+      (!has(it.readinessProbe.httpGet.host) || it.readinessProbe.httpGet.host == '')) &&
+      (!has(it.readinessProbe.tcpSocket) || (!has(it.readinessProbe.tcpSocket.host) ||
+      it.readinessProbe.tcpSocket.host == '')))) && (!has(it.startupProbe) || ((!has(it.startupProbe.httpGet) ||
+      (!has(it.startupProbe.httpGet.host) || it.startupProbe.httpGet.host == '')) &&
+      (!has(it.startupProbe.tcpSocket) || (!has(it.startupProbe.tcpSocket.host) ||
+      it.startupProbe.tcpSocket.host == '')))) && (!has(it.lifecycle) ||
+      ((!has(it.lifecycle.postStart) || ((!has(it.lifecycle.postStart.httpGet) ||
+      (!has(it.lifecycle.postStart.httpGet.host) || it.lifecycle.postStart.httpGet.host == '')) &&
+      (!has(it.lifecycle.postStart.tcpSocket) || (!has(it.lifecycle.postStart.tcpSocket.host) ||
+      it.lifecycle.postStart.tcpSocket.host == '')))) && (!has(it.lifecycle.preStop) ||
+      ((!has(it.lifecycle.preStop.httpGet) || (!has(it.lifecycle.preStop.httpGet.host) ||
+      it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket) ||
+      (!has(it.lifecycle.preStop.tcpSocket.host) ||
+      it.lifecycle.preStop.tcpSocket.host == '')))))))))
+    message: backup pods must not set a host in probes or lifecycle hooks
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-archivers
+spec:
+  policyName: muster-operator-archivers
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-archivers
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: >-
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
+    name: operator
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - deployments
+  validations:
+  - expression: "[object, oldObject].all(it, it == null || (it.metadata.name.endsWith('-archiver') && has(it.spec.selector.matchLabels) && 'etcd.etcd.io/archiver' in it.spec.selector.matchLabels))"
+    message: >-
+      the operator may write and delete only Deployments that are named
+      <schedule>-archiver and select pods by the label etcd.etcd.io/archiver
+  - expression: object == null || !has(object.spec.replicas) || object.spec.replicas <= 1
+    message: an archiver's Deployment must have at most one replica
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
   name: muster-operator-backups
 spec:
   policyName: muster-operator-backups
@@ -10119,6 +10480,15 @@ rules:
   - watch
   - create
   - patch
+- apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - get
+  - create
+  - patch
+  - delete
 - apiGroups:
   - ""
   resources:

@@ -84,6 +84,10 @@ spec:
       has(object.spec.version) == has(oldObject.spec.version) && (!has(object.spec.version)
       || object.spec.version == oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
+  - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
+    message: >-
+      the operator may not order a rollback or change the annotation
+      etcd.etcd.io/rollback
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -172,6 +176,7 @@ spec:
       - UPDATE
       resources:
       - statefulsets
+      - deployments
     - apiGroups:
       - batch
       apiVersions:
@@ -935,6 +940,222 @@ spec:
       (!has(it.lifecycle.preStop.tcpSocket) || (!has(it.lifecycle.preStop.tcpSocket.host) ||
       it.lifecycle.preStop.tcpSocket.host == '')))))))))
     message: backup pods must not set a host in probes or lifecycle hooks
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-deployments
+spec:
+  policyName: muster-operator-deployments
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-deployments
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: >-
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
+    name: operator
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - deployments
+  validations:
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (has(object.spec.template.spec.automountServiceAccountToken) &&
+      !object.spec.template.spec.automountServiceAccountToken && (!has(object.spec.template.spec.volumes) ||
+      object.spec.template.spec.volumes.all(it, !has(it.projected))))
+    message: backup pods must not mount a service account token
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.spec.hostNetwork) ||
+      !object.spec.template.spec.hostNetwork) && (!has(object.spec.template.spec.hostPID) ||
+      !object.spec.template.spec.hostPID) && (!has(object.spec.template.spec.hostIPC) ||
+      !object.spec.template.spec.hostIPC) && object.spec.template.spec.containers.all(it, (!has(it.ports) ||
+      it.ports.all(port, (!has(port.hostPort) || port.hostPort == 0)))) &&
+      (!has(object.spec.template.spec.initContainers) || object.spec.template.spec.initContainers.all(it,
+      (!has(it.ports) || it.ports.all(port, (!has(port.hostPort) || port.hostPort ==
+      0))))))
+    message: backup pods must not use host namespaces or host ports
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (!has(object.spec.template.spec.volumes) || object.spec.template.spec.volumes.all(it,
+      !has(it.hostPath)))
+    message: backup pods must not use hostPath volumes
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, has(it.securityContext) &&
+      has(it.securityContext.allowPrivilegeEscalation) &&
+      !it.securityContext.allowPrivilegeEscalation && (!has(it.securityContext.privileged) || !it.securityContext.privileged) &&
+      (!has(it.securityContext.procMount) || it.securityContext.procMount == 'Default')
+      && (!has(it.securityContext.capabilities) ||
+      (!has(it.securityContext.capabilities.add) || it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE',
+      'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
+      'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT'])))) &&
+      (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, has(it.securityContext) && has(it.securityContext.allowPrivilegeEscalation) &&
+      !it.securityContext.allowPrivilegeEscalation &&
+      (!has(it.securityContext.privileged) || !it.securityContext.privileged) && (!has(it.securityContext.procMount) ||
+      it.securityContext.procMount == 'Default') &&
+      (!has(it.securityContext.capabilities) || (!has(it.securityContext.capabilities.add) ||
+      it.securityContext.capabilities.add.all(name, name in ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER',
+      'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP',
+      'SETUID', 'SYS_CHROOT']))))))
+    message: "backup pods must run unprivileged containers with allowPrivilegeEscalation: false"
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, (!has(it.securityContext) ||
+      ((!has(it.securityContext.seccompProfile) || it.securityContext.seccompProfile.type !=
+      'Unconfined') && (!has(it.securityContext.appArmorProfile) ||
+      it.securityContext.appArmorProfile.type != 'Unconfined') && (!has(it.securityContext.seLinuxOptions) ||
+      (!has(it.securityContext.seLinuxOptions.user) &&
+      !has(it.securityContext.seLinuxOptions.role) && (!has(it.securityContext.seLinuxOptions.type) ||
+      it.securityContext.seLinuxOptions.type in ['container_t', 'container_init_t', 'container_kvm_t',
+      'container_engine_t']))) && (!has(it.securityContext.windowsOptions) ||
+      (!has(it.securityContext.windowsOptions.hostProcess) ||
+      !it.securityContext.windowsOptions.hostProcess))))) && (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, (!has(it.securityContext) ||
+      ((!has(it.securityContext.seccompProfile) || it.securityContext.seccompProfile.type !=
+      'Unconfined') && (!has(it.securityContext.appArmorProfile) ||
+      it.securityContext.appArmorProfile.type != 'Unconfined') && (!has(it.securityContext.seLinuxOptions) ||
+      (!has(it.securityContext.seLinuxOptions.user) &&
+      !has(it.securityContext.seLinuxOptions.role) && (!has(it.securityContext.seLinuxOptions.type) ||
+      it.securityContext.seLinuxOptions.type in ['container_t', 'container_init_t', 'container_kvm_t',
+      'container_engine_t']))) && (!has(it.securityContext.windowsOptions) ||
+      (!has(it.securityContext.windowsOptions.hostProcess) ||
+      !it.securityContext.windowsOptions.hostProcess)))))) && (!has(object.spec.template.spec.securityContext) ||
+      ((!has(object.spec.template.spec.securityContext.seccompProfile) ||
+      object.spec.template.spec.securityContext.seccompProfile.type != 'Unconfined') &&
+      (!has(object.spec.template.spec.securityContext.appArmorProfile) ||
+      object.spec.template.spec.securityContext.appArmorProfile.type != 'Unconfined') &&
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions) ||
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions.user) &&
+      !has(object.spec.template.spec.securityContext.seLinuxOptions.role) &&
+      (!has(object.spec.template.spec.securityContext.seLinuxOptions.type) || object.spec.template.spec.securityContext.seLinuxOptions.type in
+      ['container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t']))) &&
+      (!has(object.spec.template.spec.securityContext.windowsOptions) ||
+      (!has(object.spec.template.spec.securityContext.windowsOptions.hostProcess) ||
+      !object.spec.template.spec.securityContext.windowsOptions.hostProcess)))))
+    message: >-
+      backup pods must keep seccomp, AppArmor and SELinux confinement, and not run
+      host processes
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.metadata) ||
+      (!has(object.spec.template.metadata.annotations) || object.spec.template.metadata.annotations.all(key,
+      !key.startsWith('container.apparmor.security.beta.kubernetes.io/') ||
+      object.spec.template.metadata.annotations[key] != 'unconfined'))))
+    message: backup pods must keep AppArmor confinement
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      ((!has(object.spec.template.spec.securityContext) ||
+      (!has(object.spec.template.spec.securityContext.sysctls) ||
+      object.spec.template.spec.securityContext.sysctls.all(it, it.name in ['kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range',
+      'net.ipv4.ip_local_reserved_ports', 'net.ipv4.ip_unprivileged_port_start',
+      'net.ipv4.ping_group_range', 'net.ipv4.tcp_fin_timeout', 'net.ipv4.tcp_keepalive_intvl',
+      'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_rmem',
+      'net.ipv4.tcp_syncookies', 'net.ipv4.tcp_wmem']))))
+    message: backup pods must set only safe sysctls
+  - expression: >-
+      (oldObject != null && oldObject.spec.template == object.spec.template) ||
+      (object.spec.template.spec.containers.all(it, (!has(it.livenessProbe) ||
+      ((!has(it.livenessProbe.httpGet) || (!has(it.livenessProbe.httpGet.host) ||
+      it.livenessProbe.httpGet.host == '')) && (!has(it.livenessProbe.tcpSocket) ||
+      (!has(it.livenessProbe.tcpSocket.host) || it.livenessProbe.tcpSocket.host == '')))) &&
+      (!has(it.readinessProbe) || ((!has(it.readinessProbe.httpGet) ||
+      (!has(it.readinessProbe.httpGet.host) || it.readinessProbe.httpGet.host == '')) &&
+      (!has(it.readinessProbe.tcpSocket) || (!has(it.readinessProbe.tcpSocket.host) ||
+      it.readinessProbe.tcpSocket.host == '')))) && (!has(it.startupProbe) || ((!has(it.startupProbe.httpGet) ||
+      (!has(it.startupProbe.httpGet.host) || it.startupProbe.httpGet.host == '')) &&
+      (!has(it.startupProbe.tcpSocket) || (!has(it.startupProbe.tcpSocket.host) ||
+      it.startupProbe.tcpSocket.host == '')))) && (!has(it.lifecycle) ||
+      ((!has(it.lifecycle.postStart) || ((!has(it.lifecycle.postStart.httpGet) ||
+      (!has(it.lifecycle.postStart.httpGet.host) || it.lifecycle.postStart.httpGet.host == '')) &&
+      (!has(it.lifecycle.postStart.tcpSocket) || (!has(it.lifecycle.postStart.tcpSocket.host) ||
+      it.lifecycle.postStart.tcpSocket.host == '')))) && (!has(it.lifecycle.preStop) ||
+      ((!has(it.lifecycle.preStop.httpGet) || (!has(it.lifecycle.preStop.httpGet.host) ||
+      it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket)
+      || (!has(it.lifecycle.preStop.tcpSocket.host) ||
+      it.lifecycle.preStop.tcpSocket.host == ''))))))) && (!has(object.spec.template.spec.initContainers) ||
+      object.spec.template.spec.initContainers.all(it, (!has(it.livenessProbe) ||
+      ((!has(it.livenessProbe.httpGet) || (!has(it.livenessProbe.httpGet.host) ||
+      it.livenessProbe.httpGet.host == '')) && (!has(it.livenessProbe.tcpSocket) ||
+      (!has(it.livenessProbe.tcpSocket.host) || it.livenessProbe.tcpSocket.host == '')))) &&
+      (!has(it.readinessProbe) || ((!has(it.readinessProbe.httpGet) ||
+      (!has(it.readinessProbe.httpGet.host) || it.readinessProbe.httpGet.host == '')) &&
+      (!has(it.readinessProbe.tcpSocket) || (!has(it.readinessProbe.tcpSocket.host) ||
+      it.readinessProbe.tcpSocket.host == '')))) && (!has(it.startupProbe) || ((!has(it.startupProbe.httpGet) ||
+      (!has(it.startupProbe.httpGet.host) || it.startupProbe.httpGet.host == '')) &&
+      (!has(it.startupProbe.tcpSocket) || (!has(it.startupProbe.tcpSocket.host) ||
+      it.startupProbe.tcpSocket.host == '')))) && (!has(it.lifecycle) ||
+      ((!has(it.lifecycle.postStart) || ((!has(it.lifecycle.postStart.httpGet) ||
+      (!has(it.lifecycle.postStart.httpGet.host) || it.lifecycle.postStart.httpGet.host == '')) &&
+      (!has(it.lifecycle.postStart.tcpSocket) || (!has(it.lifecycle.postStart.tcpSocket.host) ||
+      it.lifecycle.postStart.tcpSocket.host == '')))) && (!has(it.lifecycle.preStop) ||
+      ((!has(it.lifecycle.preStop.httpGet) || (!has(it.lifecycle.preStop.httpGet.host) ||
+      it.lifecycle.preStop.httpGet.host == '')) && (!has(it.lifecycle.preStop.tcpSocket) ||
+      (!has(it.lifecycle.preStop.tcpSocket.host) ||
+      it.lifecycle.preStop.tcpSocket.host == '')))))))))
+    message: backup pods must not set a host in probes or lifecycle hooks
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-archivers
+spec:
+  policyName: muster-operator-archivers
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app.kubernetes.io/name: muster-operator
+  name: muster-operator-archivers
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: >-
+      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
+    name: operator
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - apps
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - deployments
+  validations:
+  - expression: "[object, oldObject].all(it, it == null || (it.metadata.name.endsWith('-archiver') && has(it.spec.selector.matchLabels) && 'etcd.etcd.io/archiver' in it.spec.selector.matchLabels))"
+    message: >-
+      the operator may write and delete only Deployments that are named
+      <schedule>-archiver and select pods by the label etcd.etcd.io/archiver
+  - expression: object == null || !has(object.spec.replicas) || object.spec.replicas <= 1
+    message: an archiver's Deployment must have at most one replica
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -471,6 +471,51 @@ spec:
         failure_mode: A backup fails
         runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 
+    # The operator reports this, so it also fires for an archiver that has no pod to scrape.
+    - alert: MusterNotArchiving
+      expr: |
+        sum(muster_operator_cluster_conditions{
+          job="muster-operator", condition="Archiving", status="False", reason!~"ArchiveSuspended|ClusterNotRunning|Hibernated"
+        }) > 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: Continuous backups are failing.
+        description: >-
+          The archiver of {{ $value }} EtcdCluster(s) is behind or not running. The condition Archiving has the cause: kubectl
+          describe etcdbackupschedules --all-namespaces
+        failure_mode: Continuous backup falls behind
+        runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
+
+    # Twice the longest interval. After a hibernation, the lag is large until the archiver has reached etcd.
+    - alert: MusterArchiveLag
+      expr: max by (namespace, cluster, schedule) (muster_archive_lag_seconds{job="muster-archiver"}) > 600
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        summary: A continuous backup is far behind.
+        description: >-
+          The writes to {{ $labels.namespace }}/{{ $labels.cluster }} of the last {{ $value | humanizeDuration }} are not in the
+          store. Find the cause with: kubectl logs deployment/{{ $labels.schedule }}-archiver --namespace {{ $labels.namespace }}
+        failure_mode: Continuous backup falls behind
+        runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
+
+    # A gap cannot be repaired, so the alert ends after an hour.
+    - alert: MusterArchiveGap
+      expr: |
+        time() - max by (namespace, cluster, schedule) (muster_archive_last_gap_timestamp_seconds{job="muster-archiver"} > 0) < 3600
+      labels:
+        severity: warning
+      annotations:
+        summary: A continuous backup has a new gap.
+        description: >-
+          Some revisions of {{ $labels.namespace }}/{{ $labels.cluster }} were not archived and cannot be restored. See which with:
+          kubectl muster backups {{ $labels.cluster }} --namespace {{ $labels.namespace }}
+        failure_mode: Continuous backup has a gap
+        runbook: docs/troubleshooting/failure-modes.md#continuous-backup-has-a-gap
+
     # Certificates are renewed with a third of their validity left, which may be minutes or years. The thresholds are therefore
     # fractions, capped at 30 and 7 days. For the default 90 days, they are about 15 days and 2 days.
     - alert: MusterCertificateExpiring

@@ -1056,6 +1056,44 @@ spec:
                         x-kubernetes-validations:
                         - message: set exactly one of store.url (for a bucket) and store.claimName (for a PVC)
                           rule: has(self.url) != has(self.claimName)
+                      timeline:
+                        description: ID of the timeline to restore. Required only if several contain until.
+                        maxLength: 128
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      until:
+                        description: |-
+                          Restores the continuous backup of the cluster in latestOf up to a time, a
+                          revision or its end. The restore fails if it cannot reach that point.
+                        nullable: true
+                        properties:
+                          end:
+                            description: Restores everything that was archived.
+                            type: boolean
+                          revision:
+                            description: Last etcd revision to restore.
+                            format: int64
+                            maximum: 9.223372036854775e+18
+                            minimum: 1.0
+                            nullable: true
+                            type: integer
+                          time:
+                            description: Time with its zone, in quotes, for example "2027-01-01T03:00:00Z".
+                            maxLength: 40
+                            nullable: true
+                            type: string
+                            x-kubernetes-validations:
+                            - message: >-
+                                spec.bootstrap.restore.until.time must be a time with seconds and a zone, for
+                                example 2027-01-01T03:00:00Z or 2027-01-01T04:00:00+01:00
+                              rule: >-
+                                self.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt
+                                ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[-+]([01][0-9]|2[0-3]):[0-5][0-9])$')
+                        type: object
+                        x-kubernetes-validations:
+                        - message: "spec.bootstrap.restore.until must set exactly one of time, revision and end: true"
+                          rule: "[has(self.time), has(self.revision), has(self.end) && self.end].filter(named, named).size() == 1"
                     type: object
                     x-kubernetes-validations:
                     - message: >-
@@ -1066,6 +1104,10 @@ spec:
                         spec.bootstrap.restore.skipHashCheck requires store and key; for a file, pass
                         --skip-hash-check to kubectl muster restore
                       rule: "!has(self.skipHashCheck) || !self.skipHashCheck || has(self.key)"
+                    - message: >-
+                        spec.bootstrap.restore.until requires store and latestOf, and timeline requires
+                        until
+                      rule: "has(self.until) ? has(self.latestOf) : !has(self.timeline)"
                   volumes:
                     description: |-
                       Set to {} to bootstrap from existing PVCs that have this cluster's PVC names but
@@ -5544,7 +5586,7 @@ spec:
               conditions:
                 description: |-
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded and
-                  QuorumLost. These are added when they apply: Stalled, Paused, BackedUp,
+                  QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
@@ -5779,6 +5821,30 @@ spec:
                       another tool, this is the modification time.
                     nullable: true
                     type: string
+                  timeline:
+                    description: |-
+                      Timeline of the continuous backup, after a restore with `until`. Then key is the
+                      base snapshot, and takenAt is when the revision was archived.
+                    nullable: true
+                    type: string
+                type: object
+              rollback:
+                description: Progress or result of the latest rollback.
+                nullable: true
+                properties:
+                  message:
+                    default: ""
+                    description: Human-readable message that explains the phase.
+                    type: string
+                  order:
+                    description: The order, as in the annotation etcd.etcd.io/rollback.
+                    type: string
+                  phase:
+                    description: Preparing, Switching, Completed, Failed or Cancelled.
+                    type: string
+                required:
+                - order
+                - phase
                 type: object
               seats:
                 description: |-
@@ -5887,6 +5953,9 @@ spec:
                         version, except during a downgrade. Absent until etcd has served requests.
                       nullable: true
                       type: string
+                    supportsRollback:
+                      description: True if the seat's agent supports a rollback in place.
+                      type: boolean
                     version:
                       description: etcd version that the seat's member reports. Absent until etcd has responded.
                       nullable: true
@@ -6003,22 +6072,28 @@ spec:
             oldSelf.spec.bootstrap.restore.skipHashCheck) &&
             has(self.spec.bootstrap.restore.latestOf) == has(oldSelf.spec.bootstrap.restore.latestOf) &&
             (!has(self.spec.bootstrap.restore.latestOf) || self.spec.bootstrap.restore.latestOf ==
-            oldSelf.spec.bootstrap.restore.latestOf) && has(self.spec.bootstrap.restore.fromFile) ==
-            has(oldSelf.spec.bootstrap.restore.fromFile) &&
+            oldSelf.spec.bootstrap.restore.latestOf) && has(self.spec.bootstrap.restore.until) ==
+            has(oldSelf.spec.bootstrap.restore.until) && (!has(self.spec.bootstrap.restore.until) ||
+            self.spec.bootstrap.restore.until == oldSelf.spec.bootstrap.restore.until) &&
+            has(self.spec.bootstrap.restore.timeline) ==
+            has(oldSelf.spec.bootstrap.restore.timeline) && (!has(self.spec.bootstrap.restore.timeline) ||
+            self.spec.bootstrap.restore.timeline == oldSelf.spec.bootstrap.restore.timeline) &&
+            has(self.spec.bootstrap.restore.fromFile) == has(oldSelf.spec.bootstrap.restore.fromFile) &&
             (!has(self.spec.bootstrap.restore.fromFile) || self.spec.bootstrap.restore.fromFile ==
-            oldSelf.spec.bootstrap.restore.fromFile)))) && ((has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ==
-            (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.join)) &&
-            (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ||
-            (has(self.spec.bootstrap.join.endpoints) == has(oldSelf.spec.bootstrap.join.endpoints) &&
-            (!has(self.spec.bootstrap.join.endpoints) || self.spec.bootstrap.join.endpoints ==
-            oldSelf.spec.bootstrap.join.endpoints)))) && (has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.volumes)) == (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.volumes)))
-            || (has(oldSelf.status) && ((!(has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.restore)) && !(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) &&
-            !(has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
-            has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped) || ((has(self.spec.bootstrap) &&
-            has(self.spec.bootstrap.volumes)) && !has(oldSelf.status.clusterID) &&
-            has(oldSelf.status.reason) && oldSelf.status.reason == 'SeatRefused')))
+            oldSelf.spec.bootstrap.restore.fromFile)))) && ((has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.join)) == (has(oldSelf.spec.bootstrap) &&
+            has(oldSelf.spec.bootstrap.join)) && (!(has(self.spec.bootstrap) && has(self.spec.bootstrap.join)) ||
+            (has(self.spec.bootstrap.join.endpoints) ==
+            has(oldSelf.spec.bootstrap.join.endpoints) && (!has(self.spec.bootstrap.join.endpoints) ||
+            self.spec.bootstrap.join.endpoints == oldSelf.spec.bootstrap.join.endpoints)))) && (has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.volumes)) == (has(oldSelf.spec.bootstrap) &&
+            has(oldSelf.spec.bootstrap.volumes))) || (has(oldSelf.status) &&
+            ((!(has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) && !(has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.join)) && !(has(self.spec.bootstrap) &&
+            has(self.spec.bootstrap.volumes)) && has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped) ||
+            ((has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
+            !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason ==
+            'SeatRefused')))
         - fieldPath: .spec.agent.resources.requests
           message: >-
             spec.agent.resources.requests.cpu must be a number of CPUs such as 2, "0.5" or
@@ -7671,6 +7746,38 @@ spec:
           spec:
             description: Recurring backups of an etcd cluster.
             properties:
+              continuous:
+                description: |-
+                  Also archives every change between the snapshots, so that any revision or time
+                  can be restored. Set to {} for the defaults. The store, recipients and job
+                  settings of the template apply. See docs/guides/continuous-backup.md.
+                nullable: true
+                properties:
+                  interval:
+                    description: |-
+                      How often changes are written to the store, from 1s to 5m. The writes of the
+                      last interval can be lost with the cluster. Default: 10s.
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: spec.continuous.interval must be a duration from 1s to 5m, for example 10s
+                      rule: >-
+                        self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+$') &&
+                        duration(self) >= duration('1s') && duration(self) <= duration('5m')
+                  window:
+                    description: |-
+                      How far back any revision can be restored, for example 72h or 7d. Older changes
+                      are deleted. Default: 72h.
+                    maxLength: 32
+                    nullable: true
+                    type: string
+                    x-kubernetes-validations:
+                    - message: >-
+                        spec.continuous.window must be a duration from 1m to 3650d, for example 72h or
+                        7d
+                      rule: "self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$') && (self.contains('d') ? self.matches('[1-9]') : duration(self) >= duration('1m'))"
+                type: object
               retention:
                 description: |-
                   Which of this schedule's snapshots to keep. A snapshot is kept if any of the
@@ -7731,7 +7838,9 @@ spec:
                 nullable: true
                 type: integer
               suspend:
-                description: "Suspends the schedule, so that no new backups start. Default: false."
+                description: |-
+                  Suspends the schedule, so that no new backups start and continuous backup
+                  stops. Default: false.
                 type: boolean
               template:
                 description: Spec of the EtcdBackups that the schedule creates.
@@ -8632,6 +8741,37 @@ spec:
             description: The observed state of a schedule.
             nullable: true
             properties:
+              conditions:
+                description: The condition Archiving, while spec.continuous is set.
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      maximum: 9.223372036854775e+18
+                      minimum: -9.223372036854775e+18
+                      type: integer
+                    reason:
+                      type: string
+                    status:
+                      type: string
+                    type:
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               lastBackup:
                 description: Name of the most recently started EtcdBackup.
                 nullable: true

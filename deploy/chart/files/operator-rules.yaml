@@ -54,6 +54,15 @@
   - create
   - patch
 - apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - get
+  - create
+  - patch
+  - delete
+- apiGroups:
   - ""
   resources:
   - limitranges
