@@ -124,12 +124,17 @@ impl Scene<'_> {
                 "the first member is starting from the restored data. This can no longer be cancelled",
             ),
             State::Switching | State::Begun => self.overtaken(),
-            // Until then, the published members are the old ones, and the cluster would seem ready.
-            State::Done if self.published.cluster_id == Some(order.cluster) && self.observed.cluster.spec.size > 0 => {
+            State::Done if self.describes_old_data(order, record) => {
                 switching(None, "the first member has started from the restored data")
             }
             State::Done => self.completed(order, record),
         }
+    }
+
+    /// Whether the status still has the members or the origin of the replaced cluster, which it would then show as ready.
+    fn describes_old_data(&self, order: &Order, record: &BirthRecord) -> bool {
+        let has_members = self.published.cluster_id == Some(order.cluster) && self.observed.cluster.spec.size > 0;
+        has_members || (record.restored_from.is_some() && record.restored_from != self.published.restored_from)
     }
 
     /// The plan for a switch whose cluster was abandoned or recovered meanwhile.

@@ -100,6 +100,10 @@ fn a_rollback_completes_once_wherever_the_operator_is_killed() {
         case.agents("Done");
         assert_eq!(case.settle(writes).0, RollbackPhase::Switching, "the members are stale");
         case.status().cluster_id = Some(HexId(8));
+        let source = r#"{"source":"revision 5","revision":5}"#;
+        case.note(key::RESTORED_FROM, source);
+        assert_eq!(case.settle(writes).0, RollbackPhase::Switching, "the origin is stale");
+        case.status().restored_from = serde_json::from_str(source).unwrap();
         assert_eq!(case.settle(writes).0, RollbackPhase::Completed);
         assert!(case.objects() == [false; 3] && !is_open(&case.observed));
         case.status().rollback = None;
