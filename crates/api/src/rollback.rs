@@ -5,12 +5,11 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use chrono::{DateTime, SecondsFormat, Utc};
-use kube::ResourceExt;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backup::target::RestoreTarget;
-use crate::cluster::EtcdCluster;
 use crate::id::HexId;
 
 pub mod sources;
@@ -149,8 +148,8 @@ fn name(key: &str, value: &str) -> Result<String, String> {
 
 /// The text of a cluster's order, if it has the annotation. One that is too long is cut, and remains invalid.
 #[must_use]
-pub fn ordered(cluster: &EtcdCluster) -> Option<&str> {
-    let text = cluster.annotations().get(ROLLBACK)?;
+pub fn ordered(cluster: &ObjectMeta) -> Option<&str> {
+    let text = cluster.annotations.as_ref()?.get(ROLLBACK)?;
     Some(
         text.char_indices()
             .nth(LONGEST + 1)

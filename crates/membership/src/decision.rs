@@ -8,7 +8,7 @@ use muster_reasons::Reason;
 
 use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
-use crate::rollback::RollbackStep;
+use crate::rollback::step::RollbackStep;
 
 /// Something to read before the next decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -95,4 +95,4 @@ pub use observed::{
     Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Published, Reading, Rollback,
     RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
 };
-pub use rollback::RollbackStep;
+pub use rollback::step::RollbackStep;

@@ -14,56 +14,18 @@
 //! that does not know rollbacks, reports nothing and counts as running.
 
 mod staging;
+pub(crate) mod step;
 mod switch;
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(crate) use switch::interrupt;
 
+use self::step::RollbackStep;
 use crate::decision::{Action, Draft, Need};
-use crate::ids::{ClusterId, MemberId, Time};
+use crate::ids::Time;
 use crate::memory::Memory;
 use crate::observed::{Birth, BirthPhase, Observed, RollbackProgress, RollbackRequest, RollbackState};
-
-/// A step of a rollback. The writes to the birth record are compare-and-swap on what was read.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum RollbackStep {
-    /// Write that the members are to stop.
-    Switch {
-        /// The voters.
-        voters: BTreeSet<MemberId>,
-        /// A raft index up to which they reflect every membership change.
-        index: u64,
-    },
-    /// Note on the volume that etcd must not start from its data.
-    Hold,
-    /// Write that this member has stopped.
-    Report {
-        /// The member.
-        member: MemberId,
-    },
-    /// Claim the record for the new cluster, as one that has begun.
-    Begin {
-        /// The token of the cluster to come.
-        token: String,
-        /// Its ID.
-        cluster: ClusterId,
-    },
-    /// Make the staged snapshot that of the claimed cluster, and archive the volume's data.
-    Replace,
-    /// Write that the rollback has failed.
-    Fail {
-        /// The ID of its request.
-        id: String,
-        /// The cause, and what to do.
-        why: String,
-    },
-    /// Remove the note that holds the volume.
-    Release,
-    /// Delete the staged files.
-    Discard,
-}
 
 /// Adds to a decision the steps of a rollback that hold up nothing else, and the reads for them.
 pub(crate) fn beside(draft: &mut Draft, observed: &Observed, memory: &mut Memory, now: Time) {

@@ -1,6 +1,7 @@
 //! The seat that a request names, before the switch: it takes a snapshot, or refuses.
 
-use super::{RollbackStep, begun, standing, switching};
+use super::step::RollbackStep;
+use super::{begun, standing, switching};
 use crate::advice;
 use crate::ids::Time;
 use crate::observed::{Birth, Demand, Launcher, Observed, RollbackRequest};

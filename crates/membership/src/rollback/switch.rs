@@ -5,7 +5,8 @@ use std::time::Duration;
 use muster_reasons::Reason;
 
 use super::staging::{has_staged, unfit};
-use super::{RollbackStep, begun, standing, switching};
+use super::step::RollbackStep;
+use super::{begun, standing, switching};
 use crate::decision::{Action, Draft, Need, Phase, either};
 use crate::ids::{ClusterId, Time, founding_cluster_id};
 use crate::memory::Memory;

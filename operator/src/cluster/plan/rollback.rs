@@ -78,7 +78,7 @@ pub(crate) fn requested(observed: &ObservedCluster) -> Option<&String> {
 
 /// The text of an order that the status does not know yet.
 pub(crate) fn new_order(observed: &ObservedCluster) -> Option<&str> {
-    ordered(&observed.cluster).filter(|text| stored(observed).is_none_or(|status| status.order != *text))
+    ordered(&observed.cluster.metadata).filter(|text| stored(observed).is_none_or(|status| status.order != *text))
 }
 
 /// Whether a rollback has started and not ended.

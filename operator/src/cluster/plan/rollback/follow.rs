@@ -39,7 +39,7 @@ impl Scene<'_> {
     }
 
     fn is_cancelled(&self) -> bool {
-        ordered(&self.observed.cluster) != Some(self.text)
+        ordered(&self.observed.cluster.metadata) != Some(self.text)
     }
 
     fn cancelled(&self) -> RollbackPlan {
