@@ -79,7 +79,8 @@ impl Passage {
             .filter(|file| file.exists());
         let identity = identity.ok_or_else(|| {
             BackupError::setting(format!(
-                "the snapshot is encrypted: add the age private key as `{IDENTITY}` to the store's Secret or --settings directory"
+                "the backup is encrypted: put the age private key as `{IDENTITY}` into the Secret that store.secretName or a \
+                 rollback's --secret names, or into the directory of muster-backup --settings"
             ))
         })?;
         Self::start(

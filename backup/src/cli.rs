@@ -57,7 +57,7 @@ pub(crate) enum BackupCommand {
 #[derive(Debug, Clone, Args)]
 pub(crate) struct StoreArguments {
     /// Store URL: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, az://CONTAINER/PREFIX or file:///PATH
-    #[arg(long = "store", value_name = "URL")]
+    #[arg(long = "store", value_name = "URL", value_parser = store_url)]
     pub(crate) url: Url,
     /// Directory with one file per store setting, such as a mounted Secret
     ///
@@ -299,6 +299,12 @@ pub(crate) enum ListOutput {
     Json,
 }
 
+fn store_url(text: &str) -> Result<Url, String> {
+    let explain =
+        |error| format!("{error}; expected a URL such as s3://BUCKET/PREFIX, or file:///PATH for a directory");
+    text.parse().map_err(explain)
+}
+
 /// Reads the name of a cluster, which becomes two folders in the store.
 fn cluster(text: &str) -> Result<String, String> {
     let is_name = |part: &str| {
@@ -337,6 +343,12 @@ mod tests {
         );
         let restore = "muster-backup restore --store gs://b --latest-of prod/db --to http://db-0:2386/snapshot --etcd-version 3.6.16";
         assert!(parse(restore).is_ok());
+    }
+
+    #[test]
+    fn a_path_as_the_store_is_refused_with_the_form_for_a_directory() {
+        let error = parse("muster-backup list --store /backups").unwrap_err();
+        assert!(error.to_string().contains("file:///PATH"), "{error}");
     }
 
     #[test]

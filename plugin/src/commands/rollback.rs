@@ -8,9 +8,9 @@ use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
-use muster_api::backup::EtcdBackup;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::target::{RestoreTarget, TargetError};
+use muster_api::backup::{EtcdBackup, EtcdBackupSpec};
 use muster_api::catalog::Catalog;
 use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source};
@@ -64,6 +64,24 @@ pub(crate) struct RollbackArguments {
     yes: bool,
 }
 
+impl RollbackArguments {
+    /// The command that returns to the end of a timeline.
+    fn undo(&self, timeline: &str) -> String {
+        let secret = self.secret.as_ref().map(|secret| format!(" --secret {secret}"));
+        let (name, secret) = (&self.name, secret.unwrap_or_default());
+        format!("rollback {name} --to end --timeline {timeline}{secret}")
+    }
+
+    /// Refuses an encrypted backup for which the Job would have no Secret at all.
+    fn can_decrypt(&self, backup: &EtcdBackupSpec) -> Result<()> {
+        ensure!(
+            backup.recipients.is_empty() || backup.store.secret_name.is_some() || self.secret.is_some(),
+            "the backup is encrypted, and its store has no Secret. Pass --secret with a Secret that has the key age-identity"
+        );
+        Ok(())
+    }
+}
+
 fn source(text: &str) -> Result<Source, String> {
     let name = text.strip_prefix("etcdbackup/").unwrap_or(text);
     let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || "-.".contains(letter);
@@ -87,8 +105,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
         Source::Point { target, .. } => of_point(kubernetes, arguments, *target, (id, revision)).await?,
     };
     let undo = catalog.as_ref().and_then(|catalog| newest_of(catalog, id));
-    let undo = undo.map(|(timeline, _)| format!("rollback {name} --to end --timeline {}", timeline.id));
-    let undo = undo.map(|command| kubernetes.kubectl.muster(&command));
+    let undo = undo.map(|(timeline, _)| kubernetes.kubectl.muster(&arguments.undo(&timeline.id)));
     let preview = Preview {
         cluster: format!("{}/{name}", kubernetes.namespace),
         id,
@@ -159,6 +176,7 @@ async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup
     let listing = kubernetes.kubectl.muster(&format!("backups {}", arguments.name));
     let snapshot = snapshot_of(&arguments.name, backup, found.as_ref());
     let snapshot = snapshot.map_err(|cause| anyhow!("{cause} See {listing}"))?;
+    found.map_or(Ok(()), |found| arguments.can_decrypt(&found.spec))?;
     // The catalog only tells whether the rollback can be undone.
     let answers = catalogs(kubernetes, &arguments.name, ANSWER).await.unwrap_or_default();
     let catalog = answers.into_values().find_map(Result::ok);
@@ -176,6 +194,7 @@ async fn of_point(
     let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
     let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await?;
     let schedule = continuous_schedule(name, &schedules.items).map_err(|cause| anyhow!(cause))?;
+    arguments.can_decrypt(&schedule.spec.template)?;
     let interval = schedule.spec.continuous.as_ref().and_then(|it| it.interval().ok());
     let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default() + FLUSH;
     let (asked_at, mut waits) = (Timestamp::now(), false);
@@ -233,6 +252,27 @@ mod tests {
         ] {
             assert!(source(text).unwrap_err().contains("2027-01-01T03:00:00Z"), "{text}");
         }
+    }
+
+    #[test]
+    fn an_encrypted_backup_needs_a_secret_and_so_does_the_undoing() {
+        let backup = |store| serde_json::json!({ "clusterName": "db", "store": store, "recipients": ["age1"] });
+        let [without, with] = [None, Some("store")]
+            .map(|secret| serde_json::json!({ "claimName": "backups", "secretName": secret }))
+            .map(|store| serde_json::from_value(backup(store)).unwrap());
+        let mut arguments = RollbackArguments {
+            name: "db".into(),
+            to: source("7").unwrap(),
+            timeline: None,
+            secret: None,
+            yes: true,
+        };
+        assert!(arguments.can_decrypt(&with).is_ok());
+        let refusal = arguments.can_decrypt(&without).unwrap_err();
+        assert!(refusal.to_string().contains("--secret"), "{refusal}");
+        arguments.secret = Some("keys".into());
+        assert!(arguments.can_decrypt(&without).is_ok());
+        assert_eq!(arguments.undo("t"), "rollback db --to end --timeline t --secret keys");
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl Preview<'_> {
         let since = |revision: Option<i64>| Some((self.revision? - revision?).max(0));
         let count = match (goal.id, since(goal.revision), since(goal.at_least)) {
             (Some(id), ..) if id != self.id => {
-                return "Every write to the present cluster ID, and every write to the target's after the target."
+                return "Every write to the present cluster ID, and the earlier cluster's writes after the target."
                     .to_owned();
             }
             (Some(_), Some(count), _) => format!(" (revisions so far: {count})"),
