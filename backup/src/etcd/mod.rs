@@ -1,10 +1,12 @@
 //! The cluster whose data are saved: which member gives them, and whether others have the same.
 
 mod agreement;
+mod key_value;
 mod snapshot;
 mod source;
 
 pub(crate) use agreement::{agree, compare};
+pub(crate) use key_value::KeyValue;
 pub(crate) use snapshot::{Received, receive};
 pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, tls};
 

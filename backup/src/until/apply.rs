@@ -9,24 +9,8 @@ use tokio::sync::mpsc;
 
 use super::{Route, blocking, failure};
 use crate::error::BackupError;
+use crate::etcd::KeyValue;
 use crate::segment::{Revision, Segment, SegmentName};
-
-/// etcd's `mvccpb.KeyValue`.
-#[derive(prost::Message)]
-struct KeyValue {
-    #[prost(bytes = "vec", tag = "1")]
-    key: Vec<u8>,
-    #[prost(int64, tag = "2")]
-    create_revision: i64,
-    #[prost(int64, tag = "3")]
-    mod_revision: i64,
-    #[prost(int64, tag = "4")]
-    version: i64,
-    #[prost(bytes = "vec", tag = "5")]
-    value: Vec<u8>,
-    #[prost(int64, tag = "6")]
-    lease: i64,
-}
 
 /// Applies the segments up to exactly `target`. Returns nothing if one is damaged, which the route then avoids.
 ///

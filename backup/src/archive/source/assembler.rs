@@ -71,8 +71,8 @@ impl Assembler {
 
 #[cfg(test)]
 mod tests {
-    use super::super::rpc::KeyValue;
     use super::*;
+    use crate::etcd::KeyValue;
 
     fn deletions(revisions: &[i64], key: usize, fragment: bool) -> WatchResponse {
         let event = |revision: &i64| WatchEvent {

@@ -3,6 +3,8 @@
 
 use prost::Message;
 
+use crate::etcd::KeyValue;
+
 #[derive(Clone, Copy, PartialEq, Message)]
 pub(super) struct Header {
     #[prost(uint64, tag = "1")]
@@ -117,20 +119,4 @@ pub(super) struct WatchEvent {
     pub(super) deleted: bool,
     #[prost(message, optional, tag = "2")]
     pub(super) kv: Option<KeyValue>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-pub(super) struct KeyValue {
-    #[prost(bytes = "vec", tag = "1")]
-    pub(super) key: Vec<u8>,
-    #[prost(int64, tag = "2")]
-    pub(super) create_revision: i64,
-    #[prost(int64, tag = "3")]
-    pub(super) mod_revision: i64,
-    #[prost(int64, tag = "4")]
-    pub(super) version: i64,
-    #[prost(bytes = "vec", tag = "5")]
-    pub(super) value: Vec<u8>,
-    #[prost(int64, tag = "6")]
-    pub(super) lease: i64,
 }
