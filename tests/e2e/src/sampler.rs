@@ -118,7 +118,7 @@ impl Watch {
         self.recovered.borrow_mut().insert(cluster.to_owned());
     }
 
-    /// Notes that a person has the cluster rolled back: the IDs from now on are the present one and its successor's.
+    /// Notes that an administrator has the cluster rolled back: the IDs from now on are the present one and its successor's.
     pub(crate) fn replaced(&self, cluster: &str) {
         self.given_up(cluster);
         self.recovered(cluster);

@@ -1,4 +1,4 @@
-//! A rollback in place: a cluster that may be serving is replaced by one that starts from a snapshot. Only a person can order that.
+//! A rollback in place: a cluster that may be serving is replaced by one that starts from a snapshot. Only an administrator can order that.
 //!
 //! ```text
 //!   request ── one seat stages ──▶ switching ── a majority has stopped ──▶ begun ──▶ bootstrapped as after a recovery
@@ -66,7 +66,7 @@ fn switching(birth: &Birth) -> Option<&RollbackProgress> {
     progress.filter(|progress| progress.state == RollbackState::Switching)
 }
 
-/// The rollback that has begun the cluster that the record names, unless a person has given that cluster up.
+/// The rollback that has begun the cluster that the record names, unless an administrator has given that cluster up.
 pub(crate) fn begun(birth: &Birth) -> Option<&RollbackProgress> {
     let progress = birth.rollback.progress.as_ref().filter(|_| !birth.is_given_up())?;
     let has_begun = matches!(progress.state, RollbackState::Begun | RollbackState::Done);

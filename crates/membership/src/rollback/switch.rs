@@ -57,7 +57,7 @@ pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> 
     Some(Draft::act(Phase::Waiting, Reason::RollingBack, why, steps))
 }
 
-/// True if it is certain that no rollback has replaced the cluster `own`, or a person has given up the one that did.
+/// True if it is certain that no rollback has replaced the cluster `own`, or an administrator has given up the one that did.
 fn may_resume(observed: &Observed, birth: &Birth, own: ClusterId, now: Time) -> bool {
     let is_named = birth.cluster == Some(own);
     match birth

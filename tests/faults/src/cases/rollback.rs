@@ -51,7 +51,7 @@ async fn attend(cluster: &Cluster, record: &BirthRecord, snapshot: &[u8]) -> Res
                 source: "a snapshot".into(),
                 expires: "2200-01-01T00:00:00Z".parse()?,
             };
-            cluster.gate.note("a person orders a rollback");
+            cluster.gate.note("an administrator orders a rollback");
             cluster.objects.patch_birth(REQUEST, &request.to_json());
         }
         (_, _, Founding::Claimed(claim)) if !record.is_given_up() => {
@@ -59,7 +59,7 @@ async fn attend(cluster: &Cluster, record: &BirthRecord, snapshot: &[u8]) -> Res
             if report["volume"].as_str() != claim.volume.as_deref() {
                 cluster
                     .gate
-                    .note("the founder's volume is lost, and a person gives up its cluster");
+                    .note("the founder's volume is lost, and an administrator gives up its cluster");
                 cluster
                     .objects
                     .patch_birth(key::ABANDONED, &claim.cluster_id.to_string());

@@ -330,7 +330,7 @@ impl SmallWorld for World {
         next
     }
 
-    /// Runs without further faults, with a person who orders what is needed; true if all seats serve one cluster in the end, or
+    /// Runs without further faults, with an administrator who orders what is needed; true if all seats serve one cluster in the end, or
     /// nobody has data to go on from.
     fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
         let mut world = self.clone();

@@ -82,7 +82,7 @@ impl World {
         })
     }
 
-    /// A person gives up a successor whose founder has lost its volume before the cluster formed.
+    /// An administrator gives up a successor whose founder has lost its volume before the cluster formed.
     pub(super) fn given_up(&self) -> Option<Self> {
         let lost = self.record.claimed_by? != self.seats[FOUNDER].volume.name;
         (lost && self.record.abandoned != self.record.cluster).then(|| {
@@ -92,7 +92,7 @@ impl World {
         })
     }
 
-    /// A person orders a rollback, even in place of one that is under way.
+    /// An administrator orders a rollback, even in place of one that is under way.
     pub(super) fn ordered(&self) -> Option<Self> {
         let mut after = self.clone();
         after.orders = self.orders.checked_sub(1)?;

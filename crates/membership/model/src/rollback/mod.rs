@@ -1,4 +1,4 @@
-//! A model of its own for rollbacks: three seats that serve, and a person who orders to replace their cluster.
+//! A model of its own for rollbacks: three seats that serve, and an administrator who orders a rollback.
 //!
 //! Raft is reduced to what the switch depends on: a cluster serves while a majority of its voters runs together, and a change of
 //! the voters reaches the WAL of every member in that majority. Any timeout may run out at any moment, and any agent may fail to
@@ -218,7 +218,7 @@ impl World {
         Ok(self)
     }
 
-    /// The steps of agents, of the Job with the snapshot, and of a person who gives up a successor without volumes.
+    /// The steps of agents, of the Job with the snapshot, and of an administrator who gives up a successor without volumes.
     fn steps(&self, late: bool) -> impl Iterator<Item = Result<Self, Broken>> {
         let turns = (0..SEATS).filter_map(move |seat| self.turn(seat, true, late));
         let others = (0..SEATS).filter_map(|seat| self.joined(seat));
