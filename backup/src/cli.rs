@@ -11,7 +11,7 @@ use muster_api::duration;
 use muster_api::version::Version;
 use url::Url;
 
-use crate::segment::TimelineId;
+use crate::formats::segment::TimelineId;
 
 /// The file that the kubelet reads when a container has ended.
 pub(crate) const TERMINATION_LOG: &str = "/dev/termination-log";

@@ -6,32 +6,19 @@
 //!   restore   store ▶ age ▶ zstd ▶ check against the entry ▶ the founding seat's agent
 //! ```
 //!
-//! Nothing is written to a disk on the way, unless the snapshot is to be tried or [rebuilt](until), and memory does not grow with it. What breaks off never looks whole:
+//! Nothing is written to a disk on the way, unless the snapshot is to be tried or [rebuilt](restore::rebuild), and memory does not grow with it. What breaks off never looks whole:
 //! a snapshot without its entry does not exist, and the last bytes are passed on only when all others were right.
 
-mod age;
-mod archive;
-mod chosen;
+mod archiver;
+mod catalog;
 mod cli;
+mod commands;
 mod error;
 mod etcd;
-mod fetch;
-mod history;
-mod install;
+mod formats;
 mod interrupt;
-mod latest;
-mod list;
-mod payload;
-mod resolve;
 mod restore;
-mod retention;
-mod save;
-mod seat;
-mod segment;
 mod store;
-mod stored;
-mod trial;
-mod until;
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -87,21 +74,21 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
     let told = interrupt::listen().map_err(unusable)?;
     match command {
         BackupCommand::Save(arguments) => {
-            let saved = save::run(&arguments, patience, &told).await;
+            let saved = commands::save::run(&arguments, patience, &told).await;
             conclude(&arguments.result.file, saved.map(BackupResult::Saved))
         }
-        BackupCommand::Archive(arguments) => archive::run(arguments, patience, told).await,
+        BackupCommand::Archive(arguments) => archiver::run(arguments, patience, told).await,
         BackupCommand::Restore(arguments) => {
-            let handed_in = unless(&told, restore::run(&arguments, patience)).await;
+            let handed_in = unless(&told, commands::restore::run(&arguments, patience)).await;
             conclude(&arguments.result.file, handed_in)
         }
         BackupCommand::Resolve(arguments) => {
-            let resolved = unless(&told, resolve::run(&arguments, patience)).await;
+            let resolved = unless(&told, commands::resolve::run(&arguments, patience)).await;
             conclude(&arguments.result.file, resolved)
         }
-        BackupCommand::Install { folder } => install::run(&folder),
+        BackupCommand::Install { folder } => commands::install::run(&folder),
         BackupCommand::Fetch(arguments) => {
-            let fetched = unless(&told, fetch::run(&arguments, patience)).await?;
+            let fetched = unless(&told, commands::fetch::run(&arguments, patience)).await?;
             let source = SnapshotSource {
                 source: arguments.file.display().to_string(),
                 ..fetched
@@ -110,7 +97,7 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             Ok(())
         }
         BackupCommand::List(arguments) => {
-            let table = unless(&told, list::run(&arguments, patience)).await?;
+            let table = unless(&told, commands::list::run(&arguments, patience)).await?;
             // A reader that has seen enough is no failure.
             _ = io::stdout().write_all(table.as_bytes());
             Ok(())

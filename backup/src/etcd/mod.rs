@@ -4,6 +4,7 @@ mod agreement;
 mod key_value;
 mod snapshot;
 mod source;
+pub(crate) mod verify;
 
 pub(crate) use agreement::{agree, compare};
 pub(crate) use key_value::KeyValue;

@@ -14,9 +14,9 @@ use super::{
     ENTRY, KEY_TIME, SEGMENTS, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split, volume,
 };
 
+use crate::catalog::latest;
 use crate::error::BackupError;
-use crate::latest;
-use crate::segment::TimelineId;
+use crate::formats::segment::TimelineId;
 
 /// Entries that are read at a time.
 const AT_A_TIME: usize = 8;

@@ -8,6 +8,7 @@
 //! ```
 
 mod client;
+pub(crate) mod download;
 mod endpoint;
 mod entries;
 mod missing;

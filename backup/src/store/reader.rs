@@ -10,7 +10,7 @@ use muster_api::sha256::Sha256;
 
 use super::SnapshotStore;
 use crate::error::BackupError;
-use crate::segment::{PackedSegment, Segment, SegmentName};
+use crate::formats::segment::{PackedSegment, Segment, SegmentName};
 
 /// The most segments that are downloaded and decrypted at a time.
 const AHEAD: usize = 16;

@@ -12,9 +12,9 @@ use object_store::{ObjectStore as _, ObjectStoreExt as _};
 
 use super::refusal::is_rejected;
 use super::{SEGMENTS, SnapshotStore, refusal, remains, volume};
+use crate::catalog::History;
 use crate::error::BackupError;
-use crate::history::History;
-use crate::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
+use crate::formats::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
 
 /// Segments that are deleted at a time.
 const AT_A_TIME: usize = 8;

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
-use crate::age::IDENTITY;
 use crate::error::BackupError;
+use crate::formats::age::IDENTITY;
 
 /// The file with further CA certificates.
 pub(super) const AUTHORITIES: &str = "ca.crt";

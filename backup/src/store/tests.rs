@@ -13,8 +13,8 @@ use tempfile::TempDir;
 use super::*;
 use crate::cli::StoreArguments;
 use crate::error::BackupError;
-use crate::segment::samples::{CLUSTER, INSTANCE, base, segment, snapshot, timeline};
-use crate::segment::{Segment, SegmentName};
+use crate::formats::segment::samples::{CLUSTER, INSTANCE, base, segment, snapshot, timeline};
+use crate::formats::segment::{Segment, SegmentName};
 
 fn open(url: &str, settings: Option<PathBuf>) -> SnapshotStore {
     let url = url.parse().unwrap();

@@ -1,0 +1,178 @@
+//! Takes the snapshots that segments are applied to: when the newest segments have none, and when users or roles have changed,
+//! which no watch shows. The watch goes on meanwhile, so the segments reach across the snapshot.
+
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use muster_api::Reason;
+use muster_api::backup_result::SavedSnapshot;
+use tokio::time::{sleep, timeout_at};
+
+use super::pace::Pace;
+use super::progress::{Base, Part, Position, Progress, Watching};
+use super::{Context, upload};
+use crate::cli::{Keep, ResultArguments, SaveArguments, TERMINATION_LOG};
+use crate::commands::save;
+use crate::error::BackupError;
+use crate::etcd;
+use crate::interrupt::unless;
+use crate::store::SnapshotStore;
+
+/// The pause after a failure, and between checks of the pace.
+const PAUSE: Duration = Duration::from_secs(2);
+
+struct Bases {
+    ctx: Rc<Context>,
+    pace: Pace,
+    /// The auth revision of the last base; none if authentication was disabled.
+    saved_auth: Option<u64>,
+    /// The auth revision at the last check, if there was one.
+    seen_auth: Option<SeenAuth>,
+}
+
+#[derive(Clone, Copy)]
+struct SeenAuth {
+    revision: Option<u64>,
+    at: Instant,
+}
+
+/// Returns when the process is told to end.
+pub(super) async fn run(ctx: Rc<Context>, pace: Pace, saved_auth: Option<u64>) {
+    let told = ctx.told.clone();
+    let mut bases = Bases {
+        ctx,
+        pace,
+        saved_auth,
+        seen_auth: None,
+    };
+    while let Some((watching, auth)) = told.run_until_cancelled(bases.due()).await {
+        bases.take(&watching, auth).await;
+    }
+}
+
+/// The watch, if a base of its member can be of use now: the store takes segments, so it is likely to take a snapshot.
+fn usable(progress: &Progress) -> Option<&Watching> {
+    let is_storing = |watching: &&Watching| progress.stored.is_some_and(|it| it.timeline == watching.timeline);
+    let has_room = upload::has_room(progress) && !progress.is_failing(Part::Store);
+    progress.watching.as_ref().filter(is_storing).filter(|_| has_room)
+}
+
+fn is_missing(progress: &Progress) -> bool {
+    matches!(progress.base, Base::Missing(_))
+}
+
+impl Bases {
+    /// Waits until a base is needed and possible. Returns the auth revision from before it, so that no later change is missed.
+    async fn due(&mut self) -> (Watching, Option<u64>) {
+        let ctx = &*self.ctx;
+        loop {
+            if let Some(seen) = self.seen_auth.filter(|seen| seen.revision == self.saved_auth) {
+                let next_check = seen.at + ctx.arguments.check_interval;
+                _ = timeout_at(next_check.into(), ctx.wait_for(is_missing)).await;
+            }
+            ctx.wait_for(|it| usable(it).is_some()).await;
+            let Some(watching) = usable(&ctx.progress.borrow()).cloned() else {
+                continue;
+            };
+            let has_changed = self.seen_auth.is_some_and(|seen| seen.revision != self.saved_auth);
+            let is_needed = has_changed || is_missing(&ctx.progress.borrow());
+            let wait = self.pace.wait(watching.member.cluster, Instant::now());
+            if is_needed && !wait.is_zero() {
+                if !ctx.progress.borrow().is_failing(Part::Base) {
+                    let cause = format!(
+                        "many base snapshots were needed lately; the next waits {} s",
+                        wait.as_secs()
+                    );
+                    ctx.report(Part::Base, Some(cause));
+                }
+                sleep(wait.min(PAUSE)).await;
+                continue;
+            }
+            let was_disabled = self.seen_auth.is_some_and(|seen| seen.revision.is_none());
+            match watching.member.auth_revision(was_disabled).await {
+                Ok(revision) => {
+                    let at = Instant::now();
+                    self.seen_auth = Some(SeenAuth { revision, at });
+                    if is_missing(&ctx.progress.borrow()) || revision != self.saved_auth {
+                        if wait.is_zero() {
+                            return (watching, revision);
+                        }
+                    } else {
+                        ctx.report(Part::Base, None);
+                    }
+                }
+                Err(failure) => {
+                    ctx.report(
+                        Part::Base,
+                        Some(format!("cannot check for changes of users: {failure}")),
+                    );
+                    sleep(PAUSE).await;
+                }
+            }
+        }
+    }
+
+    async fn take(&mut self, watching: &Watching, auth: Option<u64>) {
+        let ctx = &*self.ctx;
+        if !is_missing(&ctx.progress.borrow()) {
+            tracing::info!("users, roles or authentication have changed, which needs a new base snapshot");
+        }
+        ctx.progress.send_modify(|it| it.is_taking_base = true);
+        let saved = async {
+            let attempt = async |store: &SnapshotStore| snapshot(ctx, store, watching, auth).await;
+            save::with_or_without_checksums(&ctx.store()?, attempt).await
+        };
+        let saved = saved.await;
+        ctx.progress.send_modify(|it| it.is_taking_base = false);
+        self.pace.note(watching.member.cluster, Instant::now());
+        match saved {
+            Ok(base) => {
+                self.saved_auth = auth;
+                let (timeline, revision) = (watching.timeline, base.revision);
+                ctx.report(Part::Base, None);
+                ctx.progress
+                    .send_modify(|it| it.add_base(Position { timeline, revision }, Instant::now()));
+            }
+            Err(_) if ctx.told.is_cancelled() => {}
+            Err(error) => {
+                let is_etcd = [Reason::NoMemberAnswers, Reason::SnapshotFailed].contains(&error.reason);
+                ctx.progress.send_modify(|it| it.store_errors += u64::from(!is_etcd));
+                ctx.report(Part::Base, Some(format!("cannot take a base snapshot: {error}")));
+                ctx.told.run_until_cancelled(sleep(PAUSE)).await;
+            }
+        }
+    }
+}
+
+/// Saves a snapshot of the watched member. Unlike `save`, it does not compare members, as hashing blocks their writes.
+async fn snapshot(
+    ctx: &Context,
+    store: &SnapshotStore,
+    watching: &Watching,
+    auth: Option<u64>,
+) -> Result<SavedSnapshot, BackupError> {
+    let own = &ctx.arguments;
+    let arguments = SaveArguments {
+        store: own.store.clone(),
+        cluster: own.cluster.clone(),
+        endpoints: vec![watching.member.url.clone()],
+        certificates: own.certificates.clone(),
+        recipients: own.recipients.clone(),
+        verify: None,
+        schedule: Some(watching.timeline.base_schedule()),
+        instance: own.instance.clone(),
+        doubtful: false,
+        keep: Keep::default(),
+        result: ResultArguments {
+            file: TERMINATION_LOG.into(),
+        },
+    };
+    let choice = unless(&ctx.told, etcd::choose(&arguments.endpoints, &arguments.certificates)).await?;
+    // The member gets another history only by a restart, which ends the watch.
+    let since = ctx.progress.borrow().watching.as_ref().map(|it| it.since);
+    if !choice.is_current || choice.source.status.cluster != watching.member.cluster || since != Some(watching.since) {
+        let message = format!("{} has restarted or lost its quorum", watching.member.url);
+        return Err(BackupError::new(Reason::NoMemberAnswers, message));
+    }
+    save::take(store, choice, auth, &arguments, ctx.patience, &ctx.told).await
+}

@@ -1,0 +1,230 @@
+//! How far the archiver has come, and what stands in its way. Readiness and metrics are made from this.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use super::source::Member;
+use crate::formats::segment::TimelineId;
+
+/// The lag up to which the archiver is ready, beside three intervals.
+const TOLERATED: Duration = Duration::from_secs(60);
+/// How often a lasting failure is logged.
+const REMINDER: Duration = Duration::from_secs(60);
+
+/// A part of the archiver that can fail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Part {
+    Store,
+    Watch,
+    Base,
+    Pruning,
+}
+
+/// A watch that is known to show the history of its timeline.
+#[derive(Debug, Clone)]
+pub(super) struct Watching {
+    pub(super) timeline: TimelineId,
+    pub(super) member: Member,
+    /// Tells one watch from another.
+    pub(super) since: Instant,
+}
+
+/// A point of a timeline.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Position {
+    pub(super) timeline: TimelineId,
+    pub(super) revision: i64,
+}
+
+/// Whether the newest segments have a snapshot to be applied to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Base {
+    /// One of this revision or a later one is needed.
+    Missing(Position),
+    /// It was complete at this moment, so it has no later revision.
+    Since(Instant),
+}
+
+#[derive(Debug)]
+pub(super) struct Progress {
+    limit: Duration,
+    pub(super) watching: Option<Watching>,
+    pub(super) base: Base,
+    /// A base is being uploaded, which takes memory.
+    pub(super) is_taking_base: bool,
+    /// The end of the last segment that this process wrote.
+    pub(super) stored: Option<Position>,
+    /// The last revision that is known to be restorable.
+    revision: i64,
+    /// All revisions up to this moment are restorable.
+    safe_at: Instant,
+    /// This process has seen that for itself.
+    is_proven: bool,
+    /// The causes, and when each was logged.
+    troubles: BTreeMap<Part, (String, Instant)>,
+    /// Bytes of the segments that wait for the store.
+    pub(super) queued: usize,
+    /// Bytes of the open segment.
+    pub(super) open: usize,
+    pub(super) gaps: usize,
+    /// The end of the latest gap in seconds since 1970; 0 for none.
+    pub(super) last_gap: i64,
+    pub(super) segments: u64,
+    pub(super) bases: u64,
+    pub(super) store_errors: u64,
+}
+
+impl Progress {
+    pub(super) fn new(interval: Duration, now: Instant) -> Self {
+        Self {
+            limit: TOLERATED + 3 * interval,
+            watching: None,
+            base: Base::Since(now),
+            is_taking_base: false,
+            stored: None,
+            revision: 0,
+            safe_at: now,
+            is_proven: false,
+            troubles: BTreeMap::new(),
+            queued: 0,
+            open: 0,
+            gaps: 0,
+            last_gap: 0,
+            segments: 0,
+            bases: 0,
+            store_errors: 0,
+        }
+    }
+
+    /// Notes how far an earlier process came, so that a restart does not hide the lag.
+    pub(super) fn inherit(&mut self, revision: i64, safe_at: Instant) {
+        (self.revision, self.safe_at) = (revision, safe_at);
+    }
+
+    /// Notes that the cluster had no revision after `position` at a moment. That counts once the store has the position and a base.
+    pub(super) fn confirm(&mut self, position: Position, at: Instant) {
+        let has_base = matches!(self.base, Base::Since(since) if since <= at);
+        if has_base && self.stored == Some(position) && !self.is_failing(Part::Store) {
+            (self.revision, self.safe_at, self.is_proven) = (position.revision, self.safe_at.max(at), true);
+        }
+    }
+
+    /// Notes a complete base. It is not the missing one if there has been another gap since it began.
+    pub(super) fn add_base(&mut self, position: Position, now: Instant) {
+        self.bases += 1;
+        if let Base::Missing(needed) = self.base
+            && needed.timeline == position.timeline
+            && needed.revision <= position.revision
+        {
+            self.base = Base::Since(now);
+        }
+    }
+
+    /// When the newest segments got their base, if the store is known to have them up to that moment.
+    pub(super) fn settled(&self) -> Option<Instant> {
+        match self.base {
+            Base::Since(since) if self.is_proven && since <= self.safe_at => Some(since),
+            _ => None,
+        }
+    }
+
+    pub(super) fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    pub(super) fn lag(&self, now: Instant) -> Duration {
+        now.duration_since(self.safe_at)
+    }
+
+    /// The state in words; an error if the archiver is not ready.
+    pub(super) fn readiness(&self, now: Instant) -> Result<String, String> {
+        let (lag, revision) = (self.lag(now), self.revision);
+        let state = format!(
+            "the archive reaches revision {revision} and is {} s behind",
+            lag.as_secs()
+        );
+        match self.is_proven {
+            true if lag < self.limit => Ok(state),
+            true => Err(format!("{state}: {}", self.causes())),
+            false => Err(format!(
+                "the archiver has not caught up since it started: {}",
+                self.causes()
+            )),
+        }
+    }
+
+    /// Why the archive does not advance.
+    pub(super) fn causes(&self) -> String {
+        let troubles = self.troubles.iter().filter(|(part, _)| **part != Part::Pruning);
+        let causes: Vec<_> = troubles.map(|(_, (cause, _))| cause.as_str()).collect();
+        match self.base {
+            _ if !causes.is_empty() => causes.join("; "),
+            Base::Missing(_) => "waiting for a base snapshot".to_owned(),
+            Base::Since(_) => "waiting for etcd or the store".to_owned(),
+        }
+    }
+
+    pub(super) fn is_failing(&self, part: Part) -> bool {
+        self.troubles.contains_key(&part)
+    }
+
+    pub(super) fn report(&mut self, part: Part, trouble: Option<String>, now: Instant) {
+        let before = self.troubles.remove(&part);
+        match (trouble, before) {
+            (Some(cause), Some((_, logged))) if now.duration_since(logged) < REMINDER => {
+                self.troubles.insert(part, (cause, logged));
+            }
+            (Some(cause), _) => {
+                tracing::warn!(?part, "{cause}");
+                self.troubles.insert(part, (cause, now));
+            }
+            (None, Some(_)) => tracing::info!(?part, "recovered"),
+            (None, None) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use chrono::DateTime;
+    use muster_api::HexId;
+
+    use super::*;
+
+    fn position(revision: i64) -> Position {
+        let timeline = TimelineId::new(DateTime::UNIX_EPOCH, HexId(1), None);
+        Position { timeline, revision }
+    }
+
+    #[test]
+    fn only_what_is_stored_and_has_a_base_counts() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let mut progress = Progress::new(Duration::from_secs(10), start);
+        (progress.base, progress.stored) = (Base::Missing(position(5)), Some(position(7)));
+        progress.add_base(position(4), at(1));
+        progress.confirm(position(7), at(2));
+        assert!(progress.readiness(at(2)).unwrap_err().contains("base snapshot"));
+        progress.add_base(position(6), at(4));
+        // The base may have revisions that came after this read, and the store lacks revision 8.
+        progress.confirm(position(7), at(3));
+        progress.confirm(position(8), at(5));
+        assert_eq!((progress.revision(), progress.settled()), (0, None));
+        progress.confirm(position(7), at(5));
+        assert_eq!((progress.revision(), progress.settled()), (7, Some(at(4))));
+        assert!(progress.readiness(at(94)).is_ok() && progress.readiness(at(95)).is_err());
+    }
+
+    #[test]
+    fn an_idle_cluster_does_not_hide_a_store_that_refuses() {
+        let start = Instant::now();
+        let later = start + Duration::from_secs(100);
+        let mut progress = Progress::new(Duration::from_secs(10), start);
+        progress.stored = Some(position(7));
+        progress.confirm(position(7), start);
+        progress.report(Part::Store, Some("access denied".to_owned()), start);
+        progress.confirm(position(7), later);
+        let cause = "the archive reaches revision 7 and is 100 s behind: access denied";
+        assert_eq!(progress.readiness(later), Err(cause.to_owned()));
+    }
+}

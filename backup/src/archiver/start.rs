@@ -1,0 +1,98 @@
+//! What an archiver learns from the store when it starts. It keeps no state anywhere else.
+
+use std::time::{Duration, Instant};
+
+use chrono::{DateTime, Utc};
+use muster_api::Reason;
+
+use super::pace::Pace;
+use super::progress::{Base, Part, Position};
+use super::recorder::Head;
+use super::{Context, pauses, upkeep, upload};
+use crate::catalog::History;
+use crate::error::BackupError;
+use crate::formats::segment::TimelineId;
+use crate::store::SnapshotStore;
+
+const LONGEST_PAUSE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Default)]
+pub(super) struct Start {
+    /// Where to resume.
+    pub(super) head: Option<Head>,
+    /// The newest timeline, even if it cannot be resumed.
+    pub(super) newest: Option<TimelineId>,
+    /// As of that timeline's last base.
+    pub(super) auth_revision: Option<u64>,
+    pub(super) pace: Pace,
+}
+
+/// Reads the store until it answers.
+pub(super) async fn read(ctx: &Context) -> Start {
+    let mut pauses = pauses(LONGEST_PAUSE);
+    loop {
+        match attempt(ctx).await {
+            Ok(start) => {
+                ctx.report(Part::Store, None);
+                return start;
+            }
+            Err(error) => ctx.report_store_error(Part::Store, &error),
+        }
+        tokio::time::sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
+    }
+}
+
+async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
+    let (store, cluster) = (upload::open(ctx)?, &ctx.arguments.cluster);
+    let history = store.history(cluster).await?;
+    upkeep::count_gaps(ctx, &history);
+    let mut start = Start::default();
+    for base in history.snapshots.iter().filter(|it| TimelineId::of_base(it).is_some()) {
+        if let Ok(taken) = base.taken_at.parse() {
+            start.pace.note(base.cluster_id, instant_of(taken));
+        }
+    }
+    let Some(last) = history.resume_at(ctx.arguments.instance.as_deref()) else {
+        return Ok(start);
+    };
+    let (timeline, revision) = (last.timeline, last.last);
+    start.newest = Some(timeline);
+    let digest = match store.segment(cluster, &last).await.and_then(|it| it.digest()) {
+        Ok(digest) => digest,
+        Err(error) if error.reason == Reason::ArchiveCorrupt => {
+            tracing::warn!("starting a new timeline: {error}");
+            return Ok(start);
+        }
+        Err(error) => return Err(error),
+    };
+    start.auth_revision = auth_revision(&store, &history, timeline).await?;
+    start.head = Some(Head {
+        timeline,
+        revision,
+        digest,
+    });
+    ctx.clock.restart(last.to);
+    ctx.progress.send_modify(|it| match history.is_restorable(&timeline) {
+        true => it.inherit(revision, instant_of(last.to)),
+        false => it.base = Base::Missing(Position { timeline, revision }),
+    });
+    Ok(start)
+}
+
+async fn auth_revision(
+    store: &SnapshotStore,
+    history: &History,
+    timeline: TimelineId,
+) -> Result<Option<u64>, BackupError> {
+    let mut snapshots = history.snapshots.iter();
+    match snapshots.rfind(|it| TimelineId::of_base(it) == Some(timeline)) {
+        Some(base) => store.auth_revision(&base.key).await,
+        None => Ok(None),
+    }
+}
+
+/// A past time on the monotonic clock.
+fn instant_of(time: DateTime<Utc>) -> Instant {
+    let (now, age) = (Instant::now(), (Utc::now() - time).to_std().unwrap_or_default());
+    now.checked_sub(age).unwrap_or(now)
+}

@@ -1,0 +1,59 @@
+//! Looks at the whole archive now and then: prunes it, counts its gaps, and notices if something that it needs was deleted.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+
+use super::Context;
+use super::progress::{Base, Part};
+use crate::catalog::History;
+use crate::formats::segment::TimelineId;
+
+/// The time between rounds, unless the window is shorter than four of them. A new base causes one at once.
+const PERIOD: Duration = Duration::from_secs(10 * 60);
+
+pub(super) async fn run(ctx: Rc<Context>) {
+    let (arguments, mut settled) = (&ctx.arguments, None);
+    loop {
+        let has_new_base = ctx.wait_for(|it| it.settled().is_some_and(|since| Some(since) != settled));
+        _ = tokio::time::timeout(PERIOD.min(arguments.window / 4), has_new_base).await;
+        let stored = ctx.progress.borrow().stored;
+        settled = ctx.progress.borrow().settled();
+        let pruned = async {
+            let (store, instance) = (ctx.store()?, arguments.instance.as_deref());
+            store.prune(&arguments.cluster, instance, arguments.window).await
+        };
+        let history = match pruned.await {
+            Ok(history) => history,
+            Err(error) => {
+                ctx.report_store_error(Part::Pruning, &error);
+                continue;
+            }
+        };
+        ctx.report(Part::Pruning, None);
+        count_gaps(&ctx, &history);
+        let is_undisturbed = settled.is_some() && settled == ctx.progress.borrow().settled();
+        if let Some(position) = stored.filter(|it| is_undisturbed && !history.is_restorable(&it.timeline)) {
+            tracing::warn!("a segment or a snapshot has disappeared from the store: check its lifecycle rules");
+            ctx.progress.send_modify(|it| it.base = Base::Missing(position));
+        }
+    }
+}
+
+/// Publishes the gaps of this `EtcdCluster` that end within the window.
+pub(super) fn count_gaps(ctx: &Context, history: &History) {
+    let (catalog, now) = (history.catalog(), Utc::now());
+    let is_own = |id: &str| {
+        id.parse::<TimelineId>()
+            .is_ok_and(|id| id.is_of(ctx.arguments.instance.as_deref()))
+    };
+    let own = catalog.timelines.iter().filter(|timeline| is_own(&timeline.id));
+    let gaps = own.flat_map(|timeline| &timeline.gaps);
+    let ends = gaps.filter_map(|gap| gap.last.time.parse::<DateTime<Utc>>().ok());
+    let is_recent = |end: &DateTime<Utc>| (now - *end).to_std().unwrap_or_default() <= ctx.arguments.window;
+    let ends: Vec<_> = ends.filter(is_recent).map(|end| end.timestamp()).collect();
+    let last = ends.iter().copied().max().unwrap_or(0);
+    ctx.progress
+        .send_modify(|it| (it.gaps, it.last_gap) = (ends.len(), last));
+}

@@ -1,0 +1,104 @@
+//! What a store has of one cluster, from its listing alone. Nothing here does I/O.
+
+pub(crate) mod latest;
+mod plan;
+#[cfg(test)]
+mod properties;
+mod prune;
+pub(crate) mod retention;
+mod run;
+#[cfg(test)]
+mod tests;
+
+use chrono::{DateTime, SecondsFormat, Utc};
+use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::{Catalog, Point, Span, Timeline};
+
+pub(crate) use plan::Plan;
+use run::Run;
+
+use crate::formats::segment::{SegmentName, TimelineId};
+
+/// The snapshots and segments of one cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct History {
+    /// `NAMESPACE/NAME`.
+    pub(crate) cluster: String,
+    /// The oldest first.
+    pub(crate) snapshots: Vec<SavedSnapshot>,
+    /// Sorted.
+    pub(crate) segments: Vec<SegmentName>,
+    /// Objects with another size than their name says. They count as missing.
+    pub(crate) truncated: Vec<SegmentName>,
+}
+
+impl History {
+    /// The segment at which the archiver of this `EtcdCluster` resumes: the last of its newest timeline. The archiver must
+    /// still compare the cluster ID and the digest.
+    pub(crate) fn resume_at(&self, instance: Option<&str>) -> Option<SegmentName> {
+        let own = self.segments.iter().filter(|name| name.timeline.is_of(instance));
+        own.max_by_key(|name| (name.timeline, name.last, name.to)).copied()
+    }
+
+    /// True if the timeline's last revision can be restored. If not, the archiver must take a base.
+    pub(crate) fn is_restorable(&self, timeline: &TimelineId) -> bool {
+        let runs = self.runs();
+        let last = runs.iter().rfind(|run| run.timeline == *timeline);
+        last.is_some_and(|run| !run.bases.is_empty())
+    }
+
+    /// What can be restored.
+    pub(crate) fn catalog(&self) -> Catalog {
+        Catalog {
+            cluster: self.cluster.clone(),
+            snapshots: self.snapshots.clone(),
+            timelines: by_timeline(&self.runs()).map(timeline).collect(),
+        }
+    }
+
+    /// All runs, by timeline and revision.
+    fn runs(&self) -> Vec<Run<'_>> {
+        Run::all(&self.segments, &self.snapshots)
+    }
+}
+
+/// The runs of each timeline. No slice is empty.
+fn by_timeline<'a, 'b>(runs: &'a [Run<'b>]) -> impl Iterator<Item = &'a [Run<'b>]> {
+    runs.chunk_by(|one, next| one.timeline == next.timeline)
+}
+
+fn timeline(runs: &[Run<'_>]) -> Timeline {
+    let span = |first: Moment, last: Moment| Span {
+        first: first.into(),
+        last: last.into(),
+    };
+    let ranges: Vec<_> = runs.iter().filter_map(|run| Some((run.start()?, run.end))).collect();
+    let unreachable_end = runs.last().filter(|run| run.bases.is_empty()).map(|run| run.end);
+    let gap_ends = ranges.iter().skip(1).map(|range| range.0).chain(unreachable_end);
+    Timeline {
+        id: runs[0].timeline.to_string(),
+        cluster_id: runs[0].timeline.cluster_id,
+        gaps: ranges
+            .iter()
+            .zip(gap_ends)
+            .map(|(range, end)| span(range.1, end))
+            .collect(),
+        ranges: ranges.iter().map(|&(first, last)| span(first, last)).collect(),
+    }
+}
+
+/// A [`Point`] to compute with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Moment {
+    revision: i64,
+    time: DateTime<Utc>,
+}
+
+impl From<Moment> for Point {
+    fn from(moment: Moment) -> Self {
+        Self {
+            revision: moment.revision,
+            time: moment.time.to_rfc3339_opts(SecondsFormat::Millis, true),
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! The snapshots of a schedule that are kept.
+
+use std::collections::BTreeSet;
+
+use chrono::{DateTime, Utc};
+use muster_api::backup_result::SavedSnapshot;
+
+use crate::catalog::History;
+use crate::cli::Keep;
+
+/// The snapshots that a run of `new`'s schedule deletes: those that neither `keep` nor the continuous backup needs, and those that
+/// the archiver took for segments which are gone.
+pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now: DateTime<Utc>) -> Vec<SavedSnapshot> {
+    let needed = history.needed_bases();
+    let mut deletable = superfluous(history.snapshots.clone(), new, keep);
+    deletable.retain(|snapshot| !needed.contains(snapshot.key.as_str()));
+    let is_replaced = |it: &&SavedSnapshot| it.instance == new.instance && it.revision <= new.revision;
+    let replaced = history.snapshots.iter().filter(is_replaced);
+    deletable.extend(replaced.filter(|it| history.is_orphan(it, now)).cloned());
+    deletable
+}
+
+/// The snapshots of `new`'s schedule that nothing keeps, the oldest first. Doubtful ones are worth nothing once `new` has all writes, and
+/// take no place of another one. `new` stays, and so does one whose time cannot be read,
+/// or is later: a clock was wrong, and it must take no other's place. Snapshots of an earlier cluster of the same name may be
+/// the last that are left of it. A cluster whose volumes were copied or rolled back has the same cluster ID as the original,
+/// so snapshots of another EtcdCluster stay, too, and so do those with writes that `new` lacks.
+fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
+    let ours = |entry: &SavedSnapshot| {
+        // Entries of format version 2 name no instance.
+        let same_instance = entry.instance.is_none() || entry.instance == new.instance;
+        entry.schedule == new.schedule
+            && entry.cluster_id == new.cluster_id
+            && same_instance
+            && entry.revision <= new.revision
+    };
+    let of_schedule = entries
+        .into_iter()
+        .filter(|entry| ours(entry) && entry.taken_at <= new.taken_at);
+    let dated = of_schedule.filter_map(|entry| Some((entry.taken_at.parse::<DateTime<Utc>>().ok()?, entry)));
+    let mut dated: Vec<_> = dated.collect();
+    dated.sort_by(|(a, one), (b, other)| (b, &other.key).cmp(&(a, &one.key)));
+    let good = dated.iter().filter(|(_, entry)| !entry.doubtful);
+    let (times, keys): (Vec<_>, Vec<_>) = good.map(|(time, entry)| (*time, entry.key.clone())).unzip();
+    let places = kept(&times, keep);
+    let kept: BTreeSet<_> = places.into_iter().map(|at| &keys[at]).collect();
+    let rest = dated
+        .into_iter()
+        .map(|(_, entry)| entry)
+        .filter(|entry| !kept.contains(&entry.key) && entry.key != new.key);
+    let mut rest: Vec<_> = rest.collect();
+    rest.reverse();
+    rest
+}
+
+/// The places of the times that are kept. The newest is first.
+fn kept(times: &[DateTime<Utc>], keep: Keep) -> BTreeSet<usize> {
+    let periods = [
+        (keep.hourly, "%Y-%m-%d %H"),
+        (keep.daily, "%Y-%m-%d"),
+        (keep.weekly, "%G-%V"),
+        (keep.monthly, "%Y-%m"),
+    ];
+    let mut kept: BTreeSet<_> = (0..keep.last.unwrap_or(0).min(times.len())).collect();
+    for (count, format) in periods {
+        let mut periods: Vec<_> = times
+            .iter()
+            .map(|time| time.format(format).to_string())
+            .enumerate()
+            .collect();
+        periods.dedup_by(|later, first| later.1 == first.1);
+        kept.extend(periods.iter().take(count.unwrap_or(0)).map(|(at, _)| *at));
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The times that are kept, of one snapshot every six hours for ten weeks before Sunday, 3 January 2027.
+    fn kept_of_many(keep: Keep) -> Vec<String> {
+        let last: DateTime<Utc> = "2027-01-03T18:00:00Z".parse().unwrap();
+        let times: Vec<_> = (0..280)
+            .map(|count| last - chrono::Duration::hours(6 * count))
+            .collect();
+        kept(&times, keep)
+            .into_iter()
+            .map(|at| times[at].format("%m-%d %H").to_string())
+            .collect()
+    }
+
+    #[test]
+    fn each_rule_keeps_the_newest_of_its_periods() {
+        let none = Keep::default();
+        let three = Some(3);
+        assert_eq!(
+            kept_of_many(Keep { last: three, ..none }),
+            ["01-03 18", "01-03 12", "01-03 06"]
+        );
+        assert_eq!(
+            kept_of_many(Keep { hourly: three, ..none }),
+            ["01-03 18", "01-03 12", "01-03 06"]
+        );
+        assert_eq!(
+            kept_of_many(Keep { daily: three, ..none }),
+            ["01-03 18", "01-02 18", "01-01 18"]
+        );
+        assert_eq!(
+            kept_of_many(Keep { weekly: three, ..none }),
+            ["01-03 18", "12-27 18", "12-20 18"]
+        );
+        assert_eq!(
+            kept_of_many(Keep { monthly: three, ..none }),
+            ["01-03 18", "12-31 18", "11-30 18"]
+        );
+        let both = Keep {
+            last: Some(1),
+            daily: Some(2),
+            ..none
+        };
+        assert_eq!(kept_of_many(both), ["01-03 18", "01-02 18"]);
+    }
+
+    #[test]
+    fn only_the_own_schedule_loses_snapshots_and_never_the_new_one() {
+        let of_cluster = |hour: u32, schedule: Option<&str>, id: u64| SavedSnapshot {
+            key: format!("prod/db/20270101T{hour:02}0000Z-1"),
+            taken_at: format!("2027-01-01T{hour:02}:00:00Z"),
+            revision: 1,
+            cluster_id: muster_api::HexId(id),
+            etcd_version: "3.6.16".to_owned(),
+            size: 1,
+            stored_size: 1,
+            sha256: String::new(),
+            encrypted: false,
+            verified: false,
+            doubtful: false,
+            schedule: schedule.map(str::to_owned),
+            seconds: 0,
+            pruned: vec![],
+            instance: None,
+        };
+        let entry = |hour: u32, schedule: Option<&str>| of_cluster(hour, schedule, 1);
+        // A clock that was wrong: the newest by its time is not the new one.
+        let new = entry(5, Some("a"));
+        let entries = vec![
+            entry(3, Some("a")),
+            of_cluster(2, Some("a"), 2),
+            entry(4, Some("b")),
+            entry(4, None),
+            new.clone(),
+            entry(9, Some("a")),
+        ];
+        let one = Keep {
+            last: Some(1),
+            ..Keep::default()
+        };
+        let gone = superfluous(entries.clone(), &new, one);
+        assert_eq!(gone, [entry(3, Some("a"))]);
+        let doubtful = SavedSnapshot {
+            doubtful: true,
+            ..entry(4, Some("a"))
+        };
+        let two = Keep { last: Some(2), ..one };
+        let entries_with = [entries.clone(), vec![doubtful.clone()]].concat();
+        assert_eq!(superfluous(entries_with, &new, two), [doubtful]);
+        let none = Keep {
+            last: Some(0),
+            ..Keep::default()
+        };
+        assert_eq!(superfluous(entries, &new, none), [entry(3, Some("a"))]);
+    }
+}

@@ -1,0 +1,208 @@
+//! Single situations: forks, gaps, disasters and pruning.
+
+use chrono::TimeDelta;
+use muster_api::{HexId, Reason};
+
+use super::*;
+use crate::catalog::retention;
+use crate::cli::Keep;
+use crate::error::BackupError;
+use crate::formats::segment::samples::{CLUSTER, INSTANCE, at, base, name, segment, snapshot, timeline};
+
+const DAY: i64 = 86_400;
+
+/// Adds a base and segments of `step` revisions, in which revision N arrives in second N + `delay`.
+fn add(history: &mut History, timeline: TimelineId, (after, last): (i64, i64), step: i64, delay: i64) {
+    history.cluster = CLUSTER.to_owned();
+    history.snapshots.push(base(timeline, after, after + delay));
+    for after in (after..last).step_by(usize::try_from(step).unwrap()) {
+        history.segments.push(SegmentName {
+            after,
+            last: after + step,
+            from: at(after + 1 + delay),
+            to: at(after + step + delay),
+            ..name(timeline, &segment(1, 2))
+        });
+    }
+    history.segments.sort();
+}
+
+fn history(after: i64, last: i64) -> History {
+    let mut history = History::default();
+    add(&mut history, timeline(0), (after, last), 10, 0);
+    history
+}
+
+#[track_caller]
+fn assert_refused<T: std::fmt::Debug>(result: Result<T, BackupError>, words: &[&str]) {
+    let error = result.unwrap_err();
+    assert_eq!(error.reason, Reason::TargetUnreachable);
+    assert!(words.iter().all(|it| error.to_string().contains(it)), "{error}");
+}
+
+fn bases(plan: &Plan) -> Vec<i64> {
+    plan.bases.iter().map(|base| base.revision).collect()
+}
+
+#[test]
+fn only_snapshots_of_the_same_history_are_bases() {
+    let mut history = history(10, 100);
+    history.segments[6].catch_up = true;
+    let changed = |change: fn(&mut SavedSnapshot)| {
+        let mut snapshot = snapshot(40, 40);
+        change(&mut snapshot);
+        snapshot
+    };
+    history.snapshots.extend([
+        snapshot(30, 30),
+        snapshot(95, 95),
+        changed(|it| it.doubtful = true),
+        changed(|it| it.instance = Some("copy".to_owned())),
+        changed(|it| it.cluster_id = HexId(0xb)),
+        base(timeline(1), 40, 40),
+        // Taken before the timeline, after it, in a catch-up, and with a revision that the archiver saw only later.
+        snapshot(41, 5),
+        snapshot(42, 200),
+        snapshot(75, 75),
+        snapshot(65, 25),
+    ]);
+    assert_eq!(bases(&history.plan_revision(100, None).unwrap()), [95, 30, 10]);
+    let plan = history.plan_revision(45, None).unwrap();
+    assert_eq!(bases(&plan), [30, 10]);
+    let read: Vec<_> = plan.segments_for(&plan.bases[0]).iter().map(|it| it.last).collect();
+    assert_eq!(read, [30, 40, 50]);
+}
+
+#[test]
+fn a_missing_segment_is_a_gap_until_the_next_base() {
+    let mut history = history(10, 100);
+    history.segments.remove(3);
+    assert!(!history.is_restorable(&timeline(0)));
+    assert_refused(history.plan_end(None), &["revision 100", "restored: revision 40 at"]);
+    history.snapshots.push(snapshot(70, 70));
+    assert!(history.is_restorable(&timeline(0)));
+    assert_eq!(bases(&history.plan_end(None).unwrap()), [70]);
+    let words = ["in a gap", "revision 40 at", "and revision 70 at"];
+    assert_refused(history.plan_revision(60, None), &words);
+    assert_refused(history.search_time(at(60), None), &words);
+    assert_refused(history.plan_revision(9, None), &["outside", "revision 10 at"]);
+    assert_refused(
+        history.search_time(at(101), None),
+        &["after the end", "revision 100 at"],
+    );
+    let table = history.catalog().timeline_table().replace(&timeline(0).to_string(), "");
+    let rows: Vec<_> = table.lines().skip(1).map(str::trim).collect();
+    assert_eq!(
+        rows,
+        [
+            "restorable   2020-01-01T00:00:11.000Z   2020-01-01T00:00:40.000Z   10-40",
+            "gap          2020-01-01T00:00:40.000Z   2020-01-01T00:01:10.000Z   40-70",
+            "restorable   2020-01-01T00:01:10.000Z   2020-01-01T00:01:40.000Z   70-100",
+        ]
+    );
+}
+
+#[test]
+fn the_end_is_refused_if_the_store_shows_later_revisions() {
+    let mut truncated = history(10, 100);
+    truncated.truncated.extend(truncated.segments.pop());
+    assert_refused(truncated.plan_end(None), &["revision 100", "restored: revision 90 at"]);
+    let mut outdated = history(10, 100);
+    outdated.snapshots.push(snapshot(500, 500));
+    assert_refused(outdated.plan_end(None), &["-500 has the higher revision 500"]);
+    assert_eq!(outdated.plan_end(Some(&timeline(0).to_string())).unwrap().revision, 100);
+}
+
+#[test]
+fn after_a_rollback_of_the_volumes_a_shared_revision_needs_a_timeline() {
+    let mut history = history(10, 100);
+    add(&mut history, timeline(200), (50, 80), 10, 150);
+    let (old, new) = (timeline(0).to_string(), timeline(200).to_string());
+    assert_refused(history.plan_revision(60, None), &["several timelines", &old, &new]);
+    assert_refused(history.plan_end(None), &[&format!("{old} has the higher revision 100")]);
+    assert_refused(history.plan_end(Some("other")), &["no timeline other", &new]);
+    assert_eq!(bases(&history.plan_revision(60, Some(&new)).unwrap()), [50]);
+    assert_eq!(history.plan_revision(90, None).unwrap().timeline, timeline(0));
+    assert_eq!(history.search_time(at(210), None).unwrap().timeline, timeline(200));
+    assert_eq!(history.resume_at(INSTANCE).map(|it| it.last), Some(80));
+    assert_eq!(history.resume_at(Some("copy")), None);
+}
+
+#[test]
+fn the_end_is_never_that_of_an_empty_cluster_or_a_copy() {
+    let other = |started, id| TimelineId::new(at(started), HexId(id), Some("other"));
+    let with = |timeline, revisions: (i64, i64), started: i64| {
+        let mut history = history(10, 100);
+        add(&mut history, timeline, revisions, 10, started - revisions.0);
+        history
+    };
+    assert_refused(with(other(200, 0xb), (1, 11), 200).plan_end(None), &["higher revision"]);
+    let mut busy = with(other(200, 0xb), (1, 501), 200);
+    assert_refused(busy.plan_end(None), &["timeline", "is from another cluster"]);
+    busy.segments.retain(|name| name.timeline != timeline(0));
+    assert_refused(busy.plan_end(None), &["-10 is from another cluster"]);
+    assert_refused(
+        with(other(50, 0xa), (50, 200), 50).plan_end(None),
+        &["another EtcdCluster"],
+    );
+    let restored = with(other(200, 0xb), (1_000_000_100, 1_000_000_110), 200);
+    assert_eq!(restored.plan_end(None).unwrap().revision, 1_000_000_110);
+}
+
+#[test]
+fn old_data_go_only_after_newer_data_were_restorable_for_a_window() {
+    let window = TimeDelta::seconds(100);
+    let mut history = history(10, 100);
+    assert_eq!(history.expired(INSTANCE, window, at(DAY)), prune::Expired::default());
+    let old = history.clone();
+    let mut young = history.clone();
+    add(&mut young, timeline(DAY), (50, 100), 10, DAY);
+    assert_eq!(young.expired(INSTANCE, window, at(2 * DAY)), prune::Expired::default());
+    add(&mut history, timeline(DAY), (50, 200), 10, DAY);
+    let expired = history.expired(INSTANCE, window, at(2 * DAY));
+    assert_eq!((expired.segments, expired.bases), (old.segments, old.snapshots));
+    assert_eq!(
+        history.expired(Some("copy"), window, at(2 * DAY)),
+        prune::Expired::default()
+    );
+}
+
+/// Ten days of hourly snapshots, of which retention keeps one.
+#[test]
+fn a_short_retention_neither_shortens_the_window_nor_stops_pruning() {
+    let (mut whole, mut history) = (History::default(), History::default());
+    add(&mut whole, timeline(0), (0, 10 * DAY), 1800, 0);
+    history.snapshots = whole.snapshots;
+    let keep = Keep {
+        last: Some(1),
+        ..Keep::default()
+    };
+    for pair in whole.segments.chunks(2) {
+        history.segments.extend(pair);
+        let now = pair[1].last;
+        let new = snapshot(now, now);
+        history.snapshots.push(new.clone());
+        let deletable = retention::deletable(&history, &new, keep, at(now));
+        let expired = history.expired(INSTANCE, TimeDelta::days(3), at(now));
+        history
+            .snapshots
+            .retain(|it| !deletable.contains(it) && !expired.bases.contains(it));
+        history.segments.retain(|it| !expired.segments.contains(it));
+        assert!(history.plan_revision((now - 3 * DAY).max(0), None).is_ok(), "{now}");
+        assert!(
+            history.snapshots.len() <= 6 && history.segments.len() <= 4 * 48 + 2,
+            "{now}"
+        );
+    }
+    assert!(history.snapshots.iter().all(|it| TimelineId::of_base(it).is_none()));
+}
+
+#[test]
+fn retention_deletes_the_archivers_bases_once_their_segments_are_gone() {
+    let mut history = history(10, 100);
+    let deleted = |history: &History, now| retention::deletable(history, &snapshot(200, now), Keep::default(), at(now));
+    assert_eq!(deleted(&history, 2 * DAY), []);
+    history.segments.clear();
+    assert_eq!(deleted(&history, 200), []);
+    assert_eq!(deleted(&history, 2 * DAY), history.snapshots);
+}

@@ -1,0 +1,52 @@
+//! `fetch`: a saved snapshot becomes a file, which appears under its name only when it is whole.
+
+use std::io::{self, Write as _};
+use std::path::Path;
+use std::time::Duration;
+
+use muster_api::snapshot_source::SnapshotSource;
+
+use crate::cli::FetchArguments;
+use crate::error::BackupError;
+use crate::restore::payload::Payload;
+use crate::restore::rebuild::{Rebuild, Wanted};
+use crate::restore::source::ChosenSnapshot;
+use crate::store::SnapshotStore;
+
+/// Carries the command out.
+///
+/// # Errors
+/// There is such a file, it cannot be written, or the store does not give the snapshot.
+pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Result<SnapshotSource, BackupError> {
+    let path = &arguments.file;
+    let unwritten = |error: io::Error| BackupError::setting(format!("cannot write {}: {error}", path.display()));
+    let store = SnapshotStore::open(&arguments.store, patience)?;
+    if path.exists() {
+        return Err(unwritten(io::ErrorKind::AlreadyExists.into()));
+    }
+    let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+    let folder = folder.unwrap_or(Path::new("."));
+    // Only its owner may read it: it has all keys and values.
+    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritten)?;
+    let settings = arguments.store.settings.as_deref();
+    let snapshot = match Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
+        None => Payload::Stored(ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?),
+        Some(wanted) => {
+            let rebuild = Rebuild {
+                store: &store,
+                settings,
+                scratch: arguments.scratch.as_deref().unwrap_or(folder),
+                etcd_version: None,
+                users: None,
+                patience,
+            };
+            Payload::Rebuilt(rebuild.until(&wanted).await?)
+        }
+    };
+    snapshot
+        .pass_on(&store, settings, async |part| file.write_all(&part).map_err(unwritten))
+        .await?;
+    file.as_file().sync_all().map_err(unwritten)?;
+    file.persist_noclobber(path).map_err(|error| unwritten(error.error))?;
+    Ok(snapshot.source())
+}

@@ -1,0 +1,31 @@
+//! `resolve`: what `--latest-of` and `--until` stand for now, so that every attempt of a restore can name the same data.
+
+use std::io::{self, Write as _};
+use std::time::Duration;
+
+use muster_api::backup_result::BackupResult;
+
+use crate::cli::ResolveArguments;
+use crate::error::BackupError;
+use crate::restore::rebuild::{Route, Wanted};
+use crate::store::SnapshotStore;
+
+/// Carries the command out.
+///
+/// # Errors
+/// The store has nothing, or more than one thing, that they could stand for.
+pub(crate) async fn run(arguments: &ResolveArguments, patience: Duration) -> Result<BackupResult, BackupError> {
+    let store = SnapshotStore::open(&arguments.store, patience)?;
+    let (text, result) = match Wanted::of(Some(&arguments.latest_of), &arguments.point) {
+        None => {
+            let snapshot = store.latest(&arguments.latest_of).await?;
+            (snapshot.key.clone(), BackupResult::Resolved(snapshot))
+        }
+        Some(wanted) => {
+            let (_, point) = Route::find(&store, arguments.store.settings.as_deref(), &wanted, patience).await?;
+            (point.pinned().to_string(), BackupResult::ResolvedPoint(point))
+        }
+    };
+    _ = writeln!(io::stdout(), "{text}");
+    Ok(result)
+}

@@ -1,0 +1,181 @@
+//! `restore`: a saved snapshot goes to the seat that founds a new cluster from it.
+//!
+//! ```text
+//!   GET   200 it waits for a snapshot   409 not yet   410 the cluster is formed
+//!   PUT   200 it has the snapshot       400 it does not take this one
+//! ```
+
+use std::time::Duration;
+
+use http_body_util::channel::Channel;
+use http_body_util::{BodyExt as _, Empty};
+use hyper::body::Bytes;
+use hyper::{Method, StatusCode};
+use muster_api::Reason;
+use muster_api::backup_result::BackupResult;
+
+use crate::cli::RestoreArguments;
+use crate::error::BackupError;
+use crate::restore::payload::Payload;
+use crate::restore::rebuild::{Rebuild, Users, Wanted};
+use crate::restore::source::ChosenSnapshot;
+use crate::restore::upload::{Body, Broken, FoundingSeat};
+use crate::store::SnapshotStore;
+
+/// Pause before the seat is asked again.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Transfers that are begun after a first one that broke.
+const MORE_ATTEMPTS: usize = 4;
+/// Time that a seat gets to write what it has got to its disk.
+const WRITTEN: Duration = Duration::from_secs(600);
+
+/// The cause for which a seat does not have the snapshot.
+enum Setback {
+    /// Somebody else is sending one, or a broken connection still counts as somebody.
+    Busy,
+    /// Another attempt may succeed.
+    Passing(BackupError),
+    /// None will.
+    Lasting(BackupError),
+}
+
+/// Carries the command out. It waits for the seat for as long as that takes.
+///
+/// # Errors
+/// The seat does not take the snapshot, or the store does not give it.
+pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
+    let store = SnapshotStore::open(&arguments.store, patience)?;
+    let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
+    if !arguments.users_from.is_empty() {
+        // The users are to be those of now, however long the seat takes.
+        wait_for(&seat, patience).await?;
+    }
+    let snapshot = prepare(&store, arguments, patience).await?;
+    let result = match &snapshot {
+        Payload::Stored(ChosenSnapshot::Own(saved)) => BackupResult::HandedIn(saved.clone()),
+        Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
+        Payload::Rebuilt(_) => BackupResult::Replayed(snapshot.source()),
+    };
+    let key = snapshot.source().key.unwrap_or_default();
+    tracing::info!("sending snapshot {key} to {}", arguments.to);
+    let mut left = MORE_ATTEMPTS;
+    loop {
+        wait_for(&seat, patience).await?;
+        match hand_in(&seat, &store, &snapshot, arguments, patience).await {
+            Ok(()) => return Ok(result),
+            Err(Setback::Busy) => tracing::info!("the agent is receiving another snapshot"),
+            Err(Setback::Passing(error)) if left > 0 => {
+                tracing::warn!("{error}; retrying");
+                left -= 1;
+            }
+            Err(Setback::Passing(error) | Setback::Lasting(error)) => return Err(error),
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Finds or builds the snapshot, once for all attempts, and before a seat waits for its bytes.
+async fn prepare(
+    store: &SnapshotStore,
+    arguments: &RestoreArguments,
+    patience: Duration,
+) -> Result<Payload, BackupError> {
+    let users = Users {
+        endpoints: &arguments.users_from,
+        certificates: &arguments.certificates,
+    };
+    let rebuild = Rebuild {
+        store,
+        settings: arguments.store.settings.as_deref(),
+        scratch: &arguments.scratch.clone().unwrap_or_else(std::env::temp_dir),
+        etcd_version: arguments.etcd_version,
+        users: Some(users).filter(|users| !users.endpoints.is_empty()),
+        patience,
+    };
+    if let Some(wanted) = Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
+        return rebuild.until(&wanted).await.map(Payload::Rebuilt);
+    }
+    let snapshot = ChosenSnapshot::find(store, &arguments.choice, arguments.skip_hash_check).await?;
+    snapshot.is_readable_for(arguments.etcd_version)?;
+    match rebuild.users {
+        Some(_) => rebuild.with_users(&snapshot).await.map(Payload::Rebuilt),
+        None => Ok(Payload::Stored(snapshot)),
+    }
+}
+
+/// Waits until the seat wants a snapshot.
+async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupError> {
+    let mut said = String::new();
+    loop {
+        let asked = async {
+            let mut connection = seat.connect().await?;
+            connection
+                .ask(Method::GET, None, Empty::new().map_err(|never| match never {}).boxed())
+                .await
+        };
+        let asked = tokio::time::timeout(patience, asked).await;
+        let why = match asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs())))) {
+            Ok((StatusCode::OK, _)) => return Ok(()),
+            Ok((StatusCode::GONE, words)) => return Err(not_taken(&words)),
+            Ok((status, words)) => format!("{status}: {words}"),
+            Err(Broken(why)) => why,
+        };
+        // Once for each cause: this may take as long as a volume, or an image.
+        if why != said {
+            tracing::info!("waiting for the first member's agent: {why}");
+            said = why;
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Sends the snapshot. The seat never gets the last bytes of one that is damaged.
+async fn hand_in(
+    seat: &FoundingSeat,
+    store: &SnapshotStore,
+    snapshot: &Payload,
+    arguments: &RestoreArguments,
+    patience: Duration,
+) -> Result<(), Setback> {
+    let broken = |Broken(why)| Setback::Passing(not_taken(&format!("the connection to the agent failed: {why}")));
+    let mut connection = seat.connect().await.map_err(broken)?;
+    let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
+    let body: Body = body.boxed();
+    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some(snapshot), body));
+    // It owns the sender: a body of unknown length ends when that is dropped.
+    let feed = snapshot.pass_on(store, arguments.store.settings.as_deref(), async move |part| {
+        let sent = tokio::time::timeout(patience, parts.send_data(part)).await;
+        match sent {
+            Ok(Ok(())) => Ok(()),
+            _ => Err(not_taken("the agent stopped reading the snapshot")),
+        }
+    });
+    // A seat that refuses may say so before it has read all.
+    let answer = tokio::select! {
+        biased;
+        answer = &mut answer => answer,
+        fed = feed => {
+            if let Err(error) = fed {
+                return Err(match error.reason {
+                    // The answer, if there is one, says why.
+                    Reason::SnapshotNotTaken | Reason::StoreSilent => Setback::Passing(error),
+                    _ => Setback::Lasting(error),
+                });
+            }
+            let answer = tokio::time::timeout(WRITTEN, answer).await;
+            answer.unwrap_or_else(|_| Err(Broken("no response after the upload".to_owned())))
+        }
+    };
+    match answer.map_err(broken)? {
+        (StatusCode::OK, _) => Ok(()),
+        (StatusCode::CONFLICT, _) => Err(Setback::Busy),
+        (StatusCode::BAD_REQUEST | StatusCode::GONE, words) => Err(Setback::Lasting(not_taken(&words))),
+        (status, words) => Err(Setback::Passing(not_taken(&format!(
+            "the agent returned {status}: {words}"
+        )))),
+    }
+}
+
+fn not_taken(why: &str) -> BackupError {
+    BackupError::new(Reason::SnapshotNotTaken, why)
+}

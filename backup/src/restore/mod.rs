@@ -1,0 +1,6 @@
+//! What `restore` and `fetch` share: reading or rebuilding a snapshot, and delivering it.
+
+pub(crate) mod payload;
+pub(crate) mod rebuild;
+pub(crate) mod source;
+pub(crate) mod upload;

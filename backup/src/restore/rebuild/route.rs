@@ -1,0 +1,279 @@
+//! The way to a target. A listing cannot show all damage, so the plan is made again without what turns out to be unusable.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use backon::{BackoffBuilder as _, ExponentialBuilder};
+use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
+use muster_api::Reason;
+use muster_api::backup::RestoreTarget;
+use muster_api::restore_point::RestorePoint;
+
+use crate::catalog::{History, Plan};
+use crate::cli::PointArguments;
+use crate::error::BackupError;
+use crate::formats::segment::{Segment, SegmentName, TimelineId};
+use crate::store::{SegmentReader, SnapshotStore};
+
+/// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
+const SILENCE: TimeDelta = TimeDelta::minutes(6);
+/// How far the clock of whoever chose a time may be ahead.
+const SKEW: TimeDelta = TimeDelta::seconds(5);
+/// The longest wait for a revision. Unlike a time, it may never come.
+const FOR_REVISION: Duration = Duration::from_secs(30);
+
+/// What the command line asks for.
+pub(crate) struct Wanted<'a> {
+    cluster: &'a str,
+    target: RestoreTarget,
+    timeline: Option<TimelineId>,
+}
+
+impl<'a> Wanted<'a> {
+    /// Nothing without `--until`.
+    pub(crate) fn of(cluster: Option<&'a str>, arguments: &PointArguments) -> Option<Self> {
+        Some(Self {
+            cluster: cluster?,
+            target: arguments.until?,
+            timeline: arguments.timeline,
+        })
+    }
+
+    /// True if the target is after all that the store has, and the next segments may bring it.
+    fn is_due(&self, history: &History, now: DateTime<Utc>) -> bool {
+        let names = history.segments.iter();
+        let names = names.filter(|name| self.timeline.is_none_or(|timeline| timeline == name.timeline));
+        let newest = names.max_by_key(|name| (name.to, name.last));
+        newest.is_some_and(|newest| {
+            let is_later = match self.target {
+                RestoreTarget::Time(time) => time > newest.to && time <= now + SKEW,
+                RestoreTarget::Revision(revision) => revision > newest.last,
+                RestoreTarget::End => false,
+            };
+            is_later && now - newest.to < SILENCE
+        })
+    }
+
+    /// Adds to a refusal what it means that the target is recent, or in the future.
+    fn explain(&self, error: BackupError, history: &History, now: DateTime<Utc>) -> BackupError {
+        let hint = match self.target {
+            RestoreTarget::Time(time) if time > now + SKEW => {
+                let now = now.to_rfc3339_opts(SecondsFormat::Secs, true);
+                format!("The target is in the future, as it is now {now}: check its date and zone")
+            }
+            _ if self.is_due(history, now) => {
+                "If the archiver is running, try again; to restore all that it has stored, use the target `end`"
+                    .to_owned()
+            }
+            _ => return error,
+        };
+        BackupError::new(error.reason, format!("{error}. {hint}"))
+    }
+}
+
+/// What a store has of a cluster, as far as it is not known to be damaged.
+pub(crate) struct Route<'a> {
+    store: &'a SnapshotStore,
+    settings: Option<&'a Path>,
+    cluster: &'a str,
+    history: History,
+    /// The last damage that was found.
+    damage: Option<BackupError>,
+}
+
+impl<'a> Route<'a> {
+    /// Finds the point that a target stands for. If the archiver has yet to store it, waits for up to `patience`.
+    ///
+    /// # Errors
+    /// The target cannot be reached or is ambiguous, the age identity is missing, or the store refuses.
+    pub(crate) async fn find(
+        store: &'a SnapshotStore,
+        settings: Option<&'a Path>,
+        wanted: &Wanted<'a>,
+        patience: Duration,
+    ) -> Result<(Self, RestorePoint), BackupError> {
+        let limit = match wanted.target {
+            RestoreTarget::Revision(_) => patience.min(FOR_REVISION),
+            _ => patience,
+        };
+        let pauses = ExponentialBuilder::new().with_min_delay(Duration::from_millis(250));
+        let mut pauses = pauses
+            .with_max_delay(Duration::from_secs(4))
+            .without_max_times()
+            .build();
+        let begin = Instant::now();
+        loop {
+            let mut route = Self {
+                store,
+                settings,
+                cluster: wanted.cluster,
+                history: store.history(wanted.cluster).await?,
+                damage: None,
+            };
+            let is_due = wanted.is_due(&route.history, Utc::now());
+            let error = match route.point(wanted).await {
+                Ok(point) => return Ok((route, point)),
+                Err(error) if error.reason == Reason::TargetUnreachable => error,
+                Err(error) => return Err(error),
+            };
+            let Some(pause) = pauses.next().filter(|_| is_due && begin.elapsed() < limit) else {
+                return Err(wanted.explain(route.blame(error), &route.history, Utc::now()));
+            };
+            tracing::info!("waiting for the archiver to store {}", wanted.target.describe());
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    async fn point(&mut self, wanted: &Wanted<'_>) -> Result<RestorePoint, BackupError> {
+        loop {
+            if let Some(point) = self.try_point(wanted).await? {
+                return Ok(point);
+            }
+        }
+    }
+
+    /// Nothing if it came upon a damaged segment.
+    async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<RestorePoint>, BackupError> {
+        let timeline = wanted.timeline.map(|timeline| timeline.to_string());
+        let plan = match wanted.target {
+            RestoreTarget::End => self.history.plan_end(timeline.as_deref())?,
+            RestoreTarget::Revision(revision) => self.history.plan_revision(revision, timeline.as_deref())?,
+            RestoreTarget::Time(time) => {
+                let mut search = self.history.search_time(time, timeline.as_deref())?;
+                loop {
+                    let Some(segment) = self.read(search.next()?).await? else {
+                        return Ok(None);
+                    };
+                    if let Some(revision) = search.take(&segment) {
+                        break self
+                            .history
+                            .plan_revision(revision, Some(&search.timeline.to_string()))?;
+                    }
+                }
+            }
+        };
+        let has_it = |name: &&SegmentName| {
+            name.timeline == plan.timeline && (name.after + 1..=name.last).contains(&plan.revision)
+        };
+        let mut arrived = None;
+        if let Some(name) = self.history.segments.iter().find(has_it).copied() {
+            let Some(segment) = self.read(name).await? else {
+                return Ok(None);
+            };
+            let revision = segment.revisions.iter().find(|it| it.number == plan.revision);
+            arrived = revision.filter(|it| !it.catch_up).map(|it| it.arrived);
+        }
+        Ok(Some(RestorePoint {
+            timeline: plan.timeline.to_string(),
+            revision: plan.revision,
+            time: arrived.map(|time| time.to_rfc3339_opts(SecondsFormat::Millis, true)),
+            cluster_id: plan.timeline.cluster_id,
+        }))
+    }
+
+    /// The plan for a point, with what is left.
+    ///
+    /// # Errors
+    /// That no longer reaches it.
+    pub(super) fn plan(&self, point: &RestorePoint) -> Result<Plan, BackupError> {
+        let plan = self.history.plan_revision(point.revision, Some(&point.timeline));
+        plan.map_err(|error| self.blame(error))
+    }
+
+    /// Names the damage as the cause for which a target cannot be reached.
+    fn blame(&self, error: BackupError) -> BackupError {
+        match &self.damage {
+            Some(damage) => BackupError::new(damage.reason, format!("{error}. The cause: {damage}")),
+            None => error,
+        }
+    }
+
+    pub(super) fn reader(&self, names: Vec<SegmentName>) -> SegmentReader<'a> {
+        self.store.read_segments(self.settings, self.cluster, names)
+    }
+
+    /// Reads one segment. If it is damaged, returns nothing and avoids it from now on.
+    ///
+    /// # Errors
+    /// The age identity is missing or wrong, or the store refuses.
+    pub(super) async fn read(&mut self, name: SegmentName) -> Result<Option<Segment>, BackupError> {
+        let read = async {
+            let stored = self.store.segment(self.cluster, &name).await?;
+            stored.decrypt(self.settings).await?.unpack()
+        };
+        match read.await {
+            Err(error) if error.reason == Reason::ArchiveCorrupt => {
+                tracing::warn!("trying without a segment: {error}");
+                self.history.segments.retain(|other| *other != name);
+                self.history.truncated.push(name);
+                self.damage = Some(error);
+                Ok(None)
+            }
+            read => read.map(Some),
+        }
+    }
+
+    /// Avoids a base that cannot be read.
+    pub(super) fn drop_base(&mut self, key: &str, damage: BackupError) {
+        tracing::warn!("trying an earlier snapshot: {damage}");
+        self.history.snapshots.retain(|snapshot| snapshot.key != key);
+        self.damage = Some(damage);
+    }
+
+    /// Notes the revision in a base's file. That in its name was read before the snapshot began.
+    pub(super) fn correct_base(&mut self, key: &str, revision: i64) {
+        tracing::info!("trying an earlier snapshot: {key} has revision {revision}, which is after the target");
+        for snapshot in self.history.snapshots.iter_mut().filter(|snapshot| snapshot.key == key) {
+            snapshot.revision = revision;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::HexId;
+
+    use super::*;
+
+    #[test]
+    fn only_what_a_running_archiver_may_still_store_is_waited_for() {
+        let at = |seconds| DateTime::UNIX_EPOCH + TimeDelta::seconds(seconds);
+        let (old, new) = (
+            TimelineId::new(at(0), HexId(1), None),
+            TimelineId::new(at(1), HexId(2), None),
+        );
+        let name = |timeline, last, to| SegmentName {
+            timeline,
+            after: 1,
+            last,
+            from: at(2),
+            to: at(to),
+            catch_up: false,
+            size: 1,
+            checksum: 1,
+        };
+        let history = History {
+            segments: vec![name(old, 90, 10), name(new, 50, 1000)],
+            ..History::default()
+        };
+        for (target, timeline, now, is_due) in [
+            (RestoreTarget::Time(at(1005)), None, 1006, true),
+            (RestoreTarget::Time(at(1008)), None, 1006, true),
+            (RestoreTarget::Revision(51), None, 1006, true),
+            (RestoreTarget::Time(at(500)), None, 1006, false),
+            (RestoreTarget::Time(at(1020)), None, 1006, false),
+            (RestoreTarget::Time(at(1005)), None, 1400, false),
+            (RestoreTarget::Time(at(1005)), Some(old), 1006, false),
+            (RestoreTarget::Revision(50), None, 1006, false),
+            (RestoreTarget::End, None, 1006, false),
+        ] {
+            let cluster = "prod/db";
+            let wanted = Wanted {
+                cluster,
+                target,
+                timeline,
+            };
+            assert_eq!(wanted.is_due(&history, at(now)), is_due, "{target} at {now}");
+        }
+    }
+}

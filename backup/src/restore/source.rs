@@ -1,0 +1,182 @@
+//! The snapshot that a command names: one of Muster's, or an object that another tool has put into the store.
+
+use std::io::{self, Write};
+use std::path::Path;
+
+use hyper::body::Bytes;
+use muster_api::Reason;
+use muster_api::backup_result::SavedSnapshot;
+use muster_api::snapshot_source::SnapshotSource;
+use muster_api::version::Version;
+use muster_snapshot::{UnpackError, UnpackOptions, unpack};
+use object_store::ObjectMeta;
+use tokio::sync::mpsc;
+
+use crate::cli::Choice;
+use crate::error::BackupError;
+use crate::store::download;
+use crate::store::{SnapshotStore, is_own};
+
+/// A snapshot in a store.
+#[derive(Debug, Clone)]
+pub(crate) enum ChosenSnapshot {
+    /// It has an entry.
+    Own(SavedSnapshot),
+    /// It is an object without an entry, in any format that [`unpack`] knows.
+    Foreign { object: ObjectMeta, skip_hash_check: bool },
+}
+
+impl ChosenSnapshot {
+    /// Finds the snapshot that the command line names.
+    ///
+    /// # Errors
+    /// There is none, or the store refuses the request.
+    pub(crate) async fn find(
+        store: &SnapshotStore,
+        choice: &Choice,
+        skip_hash_check: bool,
+    ) -> Result<Self, BackupError> {
+        let Some(key) = &choice.key else {
+            let latest = store.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
+            return latest.map(Self::Own);
+        };
+        let foreign = if is_own(key) { None } else { store.object(key).await? };
+        match foreign {
+            Some(object) => Ok(Self::Foreign {
+                object,
+                skip_hash_check,
+            }),
+            None => store.entry(key).await.map(Self::Own),
+        }
+    }
+
+    /// Describes it for the cluster's status.
+    pub(crate) fn source(&self) -> SnapshotSource {
+        match self {
+            Self::Own(saved) => saved.into(),
+            Self::Foreign { object, .. } => SnapshotSource {
+                key: Some(object.location.to_string()),
+                taken_at: Some(object.last_modified.to_rfc3339_opts(chrono::SecondsFormat::Secs, true)),
+                ..SnapshotSource::default()
+            },
+        }
+    }
+
+    /// Bytes of the snapshot, if they are known before it is unpacked.
+    pub(crate) fn size(&self) -> Option<u64> {
+        match self {
+            Self::Own(saved) => Some(saved.size),
+            Self::Foreign { .. } => None,
+        }
+    }
+
+    /// Refuses a snapshot of a later minor version than the one that is to start with it: etcd makes the data all the same, and then
+    /// ends at each start, or cannot be upgraded any more.
+    ///
+    /// # Errors
+    /// It is too new. The version of another tool's snapshot is left to the seat, which reads it from the database.
+    pub(crate) fn is_readable_for(&self, version: Option<Version>) -> Result<(), BackupError> {
+        let Self::Own(snapshot) = self else { return Ok(()) };
+        let from = snapshot.etcd_version.parse::<Version>().ok();
+        match (from, version) {
+            (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
+                Reason::BackupTooNew,
+                format!(
+                    "snapshot {} is from etcd {from}, and etcd {to} cannot read it: create the cluster with spec.version {from} or later",
+                    snapshot.key
+                ),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it. The last part comes only if every check has passed.
+    ///
+    /// # Errors
+    /// The store fails, the snapshot is corrupt, or `sink` fails.
+    pub(crate) async fn pass_on(
+        &self,
+        store: &SnapshotStore,
+        settings: Option<&Path>,
+        mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
+    ) -> Result<(), BackupError> {
+        let (object, options) = match self {
+            Self::Own(saved) => return download::pass_on(store, settings, saved, sink).await,
+            Self::Foreign {
+                object,
+                skip_hash_check,
+            } => (object, UnpackOptions::new(*skip_hash_check)),
+        };
+        let (sender, mut parts) = mpsc::channel(1);
+        let reader = store.reader(object);
+        let unpacking = tokio::task::spawn_blocking(move || unpack(reader, PartWriter(sender), options));
+        while let Some(part) = parts.recv().await {
+            sink(part).await?;
+        }
+        let unpacked = unpacking
+            .await
+            .unwrap_or_else(|error| Err(UnpackError::Read(error.into())));
+        unpacked.map(drop).map_err(|error| unusable(object, &error))
+    }
+}
+
+/// The error of the store if that is the cause, so that a store which is silent is tried again.
+fn unusable(object: &ObjectMeta, error: &UnpackError) -> BackupError {
+    let of_store = match error {
+        UnpackError::Read(error) => error.get_ref().and_then(|cause| cause.downcast_ref::<BackupError>()),
+        _ => None,
+    };
+    of_store.cloned().unwrap_or_else(|| {
+        let message = format!("cannot restore object {}: {error}", object.location);
+        BackupError::new(Reason::BackupUnreadable, message)
+    })
+}
+
+/// Passes what is written from the unpacking thread to the runtime.
+pub(crate) struct PartWriter(pub(crate) mpsc::Sender<Bytes>);
+
+impl Write for PartWriter {
+    fn write(&mut self, part: &[u8]) -> io::Result<usize> {
+        let sent = self.0.blocking_send(Bytes::copy_from_slice(part));
+        sent.map(|()| part.len()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::HexId;
+
+    use super::*;
+
+    #[test]
+    fn a_snapshot_goes_to_the_same_minor_version_or_a_later_one() {
+        let brought = |from: &str, to: Option<&str>| {
+            let snapshot = SavedSnapshot {
+                key: "prod/db/1-12".into(),
+                taken_at: String::new(),
+                revision: 12,
+                cluster_id: HexId(7),
+                etcd_version: from.into(),
+                size: 0,
+                stored_size: 0,
+                sha256: String::new(),
+                encrypted: false,
+                verified: false,
+                doubtful: false,
+                schedule: None,
+                instance: None,
+                seconds: 0,
+                pruned: vec![],
+            };
+            ChosenSnapshot::Own(snapshot)
+                .is_readable_for(to.map(|to| to.parse().unwrap()))
+                .is_ok()
+        };
+        assert!(brought("3.6.16", Some("3.6.1")) && brought("3.5.35", Some("3.7.3")) && brought("3.7.3", None));
+        assert!(!brought("3.7.3", Some("3.6.16")) && !brought("3.6.0", Some("v3.5.35")));
+    }
+}

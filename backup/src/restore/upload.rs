@@ -1,0 +1,151 @@
+//! HTTP to the agent of a seat, over TLS if the cluster uses it.
+
+use std::fmt::Display;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::combinators::BoxBody;
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::Bytes;
+use hyper::client::conn::http1::SendRequest;
+use hyper::header::{CONTENT_LENGTH, HOST};
+use hyper::{Method, Request, StatusCode};
+use hyper_util::rt::TokioIo;
+use muster_api::snapshot_source::SOURCE_HEADER;
+use muster_http::credentials::client_config;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use url::Url;
+
+use crate::cli::CertificateArguments;
+use crate::error::BackupError;
+use crate::restore::payload::Payload;
+
+/// Time for a connection.
+const CONNECT: Duration = Duration::from_secs(10);
+/// Bytes of an answer that are read: it is a sentence.
+const LONGEST: usize = 4096;
+
+/// The body of a request.
+pub(crate) type Body = BoxBody<Bytes, Broken>;
+
+/// A connection without an answer, in words.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(crate) struct Broken(pub(crate) String);
+
+/// A seat's URL, and the certificate for it.
+pub(crate) struct FoundingSeat {
+    host: String,
+    port: u16,
+    path: String,
+    tls: Option<(TlsConnector, ServerName<'static>)>,
+}
+
+/// A connection for one request.
+pub(crate) struct SeatConnection {
+    sender: SendRequest<Body>,
+    host: String,
+    path: String,
+}
+
+fn broken(error: impl Display) -> Broken {
+    Broken(error.to_string())
+}
+
+impl FoundingSeat {
+    /// Reads the certificate for a seat.
+    ///
+    /// # Errors
+    /// The URL or the certificate cannot be used.
+    pub(crate) fn new(url: &Url, certificates: &CertificateArguments) -> Result<Self, BackupError> {
+        let unusable = |why: &dyn Display| BackupError::setting(format!("cannot connect to the agent at {url}: {why}"));
+        let (Some(host), Some(port)) = (url.host_str(), url.port_or_known_default()) else {
+            return Err(unusable(&"the URL has no host"));
+        };
+        let tls = match (url.scheme(), &certificates.folder, &certificates.server_name) {
+            ("http", ..) => None,
+            ("https", Some(folder), Some(name)) => {
+                let config = client_config(folder).map_err(|error| unusable(&error))?;
+                let name = ServerName::try_from(name.clone()).map_err(|error| unusable(&error))?;
+                Some((TlsConnector::from(Arc::new(config)), name))
+            }
+            ("https", ..) => return Err(unusable(&"https requires --certificates and --server-name")),
+            _ => return Err(unusable(&"the URL must start with http:// or https://")),
+        };
+        Ok(Self {
+            host: host.to_owned(),
+            port,
+            path: url.path().to_owned(),
+            tls,
+        })
+    }
+
+    /// Connects to the seat.
+    ///
+    /// # Errors
+    /// Its name does not exist, nobody listens, or it is not of the cluster.
+    pub(crate) async fn connect(&self) -> Result<SeatConnection, Broken> {
+        let work = async {
+            let stream = TcpStream::connect((self.host.as_str(), self.port))
+                .await
+                .map_err(broken)?;
+            match &self.tls {
+                None => begin(stream).await,
+                Some((connector, name)) => begin(connector.connect(name.clone(), stream).await.map_err(broken)?).await,
+            }
+        };
+        let connected = tokio::time::timeout(CONNECT, work).await;
+        Ok(SeatConnection {
+            sender: connected.map_err(|_| broken("connection timed out"))??,
+            host: format!("{}:{}", self.host, self.port),
+            path: self.path.clone(),
+        })
+    }
+}
+
+async fn begin(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Result<SendRequest<Body>, Broken> {
+    let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
+        .await
+        .map_err(broken)?;
+    tokio::spawn(connection);
+    Ok(sender)
+}
+
+impl SeatConnection {
+    /// Makes a request whose body is `snapshot`, if it has one. Returns the answer's code and its sentence.
+    ///
+    /// # Errors
+    /// There is no answer.
+    pub(crate) async fn ask(
+        &mut self,
+        method: Method,
+        snapshot: Option<&Payload>,
+        body: Body,
+    ) -> Result<(StatusCode, String), Broken> {
+        let mut request = Request::builder()
+            .method(method)
+            .uri(&self.path)
+            .header(HOST, &self.host);
+        if let Some(snapshot) = snapshot {
+            request = request.header(SOURCE_HEADER, snapshot.source().to_header());
+        }
+        if let Some(length) = snapshot.and_then(Payload::size) {
+            request = request.header(CONTENT_LENGTH, length);
+        }
+        let answer = self
+            .sender
+            .send_request(request.body(body).map_err(broken)?)
+            .await
+            .map_err(broken)?;
+        let status = answer.status();
+        let words = Limited::new(answer.into_body(), LONGEST)
+            .collect()
+            .await
+            .map_err(broken)?
+            .to_bytes();
+        Ok((status, String::from_utf8_lossy(&words).trim().to_owned()))
+    }
+}
