@@ -1,6 +1,5 @@
 //! An order that has started: its Job until the snapshot is staged, and the agents' progress from then on.
 
-use k8s_openapi::jiff::SignedDuration;
 use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
 use muster_api::birth::BirthRecord;
@@ -10,9 +9,6 @@ use muster_api::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
 use super::{RollbackPlan, Scene};
 use crate::backup::observe::JobView;
 use crate::backup::rollback_job;
-
-/// The time for an agent to start the switch once the Job has delivered the snapshot.
-const TIME_TO_SWITCH: SignedDuration = SignedDuration::from_mins(5);
 
 /// The cause for which the Job has failed. Its result counts at once, because a sidecar may keep the pod running.
 pub(super) fn job_failure(job: &JobView) -> Option<String> {
@@ -71,11 +67,11 @@ impl Scene<'_> {
             let cause = format!("The order expired at {at}, before its data was ready.{obstacle}");
             return self.failed(Reason::RollbackExpired, &cause);
         }
-        let delivered = job.end.as_ref().and_then(|end| end.at.as_ref());
-        if delivered.is_some_and(|at| self.now.duration_since(at.0) > TIME_TO_SWITCH) {
-            let pod = self.names.pod(request.seat);
-            let cause = format!("{pod} received the snapshot, but did not start the switch. Check its agent's log.");
-            return self.failed(Reason::RollbackFailed, &cause);
+        // The preparation takes as long as the data is large, so only the expiry limits it.
+        if job.end.is_some() {
+            let (source, pod) = (&order.source, self.names.pod(request.seat));
+            let message = format!("Rolling back to {source}: {pod} is preparing the data, while the cluster serves.");
+            return self.staging(request, message);
         }
         self.preparing(order, request, obstacle)
     }
@@ -89,6 +85,10 @@ impl Scene<'_> {
             self.names.pod(request.seat),
             obstacle.unwrap_or_default()
         );
+        self.staging(request, message)
+    }
+
+    fn staging(&self, request: Request, message: String) -> RollbackPlan {
         RollbackPlan {
             request: Some(request),
             report: self.report(Reason::RollbackStaging, RollbackPhase::Preparing, message),

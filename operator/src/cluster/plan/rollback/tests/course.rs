@@ -136,9 +136,9 @@ fn a_failure_before_the_switch_withdraws_the_request_for_good() {
         (
             |case| {
                 let at = Some(Time(Timestamp::UNIX_EPOCH));
-                (case.job().end, case.now) = (Some(JobEnd { at, failure: None }), 301);
+                (case.job().end, case.now) = (Some(JobEnd { at, failure: None }), 3600);
             },
-            "did not start the switch",
+            "expired",
             false,
         ),
         (|case| case.job = None, "was deleted", false),
@@ -253,4 +253,16 @@ fn scaling_and_the_rollout_wait_for_the_rollback() {
         [(1, false), (3, true)]
     );
     assert_eq!([1, 3].map(|size| planned(preparing(), size)), [(3, false); 2]);
+}
+
+#[test]
+fn the_preparation_of_a_large_database_may_take_until_the_order_expires() {
+    let mut case = preparing();
+    let at = Some(Time(Timestamp::UNIX_EPOCH));
+    (case.job().end, case.now) = (Some(JobEnd { at, failure: None }), 3599);
+    let (phase, message) = case.settle(WRITES);
+    assert!(
+        phase == RollbackPhase::Preparing && message.contains("is preparing the data"),
+        "{message}"
+    );
 }
