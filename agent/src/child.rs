@@ -36,7 +36,15 @@ impl Ended {
 /// Process 1 inherits the orphans of its container and must collect them too. Any other
 /// process must not: its children may belong to another part of it.
 pub(crate) fn reap(child: Option<Pid>) -> Option<Ended> {
-    let everyone = std::process::id() == 1;
+    collect(child, std::process::id() == 1)
+}
+
+/// The same without the orphans, for while another thread waits for a child.
+pub(crate) fn reap_only(child: Option<Pid>) -> Option<Ended> {
+    collect(child, false)
+}
+
+fn collect(child: Option<Pid>, everyone: bool) -> Option<Ended> {
     let whom = if everyone { None } else { Some(child?) };
     loop {
         match waitpid(whom, WaitOptions::NOHANG) {

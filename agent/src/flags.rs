@@ -137,8 +137,14 @@ fn client_listeners(seat: SeatFlags<'_>, any: &str) -> (String, Option<String>) 
 
 /// The arguments of `etcdutl` that make a data directory from a snapshot. The member and the cluster in it have the IDs that
 /// etcd itself gives them when it starts with the same URL and token. `bump` is added to its revision.
-pub(crate) fn restore_args(seat: SeatFlags<'_>, token: &str, snapshot: &Path, made: &Path, bump: u64) -> Vec<String> {
-    let SeatFlags { name, peer_url, .. } = seat;
+pub(crate) fn restore_args(
+    name: &str,
+    peer_url: &str,
+    token: &str,
+    snapshot: &Path,
+    made: &Path,
+    bump: u64,
+) -> Vec<String> {
     // The database of a member has no hash at its end, by which `etcdutl` would know a snapshot that was handed in.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
     vec![

@@ -22,6 +22,8 @@ pub(crate) struct DatabaseUsage {
     pub(crate) full: bool,
     /// Whether a member has raised the `CORRUPT` alarm.
     pub(crate) corrupt: bool,
+    /// The revision.
+    pub(crate) revision: u64,
 }
 
 impl DatabaseUsage {
@@ -35,6 +37,7 @@ impl DatabaseUsage {
             quota: Some(status.db_size_quota()).filter(|quota| *quota != 0).map(unlimited),
             full: raised("alarm:NOSPACE"),
             corrupt: raised("alarm:CORRUPT"),
+            revision: status.header().map_or(0, |header| bytes(header.revision())),
         }
     }
 

@@ -24,7 +24,7 @@ const GOMEMLIMIT: &str = "GOMEMLIMIT";
 /// Its share of the container's limit, in percent. The rest is for the database's pages, which Go does not count.
 const GO_SHARE: u64 = 75;
 /// Where a container sees its own cgroup.
-const CGROUP: &str = "/sys/fs/cgroup";
+pub(super) const CGROUP: &str = "/sys/fs/cgroup";
 /// The files in it with the memory limit, in cgroup v2 and v1.
 const LIMIT_FILES: [&str; 2] = ["memory.max", "memory/memory.limit_in_bytes"];
 /// The time that etcd gets to print its version. The launcher answers no probe meanwhile.
@@ -93,14 +93,18 @@ fn version(etcd: &Path, within: Duration) -> io::Result<MinorVersion> {
     version.ok_or_else(|| io::Error::other("etcd --version printed no version"))
 }
 
-/// Go's share of the memory limit of `cgroup`, in bytes; `None` if it has no limit.
-fn go_memory_limit(cgroup: &Path) -> Option<u64> {
+/// The memory limit of `cgroup`, in bytes; `None` if it has none.
+pub(super) fn memory_limit(cgroup: &Path) -> Option<u64> {
     let text = LIMIT_FILES
         .iter()
         .find_map(|file| fs::read_to_string(cgroup.join(file)).ok())?;
-    let limit: u64 = text.trim().parse().ok()?;
-    // cgroup v1 writes "no limit" as a number near 2^63, which overflows.
-    limit.checked_mul(GO_SHARE).map(|hundredfold| hundredfold / 100)
+    // cgroup v1 writes "no limit" as a number near 2^63.
+    text.trim().parse().ok().filter(|limit| *limit < 1 << 56)
+}
+
+/// Go's share of that limit.
+fn go_memory_limit(cgroup: &Path) -> Option<u64> {
+    memory_limit(cgroup).map(|limit| limit * GO_SHARE / 100)
 }
 
 #[cfg(test)]

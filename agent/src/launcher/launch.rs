@@ -27,6 +27,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
+use super::prepare::Preparations;
 use super::readiness::Readiness;
 use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
@@ -102,6 +103,7 @@ pub(crate) async fn run(
         link: None,
         events,
         etcd: None,
+        preparations: Preparations::default(),
         unreported: None,
         ask_at: None,
         backoff: Backoff::new(FIRST_PAUSE, LONGEST_PAUSE),
@@ -129,6 +131,7 @@ struct Launch {
     link: Option<mpsc::UnboundedSender<ToAgent>>,
     events: mpsc::Receiver<LinkEvent>,
     etcd: Option<RunningEtcd>,
+    preparations: Preparations,
     /// The last exit, until the agent has taken note of it.
     unreported: Option<Exit>,
     /// The time at which a plan is asked for; none while etcd runs, and once it was asked for.
@@ -179,6 +182,10 @@ impl Launch {
                 Some(event) = self.events.recv() => self.handle(event).await,
                 Some(kind) = signals.recv() => self.signal(kind),
                 _ = children.recv() => self.collect().await,
+                Some(preparer) = self.preparations.finished() => {
+                    self.send(ToAgent::Prepared { preparer });
+                    self.collect().await
+                }
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
                     self.tick(Instant::now());
                     None
@@ -296,6 +303,7 @@ impl Launch {
                 self.ask_at = None;
                 return self.start(order).await;
             }
+            LinkEvent::Message(FromAgent::Prepare(order)) => self.preparations.start(&self.config.etcd, order),
             LinkEvent::Message(FromAgent::Stop) => {
                 self.ending = Some(Ending::Agent);
                 if self.etcd.is_none() {
@@ -337,6 +345,7 @@ impl Launch {
             draining: self.readiness.borrow().draining,
             ended: self.ended && self.etcd.is_none(),
             missing: programs::missing(&self.config.etcd),
+            preparer: Some(self.preparations.state()),
         });
         if let Some(exit) = &self.unreported {
             self.send(ToAgent::Exited(exit.clone()));
@@ -401,7 +410,7 @@ impl Launch {
 
     /// Collects children that ended; returns the status with which the launcher ends, if it does.
     async fn collect(&mut self) -> Option<u8> {
-        let ended = child::reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
+        let ended = self.preparations.reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
         let etcd = self.etcd.take()?;
         self.stop = None;
         let ended = match (self.killed.take(), ended) {

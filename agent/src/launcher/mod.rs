@@ -11,9 +11,11 @@
 pub(crate) mod config;
 mod defaults;
 mod etcdctl;
+mod headroom;
 pub(crate) mod launch;
 mod link;
 mod liveness;
+mod prepare;
 mod probes;
 pub(crate) mod program;
 mod programs;

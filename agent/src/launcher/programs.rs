@@ -27,28 +27,40 @@ pub(super) fn missing(etcd: &Path) -> Vec<String> {
 /// # Errors
 /// The program cannot be run, or remains of an earlier attempt cannot be deleted.
 pub(super) fn spawn(etcd: &Path, order: &StartOrder) -> io::Result<Child> {
-    let (program, args) = match &order.restore {
-        None => (etcd.to_owned(), &order.args),
-        Some(restore) => {
-            remove(&restore.made)?;
-            (etcd_image::path(etcd, ETCDUTL), &restore.args)
-        }
-    };
-    let mut command = Command::new(&program);
+    if let Some(restore) = &order.restore {
+        return run(&mut etcdutl(etcd, restore)?);
+    }
+    let mut command = command(etcd, &order.args);
+    if order.learner_places > 1 {
+        // etcd 3.5 has one place, and would refuse the flag; this it only mentions.
+        command.env("ETCD_MAX_LEARNERS", order.learner_places.to_string());
+    }
+    defaults::add(&mut command, etcd, &order.args);
+    run(&mut command)
+}
+
+/// The command that makes a data directory, after the remains of an earlier attempt are deleted.
+pub(super) fn etcdutl(etcd: &Path, restore: &RestoreOrder) -> io::Result<Command> {
+    remove(&restore.made)?;
+    Ok(command(&etcd_image::path(etcd, ETCDUTL), &restore.args))
+}
+
+fn command(program: &Path, args: &[String]) -> Command {
+    let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null()).stderr(Stdio::piped());
     // The agent's arguments are all that counts: etcd would take settings from here too.
     for name in Reader::Etcd.unwanted() {
         command.env_remove(name);
     }
-    if order.learner_places > 1 && order.restore.is_none() {
-        // etcd 3.5 has one place, and would refuse the flag; this it only mentions.
-        command.env("ETCD_MAX_LEARNERS", order.learner_places.to_string());
-    }
-    if order.restore.is_none() {
-        defaults::add(&mut command, etcd, args);
-    }
-    let cannot = |error: io::Error| io::Error::new(error.kind(), format!("cannot run {}: {error}", program.display()));
-    command.spawn().map_err(cannot)
+    command
+}
+
+/// Starts a command; an error names the program.
+pub(super) fn run(command: &mut Command) -> io::Result<Child> {
+    command.spawn().map_err(|error| {
+        let program = command.get_program().display();
+        io::Error::new(error.kind(), format!("cannot run {program}: {error}"))
+    })
 }
 
 /// Gives the data that `etcdutl` has made the name under which etcd finds it. What is not on the disk by then could be half a
@@ -75,7 +87,8 @@ fn sync_all(folder: &Path) -> io::Result<()> {
     File::open(folder)?.sync_all()
 }
 
-fn remove(folder: &Path) -> io::Result<()> {
+/// Deletes a folder, if it exists.
+pub(super) fn remove(folder: &Path) -> io::Result<()> {
     match fs::remove_dir_all(folder) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -8,6 +8,8 @@
 //!      │ Started ───────────────────────────▶│
 //!      │ Exited ────────────────────────────▶│   then AskPlan again, or the end
 //!      │◀───────────────────────────── Noted │
+//!      │◀─────────────────────────── Prepare │   beside a running etcd
+//!      │ Prepared ──────────────────────────▶│
 //!
 //!   hook (a connection of its own)
 //!      │ Leave ─────────────────────────────▶│
@@ -112,7 +114,12 @@ pub(crate) enum ToAgent {
         /// The programs that etcd's image lacks. A launcher that does not report them is taken to have all.
         #[serde(default)]
         missing: Vec<String>,
+        /// Its last preparation. A launcher that does not report this cannot prepare.
+        #[serde(default)]
+        preparer: Option<Preparer>,
     },
+    /// A preparation is over.
+    Prepared { preparer: Preparer },
     /// The launcher has nothing to run.
     AskPlan {
         /// The lock; unless it is held, a plan is of no use yet.
@@ -174,12 +181,40 @@ pub(crate) struct RestoreOrder {
     pub(crate) made: PathBuf,
 }
 
+/// The making of a data directory for later, beside an etcd that serves. Deleting the snapshot cancels it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PrepareOrder {
+    pub(crate) restore: RestoreOrder,
+    pub(crate) snapshot: PathBuf,
+    /// The name that the directory gets once it is complete and durable.
+    pub(crate) data_dir: PathBuf,
+}
+
+/// The state of the launcher's last [`PrepareOrder`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Preparer {
+    /// There was none, or it succeeded.
+    Idle,
+    Running,
+    Failed {
+        /// The order's snapshot.
+        snapshot: PathBuf,
+        why: String,
+        /// The last lines of an `etcdutl` that exited by itself.
+        stderr: Vec<String>,
+    },
+}
+
 /// Messages of the agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", tag = "type")]
 pub(crate) enum FromAgent {
     /// The order to run etcd.
     Start(StartOrder),
+    /// The order to make a data directory while etcd runs.
+    Prepare(PrepareOrder),
     /// The order to end etcd, and then the launcher.
     Stop,
     /// The order to end etcd, whose member leaves, and to ask for a plan then.

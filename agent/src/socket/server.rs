@@ -13,7 +13,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::protocol::{
-    self, Activity, Exit, FromAgent, LEAVE_SIGN_OF_LIFE, LaunchId, Lines, Lock, StartOrder, ToAgent,
+    self, Activity, Exit, FromAgent, LEAVE_SIGN_OF_LIFE, LaunchId, Lines, Lock, PrepareOrder, Preparer, StartOrder,
+    ToAgent,
 };
 
 /// The launcher's state by its last message, which stays while no launcher is connected.
@@ -32,6 +33,8 @@ pub(crate) struct LauncherState {
     pub(crate) ended: bool,
     /// The programs that etcd's image lacks.
     pub(crate) missing: Vec<String>,
+    /// Its last preparation; none if it cannot prepare.
+    pub(crate) preparer: Option<Preparer>,
     /// The end of the last run of etcd that this agent heard of.
     pub(crate) last_exit: Option<Exit>,
     /// Runs of etcd that ended, as far as this agent heard.
@@ -129,6 +132,15 @@ impl LauncherHandle {
         self.shared
             .state
             .send_modify(|state| state.phase = LauncherPhase::Starting { plan });
+        Ok(())
+    }
+
+    /// Orders a preparation, which counts as running at once.
+    pub(crate) fn send_prepare(&self, order: PrepareOrder) -> Result<(), NotConnected> {
+        self.shared.send(FromAgent::Prepare(order))?;
+        self.shared
+            .state
+            .send_modify(|state| state.preparer = Some(Preparer::Running));
         Ok(())
     }
 
@@ -253,7 +265,9 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             draining,
             ended,
             missing,
+            preparer,
         } => {
+            state.preparer = preparer;
             state.missing = missing;
             state.draining = draining;
             state.ended = ended;
@@ -282,6 +296,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.last_exit = Some(exit);
             state.exits += 1;
         }
+        ToAgent::Prepared { preparer } => state.preparer = Some(preparer),
         ToAgent::Leave {} => {}
     }
 }

@@ -5,7 +5,7 @@
 //! ├── identity.json     the volume's identity (see [`identity`])
 //! ├── lock              held by the launcher while it lives (see [`lock`])
 //! ├── snapshot-….db     with which the cluster is to begin (see [`snapshot`])
-//! ├── staged/           the snapshot for a rollback (see [`staged`])
+//! ├── staged/           the snapshot and the data for a rollback (see [`staged`])
 //! ├── data/             etcd's data directory
 //! │   └── member/wal/   its write-ahead log (see [`wal`])
 //! └── archive/          data that made way, never deleted in order to join (see [`archive`])

@@ -5,6 +5,7 @@
 //! snapshot-{which}.db     is whole: `etcdutl` makes `restored` from it
 //! snapshot-{which}.json   is its sender's description of it
 //! restored/               is being made; whole, it becomes `data`
+//! restored/snapshot-{which}/   was prepared for a rollback, and becomes `data` without `etcdutl`
 //! ```
 //!
 //! The name stands for the claim under which the file came and for the snapshot that was asked for, so that what is left of

@@ -1,19 +1,25 @@
-//! The snapshot that is staged for a rollback, beside the data of an etcd that serves.
+//! The snapshot that is staged for a rollback and the data directory that is made from it, beside the data of an etcd that serves.
 //!
 //! ```text
 //! staged/{request}/snapshot.{random}.part   is being received
 //! staged/{request}/snapshot.db              is complete and verified
 //! staged/{request}/snapshot.json            is its sender's description of it
+//! staged/{request}/attempt.json             is written before `etcdutl` starts, which it does once
+//! staged/{request}/restored/                is being made
+//! staged/{request}/data/                    is complete and durable
 //! ```
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
 
 use super::{Archiving, Result, Volume, VolumeError, archive, source_file, sync_dir};
 
 /// Free bytes that staging leaves to etcd: for the WAL files of the old and the new cluster, and for the database to grow.
 const RESERVE: u64 = 256 << 20;
+const ATTEMPT: &str = "attempt.json";
 
 /// A volume that cannot hold a snapshot, the database that is made from it, and the present data.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -40,6 +46,17 @@ pub(crate) fn check_room(free: u64, received: u64) -> std::result::Result<(), No
     }
 }
 
+/// What the preparation of a data directory has fixed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Attempt {
+    /// The cluster ID is derived from these two.
+    pub(crate) token: String,
+    pub(crate) peer_url: String,
+    /// The raft index up to which the old cluster's revisions are below the first revision.
+    pub(crate) index_limit: u64,
+}
+
 impl Volume {
     fn staging(&self) -> PathBuf {
         self.root.join("staged")
@@ -48,6 +65,29 @@ impl Volume {
     /// The file of the snapshot for the request `id`, whether it exists or not.
     pub(crate) fn staged_snapshot(&self, id: &str) -> PathBuf {
         self.staging().join(id).join("snapshot.db")
+    }
+
+    /// The directory that `etcdutl` writes for the request `id`, and its name once it is complete.
+    pub(crate) fn staged_data(&self, id: &str) -> (PathBuf, PathBuf) {
+        let folder = self.staging().join(id);
+        (folder.join("restored"), folder.join("data"))
+    }
+
+    /// Records durably that `etcdutl` is about to start for the request `id`.
+    pub(crate) fn note_attempt(&self, id: &str, attempt: &Attempt) -> Result<()> {
+        let path = self.staging().join(id).join(ATTEMPT);
+        let write = || {
+            let mut file = fs::File::create(&path)?;
+            file.write_all(&serde_json::to_vec(attempt)?)?;
+            file.sync_all()
+        };
+        write().map_err(VolumeError::io("write", &path))?;
+        sync_dir(&self.staging().join(id))
+    }
+
+    /// The attempt for the request `id`. If its record is incomplete, `etcdutl` has not started.
+    pub(crate) fn attempt(&self, id: &str) -> Option<Attempt> {
+        serde_json::from_slice(&fs::read(self.staging().join(id).join(ATTEMPT)).ok()?).ok()
     }
 
     /// The request that there are staged files of.
@@ -75,6 +115,7 @@ impl Volume {
     }
 
     /// Moves the snapshot of the request `id` to `file`, from which the claimed cluster starts, and archives etcd's data.
+    /// The prepared directory goes with it, if it was made with the token of the volume's claim.
     ///
     /// # Errors
     /// As for [`Volume::archive`], or the snapshot cannot be moved. It can be repeated after any error or crash.
@@ -85,8 +126,34 @@ impl Volume {
                 fs::rename(&from, to).map_err(VolumeError::io("move", &from))?;
             }
         }
+        let (_, prepared) = self.staged_data(id);
+        let tokens = self.attempt(id).zip(self.identity.claim.as_ref());
+        if tokens.is_some_and(|(attempt, claim)| attempt.token == claim.token) && prepared.exists() {
+            let folder = self.restored();
+            fs::create_dir_all(&folder).map_err(VolumeError::io("create", &folder))?;
+            fs::rename(&prepared, self.prepared_from(file)).map_err(VolumeError::io("move", &prepared))?;
+            sync_dir(&folder)?;
+        }
         sync_dir(&self.root)?;
         archive::begin(self, archiving, true).map(drop)
+    }
+
+    /// Where the directory that was prepared from `snapshot` waits for etcd's start. Releases that do not know it delete it.
+    fn prepared_from(&self, snapshot: &Path) -> PathBuf {
+        self.restored().join(snapshot.file_stem().unwrap_or_default())
+    }
+
+    /// Makes the directory that was prepared from `snapshot` etcd's data. Returns false if there is none.
+    ///
+    /// # Errors
+    /// It cannot be moved, for example because other data is there.
+    pub(crate) fn install_prepared(&self, snapshot: &Path) -> Result<bool> {
+        let prepared = self.prepared_from(snapshot);
+        if !prepared.exists() {
+            return Ok(false);
+        }
+        fs::rename(&prepared, self.data_dir()).map_err(VolumeError::io("move", &prepared))?;
+        sync_dir(&self.root).map(|()| true)
     }
 
     /// The database of the cluster that this volume rolled back last.
@@ -98,7 +165,7 @@ impl Volume {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::volume::{Home, MinFree};
+    use crate::volume::{FoundingClaim, Home, MinFree};
 
     fn open(root: &Path) -> Volume {
         let home = Home {
@@ -165,6 +232,39 @@ mod tests {
             fs::read_to_string(volume.rolled_back_database().unwrap()).unwrap(),
             "second"
         );
+    }
+
+    #[test]
+    fn prepared_data_is_installed_only_under_the_claim_that_it_was_made_for() {
+        for (claimed, is_installed) in [("prepared", true), ("of-an-older-agent", false)] {
+            let root = tempfile::tempdir().unwrap();
+            let mut volume = open(root.path());
+            write_database(&volume, "present");
+            volume.begin_staging("a").unwrap();
+            fs::write(volume.staged_snapshot("a"), "the past").unwrap();
+            fs::write(source_file(&volume.staged_snapshot("a")), "{}").unwrap();
+            let attempt = Attempt {
+                token: "prepared".into(),
+                peer_url: String::new(),
+                index_limit: 7,
+            };
+            volume.note_attempt("a", &attempt).unwrap();
+            fs::create_dir_all(volume.staged_data("a").1.join("made")).unwrap();
+            let claim = FoundingClaim {
+                token: claimed.into(),
+                cluster_id: 2,
+            };
+            volume.update(|identity| identity.claim = Some(claim)).unwrap();
+            let file = volume.snapshot(claimed, "a");
+            for _ in 0..2 {
+                volume.replace_with_staged("a", &file, archiving("x")).unwrap();
+            }
+            volume.discard_staged().unwrap();
+            assert!(!volume.install_prepared(&volume.snapshot("another", "a")).unwrap());
+            assert_eq!(volume.install_prepared(&file).unwrap(), is_installed);
+            assert_eq!(volume.data_dir().join("made").exists(), is_installed);
+            assert!(file.exists());
+        }
     }
 
     #[test]

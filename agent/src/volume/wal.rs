@@ -97,6 +97,23 @@ pub fn changes_membership_after(data: &Path, index: u64) -> Result<bool> {
     Ok(true)
 }
 
+/// A raft index that no entry in the log of an etcd that does not run exceeds.
+pub fn last_index(data: &Path) -> Result<u64> {
+    let Some(path) = segments(data)?.pop() else {
+        return Ok(0);
+    };
+    let mut last = first_index(&path).unwrap_or(0);
+    let note = |kind, [_, _, _, at]: [u64; 4]| {
+        if kind == TYPE_ENTRY {
+            last = last.max(at);
+        }
+        false
+    };
+    let file = File::open(&path).map_err(VolumeError::io("read", &path))?;
+    find_record(BufReader::new(file), note).map_err(VolumeError::io("read", &path))?;
+    Ok(last)
+}
+
 /// The raft index at which a segment begins.
 fn first_index(segment: &Path) -> Option<u64> {
     let (_, index) = segment.file_stem()?.to_str()?.split_once('-')?;
@@ -113,7 +130,7 @@ enum Search {
 }
 
 /// Reads records until the zeros that etcd allocated in advance, or until one `matches` by its type and its numbers.
-fn find_record(mut log: impl Read, matches: impl Fn(u64, [u64; 4]) -> bool) -> io::Result<Search> {
+fn find_record(mut log: impl Read, mut matches: impl FnMut(u64, [u64; 4]) -> bool) -> io::Result<Search> {
     let mut bytes = Vec::new();
     loop {
         bytes.clear();

@@ -92,7 +92,7 @@ pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
 pub use muster_reasons::Reason;
 pub use observed::{
     AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
-    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Published, Reading, Rollback,
-    RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
+    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Preparation, Prepared, Published, Reading,
+    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
 };
 pub use rollback::step::RollbackStep;

@@ -21,11 +21,12 @@ impl BirthStore {
     ///
     /// # Errors
     /// The record has changed, or no answer.
-    pub(crate) async fn switch(&self, voters: Vec<HexId>, index: u64) -> Result<(), BirthFailure> {
+    pub(crate) async fn switch(&self, voters: Vec<HexId>, index: u64, index_limit: u64) -> Result<(), BirthFailure> {
         self.write(|record| {
             let progress = Progress {
                 voters,
                 index,
+                index_limit: Some(index_limit),
                 ..first_progress(&record)?
             };
             Ok(record.with_rollback_progress(&progress))
@@ -109,6 +110,7 @@ fn first_progress(record: &BirthRecord) -> Result<Progress, BirthFailure> {
         message: String::new(),
         voters: Vec::new(),
         index: 0,
+        index_limit: None,
         stopped: Vec::new(),
     })
 }
@@ -168,6 +170,7 @@ pub(super) fn seen(record: &BirthRecord, now: Timestamp) -> Rollback {
             },
             voters: members(progress.voters),
             stopped: members(progress.stopped),
+            index_limit: progress.index_limit,
         }),
     }
 }

@@ -7,9 +7,17 @@ use muster_membership::{Reading, RollbackStep};
 
 use super::Executor;
 use super::volume::set_aside;
+use crate::flags::restore_args;
+use crate::revision;
 use crate::sidecar::member::{LocalMember, opened};
-use crate::volume::FoundingClaim;
+use crate::socket::protocol::{PrepareOrder, RestoreOrder};
 use crate::volume::archive::ROLLED_BACK;
+use crate::volume::staged::Attempt;
+use crate::volume::{FoundingClaim, database};
+
+/// The revisions that the old cluster can at least write between the preparation and its stop. The clock usually leaves far
+/// more. A larger number would take the first revision ahead of the clock, which later restores rely on.
+const HEADROOM: u64 = 200_000;
 
 impl Executor {
     pub(super) async fn roll_back(
@@ -20,19 +28,23 @@ impl Executor {
     ) -> anyhow::Result<()> {
         let birth = &self.ctx.birth;
         let written = match step {
+            RollbackStep::Prepare { token, applied } => return self.prepare(member, token, *applied),
             RollbackStep::Hold => return member.update_volume(|id| id.held = true),
             RollbackStep::Release => return member.update_volume(|id| id.held = false),
             RollbackStep::Discard => return Ok(opened(&mut member.volume)?.discard_staged()?),
             RollbackStep::Replace => return replace(member, why),
-            RollbackStep::Switch { voters, index } => {
+            RollbackStep::Switch {
+                voters,
+                index,
+                index_limit,
+            } => {
                 birth
-                    .switch(voters.iter().map(|id| HexId(id.0)).collect(), *index)
+                    .switch(voters.iter().map(|id| HexId(id.0)).collect(), *index, *index_limit)
                     .await
             }
             RollbackStep::Report { member } => birth.report_stopped(HexId(member.0)).await,
             RollbackStep::Fail { id, why } => birth.fail_rollback(id, why).await,
             RollbackStep::Begin { token, cluster } => {
-                member.observed.token = self.ctx.new_token();
                 let claim = Claim {
                     token: token.clone(),
                     seat: member.observed.me.seat.0,
@@ -44,6 +56,34 @@ impl Executor {
         };
         member.observed.birth = Reading::default();
         Ok(written?)
+    }
+
+    /// Fixes the token and the first revision, and has the launcher make the data directory.
+    fn prepare(&self, member: &mut LocalMember, token: &str, applied: u64) -> anyhow::Result<()> {
+        member.observed.token = self.ctx.new_token();
+        let (me, present) = (&member.observed.me, member.usage.revision);
+        let volume = member.volume.as_ref().context("the volume is not open")?;
+        let id = volume.staged_request().context("nothing is staged")?;
+        let (snapshot, (made, data_dir)) = (volume.staged_snapshot(&id), volume.staged_data(&id));
+        // If the file is no database, `etcdutl` says so.
+        let stored = database::revisions(&snapshot);
+        let seen = stored.map_or(present, |stored| stored.current.max(present));
+        let first = (seen + revision::bump(seen, self.ctx.api.clock.now())).max(present + 2 * HEADROOM);
+        let attempt = Attempt {
+            token: token.to_owned(),
+            peer_url: me.peer_url.clone(),
+            // Half, because etcd's Status reads the revision a moment before the index.
+            index_limit: applied + (first - present) / 2,
+        };
+        volume.note_attempt(&id, &attempt)?;
+        let bump = first - stored.map_or(0, |stored| stored.last_key);
+        let args = restore_args(&me.name, &me.peer_url, token, &snapshot, &made, bump);
+        let restore = RestoreOrder { args, made };
+        Ok(self.ctx.launcher.send_prepare(PrepareOrder {
+            restore,
+            snapshot,
+            data_dir,
+        })?)
     }
 }
 

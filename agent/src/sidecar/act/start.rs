@@ -71,7 +71,9 @@ impl Executor {
         };
         let args = start_flags(seat, plan);
         let restore = match plan {
-            StartPlan::New { token, from_snapshot } if *from_snapshot => Some(self.restore_order(member, seat, token)?),
+            StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
+                Some(self.restore_order(member, seat, token)?)
+            }
             _ => None,
         };
         let learner_places = self.slots_for(member, plan)?;
@@ -108,9 +110,17 @@ impl Executor {
         let seen = replaced.map_or(last, |revisions| revisions.current.max(last));
         let bump = seen - last + revision::bump(seen, self.ctx.api.clock.now());
         Ok(RestoreOrder {
-            args: restore_args(seat, token, &snapshot, &made, bump),
+            args: restore_args(seat.name, seat.peer_url, token, &snapshot, &made, bump),
             made,
         })
+    }
+}
+
+/// Makes the directory that a rollback has prepared etcd's data. Returns false if there is none.
+fn install_prepared(member: &LocalMember) -> anyhow::Result<bool> {
+    match (&member.volume, member.awaited_snapshot()) {
+        (Some(volume), Some(snapshot)) => Ok(volume.install_prepared(&snapshot)?),
+        _ => Ok(false),
     }
 }
 

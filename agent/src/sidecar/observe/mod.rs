@@ -74,8 +74,8 @@ pub(crate) struct Observer {
     old_limits: OldLimits,
     /// The agents' access to that cluster.
     old_users: OldUsers,
-    /// The rollback for which the WAL was checked, and whether it has a later membership change.
-    reconfigured: Option<(String, bool)>,
+    /// The rollback for which the WAL was checked, whether it has a later membership change, and its last index.
+    reconfigured: Option<(String, (bool, u64))>,
 }
 
 impl Observer {
@@ -124,6 +124,7 @@ impl Observer {
         self.check_new_learner(member).await;
         forget_failed_starts(member);
         self.look_for_snapshot(member);
+        self.look_at_preparation(member);
         self.look_for_reconfiguration(member).await;
         let now = self.ctx.now();
         member.observed.drained = member.drain.done_at().is_some_and(|done| done <= now);

@@ -1,13 +1,24 @@
-//! Checks the WAL of a member that has stopped for a rollback.
+//! Observes a rollback: the data directory that is prepared for it, and the WAL of a member that has stopped.
 
-use muster_membership::{Launcher, RollbackState};
+use muster_membership::{Launcher, Preparation, Prepared, RollbackState};
 
 use super::Observer;
+use crate::etcd::exit_reason;
 use crate::sidecar::member::LocalMember;
-use crate::volume::wal;
+use crate::socket::protocol::Preparer;
+use crate::volume::{Volume, wal};
 
 impl Observer {
-    /// Records whether the membership has changed since the switch began. The WAL is read once per switch.
+    /// Records the state of the preparation.
+    pub(super) fn look_at_preparation(&self, member: &mut LocalMember) {
+        // Before the volume: the launcher reports a success after the directory has its name.
+        let preparer = self.ctx.launcher.state().preparer;
+        if let Some(volume) = &member.volume {
+            member.observed.disk.rollback.preparation = preparation(preparer, volume, &member.observed.me.peer_url);
+        }
+    }
+
+    /// Records whether the membership has changed since the switch began, and where the WAL ends. The WAL is read once per switch.
     pub(super) async fn look_for_reconfiguration(&mut self, member: &mut LocalMember) {
         let observed = &member.observed;
         if !observed.disk.rollback.held || !matches!(observed.launcher, Launcher::AwaitingPlan { .. }) {
@@ -24,20 +35,96 @@ impl Observer {
         else {
             return;
         };
-        let changed = match self.reconfigured.take().filter(|(known, _)| *known == id) {
-            Some((_, changed)) => changed,
+        let found = match self.reconfigured.take().filter(|(known, _)| *known == id) {
+            Some((_, found)) => found,
             None => {
                 let data = self.ctx.config.data_dir();
-                match tokio::task::spawn_blocking(move || wal::changes_membership_after(&data, index)).await {
-                    Ok(Ok(changed)) => changed,
+                let read = move || anyhow::Ok((wal::changes_membership_after(&data, index)?, wal::last_index(&data)?));
+                match tokio::task::spawn_blocking(read).await {
+                    Ok(Ok(found)) => found,
                     failure => {
                         tracing::warn!(?failure, "cannot check the WAL for membership changes");
-                        true
+                        (true, 0)
                     }
                 }
             }
         };
-        self.reconfigured = Some((id, changed));
-        member.observed.disk.rollback.reconfigured = Some(changed);
+        self.reconfigured = Some((id, found));
+        let notes = &mut member.observed.disk.rollback;
+        (notes.reconfigured, notes.last_index) = (Some(found.0), found.1);
+    }
+}
+
+fn preparation(preparer: Option<Preparer>, volume: &Volume, peer_url: &str) -> Preparation {
+    let failed = |why: &str| Preparation::Failed(why.to_owned());
+    let attempt = volume.staged_request().and_then(|id| Some((volume.attempt(&id)?, id)));
+    match (attempt, preparer) {
+        (Some((attempt, _)), _) if attempt.peer_url != peer_url => {
+            failed("its peer URL has changed: order the rollback again")
+        }
+        (Some((attempt, id)), _) if volume.staged_data(&id).1.exists() => Preparation::Ready(Prepared {
+            token: attempt.token,
+            index_limit: attempt.index_limit,
+        }),
+        (_, Some(Preparer::Running)) => Preparation::Running,
+        (_, None) => failed("its launcher is from an earlier release: delete the pod, and order the rollback again"),
+        (None, Some(_)) => Preparation::NotStarted,
+        (Some((_, id)), Some(Preparer::Failed { snapshot, why, stderr }))
+            if snapshot == volume.staged_snapshot(&id) =>
+        {
+            let words = exit_reason(None, &stderr).map(|words| format!(": {words}"));
+            Preparation::Failed(why + &words.unwrap_or_default())
+        }
+        // No second attempt: the first may be why the container has restarted.
+        (Some(_), Some(_)) => {
+            failed("a restart interrupted etcdutl: check the pod's status, and order the rollback again")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::volume::Home;
+    use crate::volume::staged::Attempt;
+
+    #[test]
+    fn an_attempt_is_ready_only_with_its_directory_and_is_never_repeated() {
+        let root = tempfile::tempdir().unwrap();
+        let home = Home {
+            namespace: "ns".into(),
+            cluster: "c".into(),
+        };
+        let volume = Volume::open(root.path(), "c-0", &home, [1; 16]).unwrap();
+        let is = |preparer, url, expected: &str| {
+            let seen = format!("{:?}", preparation(preparer, &volume, url));
+            assert!(seen.contains(expected), "{seen}");
+        };
+        let failure = |id| {
+            let stderr = vec!["Error: invalid database".into()];
+            Some(Preparer::Failed {
+                snapshot: volume.staged_snapshot(id),
+                why: "etcdutl failed".into(),
+                stderr,
+            })
+        };
+        volume.begin_staging("a").unwrap();
+        is(failure("earlier"), "url", "NotStarted");
+        is(None, "url", "earlier release");
+        let attempt = Attempt {
+            token: "t".into(),
+            peer_url: "url".into(),
+            index_limit: 7,
+        };
+        volume.note_attempt("a", &attempt).unwrap();
+        let (made, data) = volume.staged_data("a");
+        std::fs::create_dir(&made).unwrap();
+        is(Some(Preparer::Running), "url", "Running");
+        is(failure("a"), "url", "etcdutl failed: Error: invalid database");
+        is(failure("earlier"), "url", "interrupted");
+        is(Some(Preparer::Idle), "url", "interrupted");
+        std::fs::rename(made, data).unwrap();
+        is(Some(Preparer::Idle), "url", "Ready");
+        is(Some(Preparer::Idle), "another", "peer URL");
     }
 }

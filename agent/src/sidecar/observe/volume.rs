@@ -144,7 +144,7 @@ fn rollback_notes(volume: &Volume) -> RollbackNotes {
         held: volume.identity().held,
         staged: staging.as_ref().is_some_and(|id| volume.staged_snapshot(id).exists()),
         staging,
-        reconfigured: None,
+        ..RollbackNotes::default()
     }
 }
 

@@ -24,6 +24,7 @@ impl FakeLauncher {
                 draining: false,
                 ended: false,
                 missing: Vec::new(),
+                preparer: None,
             })
             .await;
         launcher
@@ -203,6 +204,7 @@ async fn nonsense_is_skipped_and_what_follows_is_heard() {
         draining: false,
         ended: false,
         missing: Vec::new(),
+        preparer: None,
     };
     launcher.say(hello).await;
     state(&server, |state| state.connected).await;

@@ -198,3 +198,13 @@ fn a_log_that_lacks_entries_after_the_index_may_have_had_a_change() {
     assert!(changes_membership_after(data(&[("0-0.wal", torn), ("1-45.wal", V35_SECOND)]).path(), 9).unwrap());
     assert!(!changes_membership_after(data(&[("0-0.wal", torn)]).path(), 9).unwrap());
 }
+
+#[test]
+fn the_last_index_covers_the_entries_of_all_segments() {
+    for log in [V35, V36] {
+        let last = |log| last_index(data(&[("0-0.wal", log)]).path()).unwrap();
+        assert_eq!(last(&log[..first_records(log, 3)]), 0);
+        assert_eq!(last(&log[..first_records(log, 4)]), 1);
+    }
+    assert!(last_index(data(&[("0-0.wal", V35), ("1-45.wal", V35_SECOND)]).path()).unwrap() >= 0x45);
+}

@@ -1,7 +1,7 @@
 //! A rollback in place: the operator's request in the birth record, and the agents' progress beside it.
 //!
 //! ```text
-//!   request ── snapshot staged ──▶ Switching ── most voters stopped ──▶ Begun ── the new cluster serves ──▶ Done
+//!   request ─── data prepared ───▶ Switching ── most voters stopped ──▶ Begun ── the new cluster serves ──▶ Done
 //!      │                               │                                  │
 //!      └───────────────────────────────┴──▶ Failed ◀── it is abandoned ───┘
 //! ```
@@ -11,7 +11,8 @@
 //!    wanted voter, at best the lowest. Both stay until the progress is `Done` or `Failed`.
 //! 2. **Stage.** That seat's agent opens `SNAPSHOT_PORT` and takes a snapshot at [`Request::path`], with the `GET` and `PUT` of a
 //!    restore, while etcd serves. A rejected upload is reported to its sender only, and can be repeated. There is no progress yet.
-//! 3. **Switch.** With a verified snapshot the agent writes `Switching` at once. Each seat that sees it notes on its volume that
+//!    `etcdutl` then makes the new data directory from it, once; if that fails, the agent writes `Failed`.
+//! 3. **Switch.** With a complete data directory the agent writes `Switching`. Each seat that sees it notes on its volume that
 //!    etcd must not start, stops etcd, and adds its member to [`Progress::stopped`]. The record still names the old cluster.
 //! 4. **Begin.** Once a majority of the voters has stopped, one compare-and-swap writes `Begun`, the claim for the new cluster,
 //!    `begun`, `predecessors` and `snapshot`. The rest is a recovery: `formed` and `restoredFrom` are written with `Done`.
@@ -75,7 +76,7 @@ pub fn path(id: &str) -> String {
 /// The state of a rollback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
-    /// The snapshot is staged and the members are stopping. The old cluster can still resume.
+    /// The data is prepared and the members are stopping. The old cluster can still resume.
     Switching,
     /// The old cluster has stopped for good, and the new one is starting.
     Begun,
@@ -108,6 +109,10 @@ pub struct Progress {
     /// A raft index up to which `voters` reflects every membership change.
     #[serde(default)]
     pub index: u64,
+    /// The raft index up to which the old cluster's revisions are below the new cluster's first. A voter with a later entry
+    /// fails the rollback.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index_limit: Option<u64>,
     /// The voters that have stopped, and have no membership change after `index` in their WAL.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stopped: Vec<HexId>,

@@ -32,6 +32,7 @@ fn each_deliberate_bug_is_found() {
         let expected = match bug {
             Bug::WaitsForEver => "the cluster does not come back",
             Bug::TakesAnyStagedSnapshot => "data makes way for a snapshot that nobody ordered",
+            Bug::TakesHalfPreparedData => "a rollback begins before its data is ready",
             _ => "a replaced cluster acknowledges writes",
         };
         let way = search(World::with_bug(*bug)).unwrap_err();

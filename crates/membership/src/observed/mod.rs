@@ -13,7 +13,7 @@ pub use demand::{Order, Wanted, Workload};
 pub use live::Live;
 pub use members::{Member, MemberList};
 pub use reading::{Freshness, Reading, Unread};
-pub use rollback::{Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
+pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
 use crate::address::host_of;
 use crate::decision::Action;

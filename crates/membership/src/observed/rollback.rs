@@ -54,6 +54,31 @@ pub struct RollbackProgress {
     pub voters: BTreeSet<MemberId>,
     /// The voters that have stopped, and know of no later membership change.
     pub stopped: BTreeSet<MemberId>,
+    /// The [`Prepared::index_limit`] of the founder. An agent that does not know it drops it from the record.
+    pub index_limit: Option<u64>,
+}
+
+/// The data directory of the new cluster, which `etcdutl` makes from the staged snapshot while etcd serves.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub enum Preparation {
+    /// There was no attempt.
+    #[default]
+    NotStarted,
+    /// `etcdutl` runs, perhaps for an earlier request.
+    Running,
+    /// The only attempt has failed: the cause, and what to do.
+    Failed(String),
+    /// It is complete and durable.
+    Ready(Prepared),
+}
+
+/// What a prepared data directory has fixed.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Prepared {
+    /// The token from which its cluster ID is derived.
+    pub token: String,
+    /// The raft index up to which the old cluster's revisions are below the new cluster's first.
+    pub index_limit: u64,
 }
 
 /// The volume's part.
@@ -68,4 +93,8 @@ pub struct RollbackNotes {
     /// Whether the WAL may have a membership change that the voters of the present switch do not reflect. It is known only
     /// while the volume is held and etcd does not run.
     pub reconfigured: Option<bool>,
+    /// The highest raft index in the WAL; 0 while `reconfigured` is unknown.
+    pub last_index: u64,
+    /// The data directory that is made from the staged snapshot.
+    pub preparation: Preparation,
 }

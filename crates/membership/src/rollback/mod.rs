@@ -1,8 +1,8 @@
 //! A rollback in place: a cluster that may be serving is replaced by one that starts from a snapshot. Only an administrator can order that.
 //!
 //! ```text
-//!   request ── one seat stages ──▶ switching ── a majority has stopped ──▶ begun ──▶ bootstrapped as after a recovery
-//!      └─────────▶ failed ◀────────────┘
+//!   request ── one seat prepares ──▶ switching ── a majority has stopped ──▶ begun ──▶ bootstrapped as after a recovery
+//!      └─────────▶ failed ◀──────────────┘
 //! ```
 //!
 //! Until the switch etcd serves, and [`staging`] only adds steps to other decisions. In the switch ([`switch`]) every seat
@@ -12,6 +12,9 @@
 //! A majority of the voters is enough only while those are the voters. Any later membership change needs a quorum of them, so it
 //! is in the WAL of a member that has stopped. That member fails the rollback instead of reporting. An agent that is cut off, or
 //! that does not know rollbacks, reports nothing and counts as running.
+//!
+//! The new cluster's first revision is fixed while the old one still writes. A raft entry raises the revision by 1 at most, and an
+//! acknowledged one is in the WAL of a member that has stopped. So that member also fails the rollback if its WAL is too long.
 
 mod staging;
 pub(crate) mod step;
@@ -53,6 +56,10 @@ pub(crate) fn beside(draft: &mut Draft, observed: &Observed, memory: &mut Memory
         .actions
         .extend(write.into_iter().chain(discard).map(Action::Rollback));
 }
+
+/// The failure of a rollback whose first revision the old cluster may reach.
+const OUTRUN: &str = "the cluster's writes have come too close to the first revision of the prepared data: order the \
+                      rollback again";
 
 /// The request, if it can still lead to a rollback of the cluster that the record names.
 fn standing(birth: &Birth) -> Option<&RollbackRequest> {

@@ -1,10 +1,10 @@
-//! The seat that a request names, before the switch: it takes a snapshot, or refuses.
+//! The seat that a request names, before the switch: it takes a snapshot and prepares a data directory from it, or refuses.
 
 use super::step::RollbackStep;
-use super::{begun, standing, switching};
+use super::{OUTRUN, begun, standing, switching};
 use crate::advice;
 use crate::ids::Time;
-use crate::observed::{Birth, Demand, Launcher, Observed, RollbackRequest};
+use crate::observed::{Birth, Demand, Launcher, Observed, Preparation, Prepared, RollbackRequest};
 use crate::recovery::{claims, is_left_alone};
 
 impl Observed {
@@ -13,29 +13,47 @@ impl Observed {
     #[must_use]
     pub fn stages(&self, now: Time) -> Option<&str> {
         let request = new_request(self, self.known_record()?)?;
-        let waits = !has_staged(self, &request.id) && self.launcher != Launcher::Blocked;
+        let notes = &self.disk.rollback;
+        // What is left of an earlier request goes first, or its deletion would take the new files too.
+        let is_clear =
+            notes.staging.as_ref().is_none_or(|id| *id == request.id) && notes.preparation != Preparation::Running;
+        let waits = is_clear && !notes.staged && self.launcher != Launcher::Blocked;
         (waits && refusal(self, now).is_none()).then_some(&request.id)
     }
 }
 
-/// The write that answers a new request. The switch waits until the agent is `idle`, because a membership change would cancel it.
+/// The step that answers a new request. The switch waits until the agent is `idle`, because a membership change would cancel it.
 pub(super) fn next(observed: &Observed, birth: &Birth, idle: bool, now: Time) -> Option<RollbackStep> {
     let request = new_request(observed, birth).filter(|_| observed.launcher == Launcher::Running)?;
-    if let Some(why) = refusal(observed, now) {
+    let fail = |why| {
         let id = request.id.clone();
-        return Some(RollbackStep::Fail { id, why });
+        Some(RollbackStep::Fail { id, why })
+    };
+    if let Some(why) = refusal(observed, now) {
+        return fail(why);
     }
-    let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
-    let list = observed
-        .local_list
-        .as_ref()
-        .filter(|list| list.cluster == request.cluster)?;
-    let index = observed.local_list_index?;
-    let ready = idle && led && has_staged(observed, &request.id) && !observed.container_ends;
-    ready.then(|| RollbackStep::Switch {
-        voters: list.voters().map(|(id, _)| *id).collect(),
-        index,
-    })
+    if !has_staged(observed, &request.id) || observed.container_ends {
+        return None;
+    }
+    let led = observed.local.fresh(now).filter(|status| status.leader.is_some());
+    match &observed.disk.rollback.preparation {
+        Preparation::NotStarted => led.map(|status| RollbackStep::Prepare {
+            token: observed.token.clone(),
+            applied: status.applied,
+        }),
+        Preparation::Running => None,
+        Preparation::Failed(why) => fail(format!("{} could not prepare the data: {why}", observed.me.name)),
+        Preparation::Ready(prepared) if led?.applied > prepared.index_limit => fail(OUTRUN.into()),
+        Preparation::Ready(prepared) => {
+            let list = observed.local_list.as_ref();
+            let list = list.filter(|list| idle && list.cluster == request.cluster)?;
+            Some(RollbackStep::Switch {
+                voters: list.voters().map(|(id, _)| *id).collect(),
+                index: observed.local_list_index?,
+                index_limit: prepared.index_limit,
+            })
+        }
+    }
 }
 
 /// The standing request, if it names this seat and its data, and has no progress yet.
@@ -46,9 +64,17 @@ fn new_request<'a>(observed: &Observed, birth: &'a Birth) -> Option<&'a Rollback
     (own == request.cluster && progress.is_none_or(|progress| progress.id != request.id)).then_some(request)
 }
 
-pub(super) fn has_staged(observed: &Observed, id: &str) -> bool {
+fn has_staged(observed: &Observed, id: &str) -> bool {
     let notes = &observed.disk.rollback;
     notes.staged && notes.staging.as_deref() == Some(id)
+}
+
+/// The data directory for the request `id`, if it is ready.
+pub(super) fn prepared<'a>(observed: &'a Observed, id: &str) -> Option<&'a Prepared> {
+    match &observed.disk.rollback.preparation {
+        Preparation::Ready(prepared) if has_staged(observed, id) => Some(prepared),
+        _ => None,
+    }
 }
 
 /// Why this seat cannot bootstrap the new cluster, if it cannot.

@@ -7,12 +7,21 @@ use crate::ids::{ClusterId, MemberId};
 /// A step of a rollback. The writes to the birth record are compare-and-swap on what was read.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum RollbackStep {
+    /// Have the launcher make the new cluster's data directory from the staged snapshot.
+    Prepare {
+        /// The token of the cluster to come.
+        token: String,
+        /// The raft index that the local etcd has applied.
+        applied: u64,
+    },
     /// Write that the members are to stop.
     Switch {
         /// The voters.
         voters: BTreeSet<MemberId>,
         /// A raft index up to which they reflect every membership change.
         index: u64,
+        /// The highest raft index that a member may have when it stops.
+        index_limit: u64,
     },
     /// Note on the volume that etcd must not start from its data.
     Hold,
@@ -28,7 +37,7 @@ pub enum RollbackStep {
         /// Its ID.
         cluster: ClusterId,
     },
-    /// Make the staged snapshot that of the claimed cluster, and archive the volume's data.
+    /// Make the prepared data that of the claimed cluster, and archive the volume's data.
     Replace,
     /// Write that the rollback has failed.
     Fail {

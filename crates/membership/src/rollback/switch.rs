@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
-use super::staging::{has_staged, unfit};
+use super::staging::{prepared, unfit};
 use super::step::RollbackStep;
-use super::{begun, standing, switching};
+use super::{OUTRUN, begun, standing, switching};
 use crate::decision::{Action, Draft, Need, Phase, either};
 use crate::ids::{ClusterId, Time, founding_cluster_id};
 use crate::memory::Memory;
@@ -119,13 +119,14 @@ fn in_the_switch(observed: &Observed, birth: &Birth, progress: &RollbackProgress
         return step(Phase::Waiting, why, RollbackStep::Report { member: wal.member });
     }
     let (stopped, needed) = count(progress);
-    if stopped < needed || !founds(observed, birth) || observed.container_ends {
+    let begins = stopped >= needed && founds(observed, birth) && !observed.container_ends;
+    let Some(prepared) = prepared(observed, &progress.id).filter(|_| begins) else {
         let voters = progress.voters.len();
         return wait(format!(
             "etcd is stopped for a rollback, which needs {needed} of {voters} voters stopped and has {stopped}"
         ));
-    }
-    let token = observed.token.clone();
+    };
+    let token = prepared.token.clone();
     let cluster = founding_cluster_id(&observed.me.peer_url, &token);
     let why = "a majority of the voters has stopped: beginning the rollback, after which the old cluster cannot resume";
     step(Phase::Founding, why, RollbackStep::Begin { token, cluster })
@@ -143,12 +144,16 @@ pub(super) fn cancellation(
     let (_, since) = memory.switch.get_or_insert_with(|| (progress.id.clone(), now));
     let name = &observed.me.name;
     let (stopped, needed) = count(progress);
+    let prepared = prepared(observed, &progress.id);
+    let limit = progress.index_limit.or(prepared.map(|it| it.index_limit));
     let cause = if standing(birth).is_none_or(|request| request.id != progress.id) {
         return Some("the request was withdrawn or expired before the rollback began".into());
     } else if observed.disk.rollback.reconfigured == Some(true) {
         format!("the membership changed while the members stopped, or {name} cannot read its WAL")
-    } else if founds(observed, birth) && !has_staged(observed, &progress.id) {
-        format!("{name} has lost the staged snapshot")
+    } else if limit.is_some_and(|limit| observed.disk.rollback.last_index > limit) {
+        return Some(OUTRUN.into());
+    } else if founds(observed, birth) && prepared.is_none() {
+        format!("{name} has no prepared data")
     } else if let Some(why) = unfit(observed).filter(|_| founds(observed, birth)) {
         return Some(why);
     } else if now.since(*since) < TIME_TO_SWITCH {

@@ -89,6 +89,8 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("another's", _) => disk.of_another = true,
             ("claims", cluster) => disk.claimed = Some(ClusterId(id(cluster)?)),
             ("snapshot", whose) => disk.snapshot = whose.strip_prefix("for ").map(str::to_owned),
+            ("preparation", state) => disk.rollback.preparation = super::rollback::preparation(state)?,
+            ("log", to) => disk.rollback.last_index = number(to.trim_start_matches("to "))?,
             ("held", _) => disk.rollback.held = true,
             (how @ ("staging" | "staged"), request) => {
                 (disk.rollback.staging, disk.rollback.staged) = (Some(request.into()), how == "staged");

@@ -2,8 +2,10 @@
 //!
 //! ```text
 //! rollback: r1 of c1 by 0 | r1 of c1 by 0, expired | none        the request, which the StatefulSet also announces
-//! progress: r1 of c1 switching | begun | done | failed, and: voters a0 a1, stopped a0, as c2
+//! progress: r1 of c1 switching | begun | done | failed, and: voters a0 a1, stopped a0, as c2, limit 900
 //! volume: …, staging r1, staged r1, held, same members, other members      the last two: what its WAL shows
+//! volume: …, log to 950                                             the last index in its WAL
+//! volume: …, preparation runs | fails | ready                       a ready one has the token p and the limit 900
 //! ```
 
 use std::collections::BTreeSet;
@@ -59,19 +61,41 @@ fn progress(value: &str) -> Result<RollbackProgress, String> {
         },
         voters: members("voters ")?,
         stopped: members("stopped ")?,
+        index_limit: part("limit ").map(number).transpose()?,
     })
+}
+
+/// The word after `preparation`.
+pub(super) fn preparation(word: &str) -> Result<Preparation, String> {
+    match word {
+        "runs" => Ok(Preparation::Running),
+        "fails" => Ok(Preparation::Failed("etcdutl failed: invalid database".into())),
+        "ready" => Ok(Preparation::Ready(Prepared {
+            token: "p".into(),
+            index_limit: 900,
+        })),
+        _ => Err("preparation runs | fails | ready".into()),
+    }
 }
 
 /// A step as text.
 pub(super) fn show(step: &RollbackStep) -> String {
     match step {
-        RollbackStep::Switch { voters, index } => {
-            format!("write that {} voters are to stop, as of index {index}", voters.len())
+        RollbackStep::Prepare { token, applied } => format!("prepare the data, token {token}, as of index {applied}"),
+        RollbackStep::Switch {
+            voters,
+            index,
+            index_limit,
+        } => {
+            format!(
+                "write that {} voters are to stop, as of index {index}, by index {index_limit}",
+                voters.len()
+            )
         }
         RollbackStep::Hold => "note on the volume: held".into(),
         RollbackStep::Report { member } => format!("write that {member} has stopped"),
         RollbackStep::Begin { token, .. } => format!("begin the rollback, token {token}"),
-        RollbackStep::Replace => "set the data aside for the staged snapshot".into(),
+        RollbackStep::Replace => "set the data aside for the prepared data".into(),
         RollbackStep::Fail { id, why } => format!("write that {id} has failed: {why}"),
         RollbackStep::Release => "note on the volume: no longer held".into(),
         RollbackStep::Discard => "delete the staged files".into(),

@@ -42,10 +42,12 @@ pub(crate) enum Fault {
     CutPeers,
     /// Everything from and to the subject is slow for a while.
     Slow,
+    /// The subject's `etcdutl` exits with an error.
+    FailEtcdutl,
 }
 
 /// All faults, in the table's order.
-pub(crate) const FAULTS: [Fault; 13] = [
+pub(crate) const FAULTS: [Fault; 14] = [
     Fault::KillAgent,
     Fault::KillEtcd,
     Fault::KillBoth,
@@ -59,6 +61,7 @@ pub(crate) const FAULTS: [Fault; 13] = [
     Fault::LeaderChange,
     Fault::CutPeers,
     Fault::Slow,
+    Fault::FailEtcdutl,
 ];
 
 /// The length of a pause: longer than an election, and than the agent waits for a change of membership.
@@ -96,6 +99,7 @@ impl Fault {
             Self::LeaderChange => "leader-change",
             Self::CutPeers => "cut-peers",
             Self::Slow => "slow",
+            Self::FailEtcdutl => "fail-etcdutl",
         }
     }
 
@@ -115,6 +119,7 @@ impl Fault {
             Self::LeaderChange => "leadership moves to another member",
             Self::CutPeers => "the seat is cut off from the others for 8 s",
             Self::Slow => "everything from and to the seat takes 0.7 s longer, for 8 s",
+            Self::FailEtcdutl => "the seat's etcdutl exits with an error",
         }
     }
 
@@ -158,7 +163,7 @@ impl Fault {
                 gone(Aftermath::Nothing)
             }
             Self::PauseEtcd => pass(Aftermath::Continue(pause_leader(cluster, subject).await?)),
-            Self::Lose => (Verdict::Lose, Aftermath::Nothing),
+            Self::Lose | Self::FailEtcdutl => (Verdict::Lose, Aftermath::Nothing),
             Self::CutApi => {
                 set_api_cut(cluster, true);
                 pass(Aftermath::JoinApi)

@@ -70,8 +70,13 @@ const STOPPED: Reason = Reason {
     why: "the members have stopped for the rollback, or are about to",
 };
 
+const NO_PREPARATION: Reason = Reason {
+    letter: 'k',
+    why: "no etcdutl starts beside a serving etcd at this step",
+};
+
 /// All reasons, by letter.
-pub(crate) const REASONS: [Reason; 10] = [
+pub(crate) const REASONS: [Reason; 11] = [
     NOTHING_SENT,
     NO_ETCD_YET,
     ALONE,
@@ -82,6 +87,7 @@ pub(crate) const REASONS: [Reason; 10] = [
     MINUTES,
     LAST_COPY,
     STOPPED,
+    NO_PREPARATION,
 ];
 
 /// The steps before any etcd runs.
@@ -100,6 +106,7 @@ const BEFORE_ETCD: [&str; 8] = [
 pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
     let held = step.seam.moment().is_some();
     match (step.story, fault) {
+        (_, Fault::FailEtcdutl) if step.name != "rollback-make" => Some(NO_PREPARATION),
         (_, Fault::Lose) if !held => Some(NOTHING_SENT),
         (Story::Found | Story::Restore | Story::Recover, Fault::PauseEtcd) if BEFORE_ETCD.contains(&step.name) => {
             Some(NO_ETCD_YET)
@@ -159,6 +166,7 @@ pub(crate) const QUICK: &[&str] = &[
     "restore-make.kill-both",
     "recover-claimed.kill-agent",
     "rollback-begin.kill-both",
+    "rollback-make.fail-etcdutl",
 ];
 
 #[cfg(test)]

@@ -107,8 +107,10 @@ async fn strike_and_heal(
     story.begin(cluster, templates).await.context("the story")?;
     let held = armed.seen(cluster, story.subject(), story.lasts()).await?;
     let (verdict, aftermath) = case.fault.strike(cluster, step).await.context("the fault")?;
-    if let Some(held) = held {
-        held.release(verdict);
+    match held {
+        Some(held) if case.fault == Fault::FailEtcdutl => rollback::fails_harmlessly(cluster, held, verdict).await?,
+        Some(held) => held.release(verdict),
+        None => {}
     }
     aftermath.end(cluster).await;
     let over = Instant::now();

@@ -10,8 +10,11 @@ use muster_api::birth::{BirthRecord, Founding, key};
 use tokio::time::timeout;
 
 use super::restore::{self, PATIENCE, PAUSE};
+use super::seam::Seam;
 use crate::cluster::templates::TakenSnapshot;
 use crate::cluster::{Cluster, etcd, judge};
+use crate::stage::door;
+use crate::stage::gate::{Caught, Verdict};
 use crate::wait::{secs, until};
 
 /// A key that is written after the snapshot.
@@ -67,6 +70,40 @@ async fn attend(cluster: &Cluster, record: &BirthRecord, snapshot: &[u8]) -> Res
         }
         _ => {}
     }
+    Ok(())
+}
+
+/// Lets `etcdutl` fail. When the next order has come as far, the first must have failed with that cause and left no files, and
+/// the same etcd processes must still serve.
+pub(crate) async fn fails_harmlessly(cluster: &Rc<Cluster>, etcdutl: Caught, verdict: Verdict) -> Result<()> {
+    let processes = || [0, 1, 2].map(|seat| cluster.etcd_process(seat).map(|process| process.0));
+    let (before, next) = (processes(), Seam::Making.arm(cluster, 0));
+    etcdutl.release(verdict);
+    let next = next.seen(cluster, 0, secs(30)).await;
+    let progress = cluster
+        .objects
+        .birth_record()
+        .and_then(|record| record.rollback_progress());
+    ensure!(
+        progress
+            .as_ref()
+            .is_some_and(|it| it.state == State::Failed && it.message.contains(door::REFUSED)),
+        "etcdutl has failed, and the progress is {progress:?}"
+    );
+    let after = processes();
+    ensure!(
+        after == before && !after.contains(&None),
+        "etcd was {before:?}, and is {after:?}"
+    );
+    let (_, leader) = cluster.leader().await?;
+    ensure!(
+        !etcd::range(leader, MISTAKE).await?.is_empty(),
+        "the old cluster's data is gone"
+    );
+    etcd::connect(leader).await?.put(MISTAKE, "again", None).await?;
+    let staged = std::fs::read_dir(cluster.volumes.borrow_mut().of(0)?.join("staged"))?.count();
+    ensure!(staged == 1, "{staged} requests have staged files");
+    next?.context("the next etcdutl is not held")?.release(Verdict::Pass);
     Ok(())
 }
 

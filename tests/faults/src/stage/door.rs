@@ -17,6 +17,8 @@ use super::gate::{Gate, Moment, Party, Passage, Verdict};
 
 /// The environment variable with the path of the real etcd.
 pub(crate) const REAL: &str = "MUSTER_FAULTS_ETCD";
+/// The error of an `etcdutl` whose start is lost.
+pub(crate) const REFUSED: &str = "this run is to fail";
 /// The socket on which to knock, as the containers see it.
 const SOCKET: &str = "/run/muster/door.sock";
 
@@ -26,8 +28,10 @@ pub(crate) fn knock(program: &str) -> ExitCode {
     let allowed = || -> std::io::Result<()> {
         let mut stream = UnixStream::connect(SOCKET)?;
         writeln!(stream, "{program} {}", arguments.join(" "))?;
-        BufReader::new(stream).read_line(&mut String::new())?;
-        Ok(())
+        match BufReader::new(stream).read_line(&mut String::new())? {
+            0 if program == "etcdutl" => Err(std::io::Error::other(REFUSED)),
+            _ => Ok(()),
+        }
     };
     // The launcher asks for etcd's version before each start.
     if arguments != ["--version"]

@@ -1,7 +1,15 @@
-//! What happens without an agent: faults, orders, the upload of the snapshot, and joins.
+//! What happens without an agent: faults, orders, the upload of the snapshot, `etcdutl`, and joins.
 
-use super::{Bug, FOUNDER, SEATS, Volume, World};
+use super::{Bug, FOUNDER, Made, SEATS, Volume, World};
 use crate::time::NOW;
+
+impl Volume {
+    fn interrupt_etcdutl(&mut self) {
+        if let Made::Partly(_) = self.made {
+            self.made = Made::Failed;
+        }
+    }
+}
 
 impl World {
     /// The states after one fault, or after the end of one.
@@ -20,6 +28,7 @@ impl World {
         change(0, &|world| world.cut = None);
         // It is withdrawn, or it expires.
         change(1, &|world| world.record.request = None);
+        change(1, &|world| world.seats[FOUNDER].volume.interrupt_etcdutl());
         for seat in 0..SEATS {
             change(0, &|world| world.seats[seat].down = false);
             change(1, &|world| world.seats[seat].plan = None);
@@ -41,6 +50,7 @@ impl World {
     fn restart(&mut self, seat: usize) -> &mut super::Seat {
         let seat = &mut self.seats[seat];
         (seat.plan, seat.running) = (None, false);
+        seat.volume.interrupt_etcdutl();
         seat.volume.held &= self.bug != Some(Bug::ForgetsTheHold);
         seat
     }
@@ -80,6 +90,16 @@ impl World {
             after.seats[FOUNDER].volume.staged = request;
             after
         })
+    }
+
+    /// `etcdutl` completes the data directory.
+    pub(super) fn prepared(&self) -> Option<Self> {
+        let Made::Partly(cluster) = self.seats[FOUNDER].volume.made else {
+            return None;
+        };
+        let mut after = self.clone();
+        after.seats[FOUNDER].volume.made = Made::Ready(cluster);
+        Some(after)
     }
 
     /// An administrator gives up a successor whose founder has lost its volume before the cluster formed.

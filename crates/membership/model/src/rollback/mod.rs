@@ -17,6 +17,8 @@ use crate::exhaustive::{Broken, SmallWorld, ensure};
 const SEATS: usize = 3;
 /// The cluster that there is at the beginning; its successors have higher numbers.
 const OLD: u8 = 1;
+/// The raft index up to which the first revision of prepared data is high enough. Membership changes never reach it.
+const INDEX_LIMIT: u64 = 1_000;
 /// The seat that requests name.
 const FOUNDER: usize = 0;
 
@@ -35,6 +37,8 @@ pub enum Bug {
     OverwritesTheRecord,
     /// A staged snapshot counts for any request.
     TakesAnyStagedSnapshot,
+    /// A data directory counts as prepared while `etcdutl` still writes it.
+    TakesHalfPreparedData,
     /// The switch has no timeout.
     WaitsForEver,
 }
@@ -44,6 +48,17 @@ pub enum Bug {
 struct Config {
     voters: u8,
     index: u8,
+}
+
+/// The data directory that is made from the staged snapshot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
+enum Made {
+    #[default]
+    Nothing,
+    /// `etcdutl` runs, with the token of this cluster.
+    Partly(u8),
+    Failed,
+    Ready(u8),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
@@ -57,6 +72,7 @@ struct Volume {
     held: bool,
     /// The request whose snapshot is staged; 0 for none.
     staged: u8,
+    made: Made,
     /// The cluster that it has claimed, and has the snapshot for; 0 for none.
     founds: u8,
 }
@@ -143,7 +159,7 @@ impl World {
     #[must_use]
     pub fn with_bug(bug: Bug) -> Self {
         let (members, faults, orders) = match bug {
-            Bug::BeginsAlone | Bug::OverwritesTheRecord => (3, 0, 1),
+            Bug::BeginsAlone | Bug::OverwritesTheRecord | Bug::TakesHalfPreparedData => (3, 0, 1),
             Bug::TrustsTheVoters => (1, 0, 1),
             Bug::TakesAnyStagedSnapshot => (3, 0, 2),
             Bug::ForgetsTheHold | Bug::OldAgentReadsAHeldVolume | Bug::WaitsForEver => (3, 1, 1),
@@ -218,12 +234,12 @@ impl World {
         Ok(self)
     }
 
-    /// The steps of agents, of the Job with the snapshot, and of an administrator who gives up a successor without volumes.
+    /// The steps of agents, of the Job with the snapshot, of `etcdutl`, and of an administrator who gives up a successor without volumes.
     fn steps(&self, late: bool) -> impl Iterator<Item = Result<Self, Broken>> {
         let turns = (0..SEATS).filter_map(move |seat| self.turn(seat, true, late));
         let others = (0..SEATS).filter_map(|seat| self.joined(seat));
         let others = others.chain(
-            [Self::uploaded, Self::given_up]
+            [Self::uploaded, Self::prepared, Self::given_up]
                 .into_iter()
                 .filter_map(|step| step(self)),
         );

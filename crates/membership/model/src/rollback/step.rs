@@ -3,7 +3,7 @@
 use muster_membership::{Action, ArchiveReason, Memory, RollbackState, RollbackStep, StartPlan, Time, decide};
 
 use super::view::seat_of;
-use super::{Bug, Config, FOUNDER, Progress, Record, Volume, World};
+use super::{Bug, Config, FOUNDER, Made, Progress, Record, Volume, World};
 use crate::exhaustive::{Broken, ensure};
 use crate::recovery::view::token;
 use crate::time::NOW;
@@ -119,18 +119,20 @@ impl World {
     }
 
     fn roll_back(&mut self, seat: usize, step: &RollbackStep, read: &Record) -> Result<(), Broken> {
+        let successor = self.clusters().end;
         let volume = &mut self.seats[seat].volume;
         match step {
+            RollbackStep::Prepare { .. } => volume.made = Made::Partly(successor),
             RollbackStep::Hold => volume.held = true,
             RollbackStep::Release => volume.held = false,
-            RollbackStep::Discard => volume.staged = 0,
+            RollbackStep::Discard => (volume.staged, volume.made) = (0, Made::Nothing),
             RollbackStep::Replace => {
                 let is_staged = read.progress.is_some_and(|progress| progress.request == volume.staged);
                 ensure(is_staged, "data makes way for a snapshot that nobody ordered")?;
                 (volume.data, volume.held, volume.founds) = (0, false, read.cluster);
                 volume.config = Config::default();
             }
-            RollbackStep::Switch { voters, index } => self.write(read, |record| {
+            RollbackStep::Switch { voters, index, .. } => self.write(read, |record| {
                 let config = Config {
                     voters: voters.iter().map(|id| 1 << seat_of(*id)).sum(),
                     index: *index as u8,
@@ -147,8 +149,10 @@ impl World {
                 record.progress = known.or(first_progress(record, Config::default()));
                 set_state(record, RollbackState::Failed);
             }),
-            RollbackStep::Begin { .. } => {
-                let (name, successor) = (volume.name, self.clusters().end);
+            RollbackStep::Begin { token: with, .. } => {
+                let name = volume.name;
+                let is_ready = volume.made == Made::Ready(successor) && token(successor) == *with;
+                ensure(is_ready, "a rollback begins before its data is ready")?;
                 let requested = read.request.map(|(request, _)| request) == read.progress.map(|it| it.request);
                 ensure(requested && seat == FOUNDER, "a rollback begins that is not requested")?;
                 self.write(read, |record| {

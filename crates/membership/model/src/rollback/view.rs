@@ -5,11 +5,11 @@ use std::sync::LazyLock;
 
 use muster_membership::{
     Birth, BirthPhase, ClusterId, Disk, EtcdStatus, Identity, Launcher, Me, Member, MemberId, MemberList, Observed,
-    Peer, Reading, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Seat, Time, Wanted,
-    Workload, founding_cluster_id,
+    Peer, Preparation, Prepared, Reading, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState,
+    Seat, Time, Wanted, Workload, founding_cluster_id,
 };
 
-use super::{Bug, FOUNDER, SEATS, World};
+use super::{Bug, FOUNDER, INDEX_LIMIT, Made, SEATS, World};
 use crate::recovery::view::{member, read, silent, token, url};
 use crate::time::NOW;
 
@@ -89,6 +89,7 @@ impl World {
                     state: progress.state,
                     voters: members(progress.cluster, progress.config.voters),
                     stopped: members(progress.cluster, progress.stopped | assumed),
+                    index_limit: Some(INDEX_LIMIT),
                 }
             }),
         }
@@ -126,7 +127,18 @@ impl World {
             _ => volume.staged,
         };
         let checks = self.bug != Some(Bug::TrustsTheVoters);
+        let preparation = match volume.made {
+            Made::Nothing => Preparation::NotStarted,
+            Made::Failed => Preparation::Failed(String::new()),
+            Made::Partly(_) if self.bug != Some(Bug::TakesHalfPreparedData) => Preparation::Running,
+            Made::Partly(cluster) | Made::Ready(cluster) => Preparation::Ready(Prepared {
+                token: token(cluster),
+                index_limit: INDEX_LIMIT,
+            }),
+        };
         let notes = RollbackNotes {
+            preparation,
+            last_index: 0,
             held: volume.held,
             staging: (staged > 0).then(|| staged.to_string()),
             staged: staged > 0,
