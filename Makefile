@@ -14,7 +14,7 @@
 # SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
 # LARGE=n                bench-operator: objects of 1 MiB that somebody gives the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
-# PERCENT=n              bench-backup: a smaller trial, with this share of the data and the rounds
+# PERCENT=n              bench-backup, rollback-times: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: for machines with another processor than this one
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -259,7 +259,7 @@ faults: ## every fault at every step: real agents and etcd, no Kubernetes (CASE=
 	$(if $(CASE),,@target/debug/muster-faults defragmentation --interrupted)
 
 .PHONY: faults-quick
-faults-quick: ## 24 of these cases, in which each fault occurs, and nearly each story
+faults-quick: ## 26 of these cases, in which each fault occurs, and nearly each story
 	$(call say,faults: each fault)
 	@$(call program,muster-agent muster-launcher muster-faults)
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick
@@ -318,9 +318,10 @@ bench-readme: ## write the times of the last `make bench` into docs/reference/pe
 	@$(call program,muster-e2e)
 	@$(e2e) bench-readme
 
+recovery_benchmarks := recovery-times,node-silent,node-healed,recovery-times-large,rollback-times
 .PHONY: bench-recovery
-bench-recovery: ## how long writes stop, and a cluster is not whole, after each of ten faults (ETCD=; 45 GB of disk)
-	@$(MAKE) e2e SCENARIO=recovery-times,node-silent,node-healed,recovery-times-large
+bench-recovery: ## how long writes stop, and a cluster is not whole, after each of ten faults and in a rollback (ETCD= PERCENT= SCENARIO=; 45 GB of disk)
+	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(recovery_benchmarks))
 
 backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
 .PHONY: bench-backup

@@ -55,7 +55,7 @@ impl fmt::Display for Cost {
     }
 }
 
-/// The size of a run of `make bench-backup`, in percent of the full one.
+/// The size of a benchmark, in percent of the full one.
 pub(super) fn percent() -> Result<u32> {
     let text = std::env::var("MUSTER_BENCH_PERCENT").unwrap_or_else(|_| "100".to_owned());
     let percent = text.parse().ok().filter(|percent| (1..=100).contains(percent));

@@ -80,7 +80,7 @@ async fn large(cx: &Ctx) -> Result<()> {
         manifest["spec"]["storage"] = json!({ "size": "20Gi", "whenDeleted": "Delete" });
         cx.kubectl.apply(&manifest).await?;
         cluster.converged(1, secs(120)).await?;
-        fill(&cluster, gigabytes).await?;
+        fill(&cluster, gigabytes * 1_000).await?;
         cluster.ask_size(3, By::Patch).await?;
         if gigabytes > 1 {
             cx.note(cluster.says("Ready", "MB/s", secs(300)).await?);
@@ -199,10 +199,10 @@ async fn tell(cluster: &Cluster<'_>, what: &str, whole: Duration, writer: Writer
 }
 
 /// Makes the database as large as a joiner of a busy control plane finds it.
-async fn fill(cluster: &Cluster<'_>, gigabytes: usize) -> Result<()> {
-    cluster.cx.step(format!("{gigabytes} GB are written"));
+pub(super) async fn fill(cluster: &Cluster<'_>, megabytes: usize) -> Result<()> {
+    cluster.cx.step(format!("{megabytes} MB are written"));
     let client = connect(&cluster.address(0).await?).await?;
-    let values = futures::stream::iter(0..gigabytes * 1_000_000_000 / VALUE).map(Ok);
+    let values = futures::stream::iter(0..megabytes * 1_000_000 / VALUE).map(Ok);
     let put = async |n| {
         let mut client = client.kv_client();
         let put = client.put(format!("large/{n}"), vec![b'x'; VALUE], None);

@@ -7,6 +7,7 @@ mod contents;
 mod recover;
 mod restores;
 mod rollback;
+mod rollback_times;
 mod writers;
 
 use crate::scenario::{Scenario, scenario};
@@ -28,6 +29,11 @@ pub(super) const HARD: &[Scenario] = &[
     .alone()
     .within(600),
     scenario!(
+        "rollback-memory",
+        "a memory limit that leaves no room for etcdutl fails the rollback, and etcd keeps serving",
+        rollback::without_memory
+    ),
+    scenario!(
         "rollback-apiserver",
         "a namespace is deleted by mistake; after a rollback to the second before, the running API server has every object again",
         api_server::deleted_namespace
@@ -40,8 +46,15 @@ pub(super) const HARD: &[Scenario] = &[
     ),
 ];
 
-/// Those of `make bench-backup`.
+/// The benchmarks.
 pub(super) const APART: &[Scenario] = &[
+    scenario!(
+        "rollback-times",
+        "how long writes stop in a rollback of 2 GB, beside a restart of all members",
+        rollback_times::times
+    )
+    .alone()
+    .within(1800),
     scenario!(
         "archive-loss",
         "the time until a write is in the store, and the writes that are lost with all volumes",

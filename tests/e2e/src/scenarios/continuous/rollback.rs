@@ -72,6 +72,24 @@ pub(super) async fn in_place(cx: &Ctx) -> Result<()> {
     archive.reports(&json!("True")).await
 }
 
+pub(super) async fn without_memory(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    let mut manifest = demo.manifest(1);
+    manifest["spec"]["resources"] = json!({ "requests": { "memory": "50Mi" }, "limits": { "memory": "50Mi" } });
+    cx.kubectl.apply(&manifest).await?;
+    demo.converged(1, secs(120)).await?;
+    steps::back_up(&demo, "earlier").await?;
+    demo.put_data("later").await?;
+    let (process, present) = (etcd_of(&demo, 0)?.pid, Contents::of(&demo, 0).await?);
+    let order = order(&demo, "backup=earlier").await?;
+    let said = phase(&demo, &order, &["Failed", "Completed"]).await?.to_string();
+    ensure!(said.contains("the limit is 50 MiB"), "{said}");
+    cx.note(said);
+    let serves = etcd_of(&demo, 0)?.pid == process && Contents::of(&demo, 0).await?.keys == present.keys;
+    ensure!(serves, "etcd was restarted, or its data has changed");
+    demo.put_data("afterwards").await.map(drop)
+}
+
 /// What a rollback must keep: the UIDs of the cluster's objects, and the CA.
 async fn identity(cx: &Ctx) -> Result<[String; 2]> {
     let uids = "get etcdclusters,services,persistentvolumeclaims -o jsonpath={.items[*].metadata.uid}";
@@ -80,7 +98,7 @@ async fn identity(cx: &Ctx) -> Result<[String; 2]> {
 }
 
 /// Gives an order for the present cluster, as docs/guides/restore.md has it; returns the annotation's value.
-async fn order(demo: &Cluster<'_>, source: &str) -> Result<String> {
+pub(super) async fn order(demo: &Cluster<'_>, source: &str) -> Result<String> {
     let status = steps::status(demo).await?;
     let id = status["clusterID"].as_str().context("no cluster ID")?;
     let order = format!("cluster={id},{source},ordered={:.0}", Timestamp::now());
@@ -91,7 +109,7 @@ async fn order(demo: &Cluster<'_>, source: &str) -> Result<String> {
 }
 
 /// Waits until the status has an order in one of these phases; returns its message.
-async fn phase(demo: &Cluster<'_>, order: &str, phases: &[&str]) -> Result<Value> {
+pub(super) async fn phase(demo: &Cluster<'_>, order: &str, phases: &[&str]) -> Result<Value> {
     until(&format!("the rollback to be {phases:?}"), secs(180), async || {
         let mut rollback = steps::status(demo).await?["rollback"].take();
         let is_there = phases.iter().any(|phase| rollback["phase"] == *phase);
