@@ -242,8 +242,7 @@ model: ## the long searches of the protocol's model, and its deliberate bugs (up
 	$(call say,model: the long searches (up to an hour on one core))
 	cargo run --locked -q --profile model -p muster-membership-model -- table
 	$(call say,model: recoveries from a lost quorum)
-	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 1
-	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 1 --orders 2
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 2
 	$(call say,model: rollbacks)
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 2 --orders 1
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 1 --orders 2

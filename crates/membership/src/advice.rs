@@ -41,8 +41,27 @@ pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
          '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\"{}}}}}'",
         kubectl(me),
         me.cluster_name(),
-        namespace(me).map_or_else(String::new, |name| format!(",\"namespace\":\"{name}\"")),
+        namespace_entry(me),
     )
+}
+
+/// The command that makes the record name `cluster`, as the successor of `predecessors`. The founder in the record is another
+/// cluster's, so the patch removes its token.
+pub(crate) fn continue_with(me: &Me, cluster: ClusterId, predecessors: impl Iterator<Item = ClusterId>) -> String {
+    let predecessors: Vec<_> = predecessors.map(|id| id.to_string()).collect();
+    format!(
+        "continue with {cluster}: {} patch configmap {}-birth --type merge -p \
+         '{{\"data\":{{\"clusterID\":\"{cluster}\",\"predecessors\":\"{}\",\"abandoned\":null,\"token\":null{}}}}}'",
+        kubectl(me),
+        me.cluster_name(),
+        predecessors.join(","),
+        namespace_entry(me),
+    )
+}
+
+/// The entry of a patch by which a record without a founder shows that it is no copy.
+fn namespace_entry(me: &Me) -> String {
+    namespace(me).map_or_else(String::new, |name| format!(",\"namespace\":\"{name}\""))
 }
 
 /// The two ways out when something knows of an older cluster and the birth record does not.

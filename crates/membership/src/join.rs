@@ -9,7 +9,7 @@ use crate::ids::{ClusterId, MemberId, Time};
 use crate::memory::Memory;
 use crate::observed::{Endpoint, Freshness, Identity, Member, MemberList, Observed, Unread, Wanted};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
-use crate::{advice, join_order, quorum, replacement};
+use crate::{advice, join_order, quorum, recovery, replacement};
 
 /// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
 ///
@@ -45,6 +45,10 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         memory.line = None;
     }
     let nobody = format!("no member of cluster {cluster} responds to a linearizable read");
+    let no_answer = |why: String| match recovery::outlived(observed, wanted, now) {
+        Some(refusal) => refusal.reading([Need::Birth, Need::Peers, list]),
+        None => wait(Reason::NoMemberAnswers, why, RETRY_INTERVAL).reading([Need::Peers, list]),
+    };
     Ok(match observed.list.check(now) {
         Freshness::Stale => Draft::look(all),
         Freshness::Fresh(members) if members.cluster == cluster && formed => {
@@ -61,10 +65,8 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         )
         .reading([Need::Birth, Need::Peers, list]),
         // Another cluster answers at a re-used address.
-        Freshness::Fresh(_) => wait(Reason::NoMemberAnswers, nobody, RETRY_INTERVAL).reading([Need::Peers, list]),
-        Freshness::Failed(cause) => {
-            wait(Reason::NoMemberAnswers, cause.of_etcd(&nobody), RETRY_INTERVAL).reading([Need::Peers, list])
-        }
+        Freshness::Fresh(_) => no_answer(nobody),
+        Freshness::Failed(cause) => no_answer(cause.of_etcd(&nobody)),
     })
 }
 

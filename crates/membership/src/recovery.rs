@@ -17,10 +17,10 @@
 use muster_reasons::Reason;
 
 use crate::decision::{Action, Draft, Need, Phase};
-use crate::ids::{ClusterId, Time, founding_cluster_id};
-use crate::observed::{Birth, BirthPhase, Freshness, Identity, Observed};
-use crate::rollback;
-use crate::timing::TIME_TO_APPLY;
+use crate::ids::{ClusterId, Seat, Time, founding_cluster_id};
+use crate::observed::{Birth, BirthPhase, Freshness, Identity, Observed, Wanted};
+use crate::timing::{REST_INTERVAL, TIME_TO_APPLY};
+use crate::{advice, rollback};
 
 /// The reads of a seat without a leader.
 const NEEDS: [Need; 2] = [Need::Birth, Need::Peers];
@@ -146,6 +146,31 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
         )),
         _ => Ok(()),
     }
+}
+
+/// The refusal of a seat without data, if a predecessor of the record's cluster serves and every other volume is empty. No recovery
+/// can be ordered beside a leader, and only an administrator can know that no volume of the record's cluster will come back.
+pub(crate) fn outlived(observed: &Observed, wanted: Wanted, now: Time) -> Option<Draft> {
+    let (birth, peers) = (observed.birth.fresh(now)?.as_ref()?, observed.peers.fresh(now)?);
+    let mut statuses = peers.values().filter_map(|peer| peer.etcd.fresh(now));
+    let serving = statuses.find(|status| status.leader.is_some())?.identity.cluster;
+    let recorded = successor(birth, serving)?;
+    let lacks_recorded = |seat: Seat| {
+        peers.get(&seat).is_some_and(|peer| match peer.etcd.fresh(now) {
+            Some(status) => status.identity.cluster == serving,
+            None => peer.agent.fresh(now).is_some_and(|report| !report.has_data),
+        })
+    };
+    let others = wanted.seats().filter(|seat| *seat != observed.me.seat);
+    others.chain(peers.keys().copied()).all(lacks_recorded).then(|| {
+        let earlier = birth.predecessors.iter().copied().filter(|id| *id != serving);
+        let why = format!(
+            "the birth record names cluster {recorded}, but no seat has its data, and cluster {serving} is serving; if \
+             the volumes of {recorded} are permanently lost, {}",
+            advice::continue_with(&observed.me, serving, earlier.chain([recorded]))
+        );
+        Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL)
+    })
 }
 
 impl Observed {

@@ -242,7 +242,7 @@ reasons! {
     WaitingForVolume: Seat, "The cluster bootstraps from existing volumes, but none of them has data.";
     Waking: Condition OperatorEvent, "The cluster is resuming from hibernation, and its pods are being re-created.";
     WritingBirthRecord: Seat, "The agent is marking the cluster as formed in the birth record.";
-    WrongCluster: Seat, "The volume, or an endpoint in the spec, belongs to a different etcd cluster.";
+    WrongCluster: Seat, "The volume, the birth record, or an endpoint in the spec belongs to a different etcd cluster.";
 }
 
 impl fmt::Display for Reason {

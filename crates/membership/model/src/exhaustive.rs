@@ -1,8 +1,11 @@
 //! The search of the small models, those of recoveries and of rollbacks: every state, and a fair run from each.
 
+use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::fmt::Debug;
 use std::hash::Hash;
+
+use crate::state::fingerprint;
 
 /// An invariant that does not hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,18 +30,18 @@ pub trait SmallWorld: Clone + Eq + Hash + Debug {
 /// # Errors
 /// The way to the first state that breaks an invariant, or from which the cluster does not come back.
 pub fn search<W: SmallWorld>(start: W) -> Result<usize, String> {
-    let mut reached = HashSet::from([start.clone()]);
-    let mut before: HashMap<W, W> = HashMap::new();
-    let mut queue = VecDeque::from([start]);
+    let mut reached = Reached::from([(fingerprint(&start), None)]);
+    let mut queue = VecDeque::from([start.clone()]);
     let mut good = HashSet::new();
     while let Some(world) = queue.pop_front() {
         if !world.ends_well(&mut good) {
-            return Err(way(&before, &world, "the cluster does not come back"));
+            return Err(way(&reached, &start, &world, "the cluster does not come back"));
         }
+        let before = fingerprint(&world);
         for next in world.next() {
-            let next = next.map_err(|broken| way(&before, &world, &broken.0))?;
-            if reached.insert(next.clone()) {
-                before.insert(next.clone(), world.clone());
+            let next = next.map_err(|broken| way(&reached, &start, &world, &broken.0))?;
+            if let Entry::Vacant(entry) = reached.entry(fingerprint(&next)) {
+                entry.insert(Some(before));
                 queue.push_back(next);
             }
         }
@@ -46,9 +49,17 @@ pub fn search<W: SmallWorld>(start: W) -> Result<usize, String> {
     Ok(reached.len())
 }
 
-fn way<W: SmallWorld>(before: &HashMap<W, W>, end: &W, broken: &str) -> String {
-    let states = std::iter::successors(Some(end), |world| before.get(*world));
-    let mut states: Vec<_> = states.map(|world| format!("{world:?}")).collect();
-    states.reverse();
+/// The fingerprint of every state that was reached, and of the one before it. The states themselves would not fit in memory.
+type Reached = HashMap<u64, Option<u64>>;
+
+/// Plays the moves from `start` to `end` again.
+fn way<W: SmallWorld>(reached: &Reached, start: &W, end: &W, broken: &str) -> String {
+    let mut ahead: Vec<_> = std::iter::successors(Some(fingerprint(end)), |key| reached[key]).collect();
+    ahead.pop();
+    let states = std::iter::successors(Some(start.clone()), |world| {
+        let key = ahead.pop()?;
+        world.next().into_iter().flatten().find(|next| fingerprint(next) == key)
+    });
+    let states: Vec<_> = states.map(|world| format!("{world:?}")).collect();
     format!("{}\nbroken: {broken}", states.join("\n"))
 }

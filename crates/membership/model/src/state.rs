@@ -3,7 +3,7 @@
 //! A state is small and hashed often, so what is large in it (member lists, memories, plans) is kept in
 //! pools, and the state holds their numbers.
 
-use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
 
 /// The most seats that the model knows.
 pub const SEATS: usize = 5;
@@ -471,6 +471,6 @@ pub fn link(a: usize, b: usize) -> u16 {
 
 /// A state's fingerprint.
 #[must_use]
-pub fn fingerprint(s: &State) -> u64 {
+pub fn fingerprint(s: &impl Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(s)
 }

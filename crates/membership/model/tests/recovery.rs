@@ -57,3 +57,20 @@ fn the_kept_database_of_an_abandoned_recovery_keeps_an_empty_cluster_from_starti
     (seat.running, seat.volume.data, seat.volume.kept) = (false, 0, OLD + 1);
     search(world).unwrap();
 }
+
+/// Seat 0 started the successor after the old leader had taken the record back.
+#[test]
+fn an_abandoned_successor_that_outlives_the_old_cluster_is_continued() {
+    let mut world = abandoned_recovery(&[1, 2]);
+    let volume = &mut world.seats[0].volume;
+    (volume.data, volume.kept) = (OLD + 1, OLD + 1);
+    world.served |= 1 << (OLD + 1);
+    world.record = Record {
+        formed: true,
+        cluster: OLD,
+        outdone: OLD + 1,
+        abandoned: OLD + 1,
+        ..Record::default()
+    };
+    search(world).unwrap();
+}

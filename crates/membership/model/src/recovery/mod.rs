@@ -8,9 +8,10 @@ pub(crate) mod view;
 
 use std::collections::HashSet;
 
-use muster_membership::Action;
+use muster_membership::{Action, Memory, decide};
 
 use crate::exhaustive::{Broken, SmallWorld};
+use crate::time::NOW;
 
 /// The number of seats.
 pub const SEATS: usize = 3;
@@ -235,14 +236,54 @@ impl World {
         abandoned == cluster && predecessor > 0 && old_members < 2 && self.seats.iter().any(has_data)
     }
 
-    /// A person gives up a successor that has lost its volumes, or that nobody needs any more, and orders to go on from a seat
-    /// without a leader, if there is one.
+    /// The state after the patch that a seat without data reports when a predecessor outlives the record's cluster.
+    fn patched_as_advised(&self) -> Option<Self> {
+        let record = self.record;
+        let pairs = [
+            (record.outdone, record.predecessor),
+            (record.predecessor, record.outdone),
+        ];
+        let (cluster, outdone) = pairs.into_iter().find(|(cluster, _)| self.is_advised(*cluster))?;
+        let mut after = self.clone();
+        after.record = Record {
+            cluster,
+            founder: None,
+            predecessor: record.cluster,
+            outdone,
+            abandoned: 0,
+            ..record
+        };
+        Some(after)
+    }
+
+    /// True if the core's message for some seat has a patch that makes `cluster` that of the record.
+    fn is_advised(&self, cluster: u8) -> bool {
+        let runs = |seat: &RecoveringSeat| seat.running && seat.volume.data == cluster;
+        let waits = |seat: &usize| self.seats[*seat].up && self.seats[*seat].volume.data == 0;
+        let advises = |seat: usize| {
+            let why = decide(&self.observed(seat, true), &Memory::default(), NOW).why;
+            why.contains(&format!("{{\"clusterID\":\"{}\"", self.id(cluster)))
+        };
+        self.seats.iter().any(runs) && (0..SEATS).filter(waits).any(advises)
+    }
+
+    /// An administrator applies the patch that a seat reports, or gives an order.
     fn orders(&self) -> Vec<Self> {
         let Some(left) = self.left.1.checked_sub(1) else {
             return vec![];
         };
         let mut after = self.clone();
         after.left.1 = left;
+        after
+            .patched_as_advised()
+            .into_iter()
+            .chain(self.recovery_orders(after))
+            .collect()
+    }
+
+    /// A person gives up a successor that has lost its volumes, or that nobody needs any more, and orders to go on from a seat
+    /// without a leader, if there is one.
+    fn recovery_orders(&self, mut after: Self) -> Vec<Self> {
         if self.is_back() && self.record.abandoned != self.record.cluster {
             after.record.abandoned = self.record.cluster;
             return vec![after];
@@ -304,6 +345,9 @@ impl World {
                 };
                 world = next;
             }
+        }
+        if let Some(patched) = world.patched_as_advised() {
+            return patched;
         }
         let served = (0..SEATS).any(|seat| world.serves(seat, world.seats[seat].volume.data));
         let lost = world.is_lost(world.record) && world.record.abandoned != world.record.cluster;

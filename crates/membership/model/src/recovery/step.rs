@@ -110,9 +110,9 @@ impl World {
                 (volume.kept, volume.data) = (read.cluster, 0);
             }
             Action::Archive(ArchiveReason::Superseded) if idle => {
-                let successor = self.record.cluster;
+                // The record may have a claim by now, for a cluster that continues the one that was read.
                 ensure(
-                    self.served >> successor & 1 == 1,
+                    self.served >> read.cluster & 1 == 1,
                     "data makes way for a cluster that never served",
                 )?;
                 self.seats[seat].volume = SeatVolume {
