@@ -223,7 +223,7 @@ users: ## declared users and login tokens against real etcd 3.5, 3.6 and 3.7; 50
 	done
 
 .PHONY: replay
-replay: ## snapshots made from a base and later revisions, checked by bbolt and by real etcd 3.5, 3.6 and 3.7 (Linux)
+replay: ## snapshots made from a base and later revisions, checked by bbolt and by real etcd 3.5, 3.6 and 3.7; watches from Lua after a restore (Linux)
 	$(call say,replay: real etcd)
 	@bbolt=$$(hack/bbolt.sh); for name in pinned newest-3.6 newest-3.7; do \
 		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \

@@ -4468,6 +4468,15 @@ spec:
                       x-kubernetes-int-or-string: true
                     type: object
                 type: object
+              revisionScale:
+                description: >-
+                  How the first revision after a restore, a recovery or a rollback follows the
+                  clock.
+                enum:
+                - Short
+                - Long
+                nullable: true
+                type: string
               scheduling:
                 description: |-
                   Deprecated: use the same fields in podTemplate.spec. Setting a field in both is
@@ -5799,6 +5808,24 @@ spec:
                   doubtful:
                     description: True if no quorum confirmed the snapshot, so it may be missing writes.
                     type: boolean
+                  firstRevision:
+                    description: |-
+                      Revision at which the new cluster started. Absent if its agent was from a
+                      release that always started at 16 digits.
+                    format: int64
+                    maximum: 9.223372036854775e+18
+                    minimum: -9.223372036854775e+18
+                    nullable: true
+                    type: integer
+                  highestStoredRevision:
+                    description: |-
+                      Highest revision in the store's backups of the source cluster, at the time of
+                      the restore. The new cluster starts above it.
+                    format: int64
+                    maximum: 9.223372036854775e+18
+                    minimum: -9.223372036854775e+18
+                    nullable: true
+                    type: integer
                   key:
                     description: Key of the snapshot in its store, or the file name.
                     nullable: true

@@ -7,7 +7,7 @@
 # release  that, and the linker for the other architecture
 # demo     images, and a minimal test cluster
 # checks   images, and the linters
-# tests    checks, and the complete test cluster
+# tests    checks, a Lua client, and the complete test cluster
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -18,7 +18,8 @@ GO=1.26
 PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler buildah:buildah jq:jq git:git)
 case $JOB in
 images | demo) ;;
-checks | tests) PACKAGES+=(shellcheck:shellcheck) ;;
+checks) PACKAGES+=(shellcheck:shellcheck) ;;
+tests) PACKAGES+=(shellcheck:shellcheck luajit:luajit) ;;
 release)
 	if [[ $(uname -m) == aarch64 ]]; then
 		PACKAGES+=("x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross")
@@ -38,6 +39,7 @@ missing_packages() {
 	done
 	# etcd's protobuf definitions import this file.
 	[[ -f /usr/include/google/protobuf/descriptor.proto ]] || echo libprotobuf-dev
+	[[ $JOB != tests ]] || luajit -e 'require("cjson")' 2>/dev/null || echo lua-cjson
 }
 
 # at_least WANTED HAVE

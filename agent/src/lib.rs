@@ -35,7 +35,6 @@ mod logs;
 mod one_line;
 mod pod_metrics;
 mod request_counts;
-mod revision;
 mod runtime;
 mod secure_get;
 mod sidecar;

@@ -1,8 +1,10 @@
 //! The birth record: its reads, and its writes by compare-and-swap.
 
+mod revisions;
 mod rollback;
 
 use std::sync::Mutex;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -26,6 +28,8 @@ pub(crate) struct BirthStore {
     last: Mutex<Option<ConfigMap>>,
     /// The record as it was when it was there last.
     known: Mutex<Option<BirthRecord>>,
+    /// The highest revision that this agent has seen on any seat. Every write notes it in the record.
+    highest_revision: AtomicU64,
 }
 
 /// The cause for which the record could not be read or written.
@@ -52,6 +56,7 @@ impl BirthStore {
             api,
             last: Mutex::default(),
             known: Mutex::default(),
+            highest_revision: AtomicU64::new(0),
         }
     }
 
@@ -295,7 +300,7 @@ impl BirthStore {
                     labels: Some(names.labels()),
                     ..ObjectMeta::default()
                 },
-                data: Some(record.to_data()),
+                data: Some(record.having_seen([self.highest_revision()]).to_data()),
                 ..ConfigMap::default()
             };
             // Not a plain create: a Role can allow that only for all names, this one for one name.
@@ -328,7 +333,10 @@ impl BirthStore {
     ) -> Result<(), BirthFailure> {
         let last = self.last.lock().ok().and_then(|last| last.clone());
         let mut object = last.ok_or(BirthFailure::Changed("it is missing"))?;
-        let next = rollback::concluded(change(parse(&object)?)?);
+        let record = parse(&object)?;
+        // The change may drop what the record says about an earlier restore.
+        let seen = record.seen_revisions().chain([self.highest_revision()]);
+        let next = rollback::concluded(change(record)?).having_seen(seen);
         object.data = Some(next.to_data());
         object.metadata.managed_fields = None;
         let name = self.api.config.names().birth_record();

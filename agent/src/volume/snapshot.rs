@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use muster_api::digest;
 use muster_api::snapshot_source::SnapshotSource;
 
-use super::{Archiving, Result, Volume, VolumeError, archive, sync_dir};
+use super::{Archiving, Result, Volume, VolumeError, archive, database, sync_dir};
 
 const PREFIX: &str = "snapshot-";
 
@@ -36,6 +36,13 @@ impl Volume {
     /// The file of the member's database.
     pub(crate) fn database(&self) -> PathBuf {
         self.data_dir().join("member").join("snap").join("db")
+    }
+
+    /// The last revision of each archived database that can be read.
+    pub(crate) fn archived_revisions(&self) -> impl Iterator<Item = u64> {
+        let archives = archive::list(&self.root).unwrap_or_default().into_iter();
+        let files = archives.map(|it| archive::archives(&self.root).join(it.name).join("data/member/snap/db"));
+        files.filter_map(|file| Some(database::revisions(&file)?.current))
     }
 
     /// Checks that a second database of the same size has room beside the present one.
@@ -164,5 +171,9 @@ mod tests {
         assert_eq!(kept(file), "all there is");
         volume.forget_snapshots().unwrap();
         assert_eq!(kept(root.path().join(archived)), "all there is");
+        assert_eq!(volume.archived_revisions().count(), 0);
+        let real = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
+        std::fs::copy(real, root.path().join(archived)).unwrap();
+        assert_eq!(volume.archived_revisions().collect::<Vec<_>>(), [2]);
     }
 }

@@ -15,6 +15,7 @@ use crate::id::HexId;
 use crate::snapshot_source::SnapshotSource;
 use crate::transport::Transport;
 
+mod revisions;
 pub mod rollback;
 #[cfg(test)]
 mod tests;
@@ -70,6 +71,11 @@ pub mod key {
     pub const ADOPTS: &str = "adopts";
     /// Client URLs, with commas between them, of an etcd cluster that runs elsewhere and that this one is to join.
     pub const JOINS: &str = "joins";
+
+    /// The highest revision that a writer of the record knew of. It outlives every cluster that the record names.
+    pub const HIGHEST_REVISION: &str = "highestRevision";
+    /// `Short` or `Long`: the scale of the next first revision. If absent, the cluster's past decides.
+    pub const REVISION_SCALE: &str = "revisionScale";
 
     /// The value of [`VOLUME`] while no volume has the claim: its last one gave it back.
     pub const NO_VOLUME: &str = "none";
@@ -191,6 +197,9 @@ pub enum BirthError {
         /// The value.
         value: String,
     },
+    /// The revision scale is neither of the two.
+    #[error("the birth record's revisionScale is {0:?}: set it to Short or Long, or remove it")]
+    UnknownScale(String),
 }
 
 impl BirthRecord {

@@ -19,6 +19,7 @@ use crate::defragmentation::Defragmentation;
 use crate::deprecated::{Scheduling, one_placement, one_retention};
 use crate::healing::Healing;
 use crate::network::Network;
+use crate::revision::RevisionScale;
 use crate::rules;
 use crate::status::EtcdClusterStatus;
 use crate::template::{AddedMetadata, DisruptionBudget, MetadataTemplate, PodTemplate, ServiceTemplate};
@@ -201,6 +202,14 @@ pub struct EtcdClusterSpec {
     /// Replacement of a member whose node is gone for good. See docs/guides/healing.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healing: Option<Healing>,
+
+    /// Scale of the first revision after the next restore, recovery or rollback. Short
+    /// has at most 14 digits, which Lua clients such as APISIX need. Long has 16. If
+    /// Short follows Long, revisions go backwards, and you must restart all clients.
+    /// Data that already has 16 digits keeps them. Changing this replaces no pods.
+    /// Default: Long if the cluster is known to have had 16 digits, otherwise Short.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision_scale: Option<RevisionScale>,
 
     /// Source of a new cluster's initial data. Immutable, except for join.retire and
     /// restore.job. You can remove it once status.bootstrapped is true. Default: the
@@ -414,6 +423,7 @@ impl EtcdClusterSpec {
             users: Vec::new(),
             defragmentation: None,
             healing: None,
+            revision_scale: None,
             bootstrap: None,
         }
     }

@@ -32,6 +32,7 @@ pub mod quantities;
 mod quantity;
 pub mod replacement;
 pub mod restore_point;
+pub mod revision;
 pub mod rollback;
 mod rules;
 pub mod sha256;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup_result::SavedSnapshot;
 use crate::id::HexId;
+use crate::revision::SOME_LONG_REVISION;
 
 /// The HTTP header in which the sender of a snapshot describes it, as the JSON of a [`SnapshotSource`].
 pub const SOURCE_HEADER: &str = "muster-snapshot-source";
@@ -27,6 +28,14 @@ pub struct SnapshotSource {
     /// Latest revision in the data, read from the database itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
+    /// Highest revision in the store's backups of the source cluster, at the time of
+    /// the restore. The new cluster starts above it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub highest_stored_revision: Option<i64>,
+    /// Revision at which the new cluster started. Absent if its agent was from a
+    /// release that always started at 16 digits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_revision: Option<i64>,
     /// ID of the etcd cluster that wrote the data, in hexadecimal. Absent for a file or
     /// a snapshot from another tool, because those do not record it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
@@ -41,6 +50,13 @@ pub struct SnapshotSource {
 }
 
 impl SnapshotSource {
+    /// The revision at which the cluster started from this data, or a lower one on the same scale.
+    #[must_use]
+    pub fn started_at(&self) -> u64 {
+        let first = self.first_revision.and_then(|first| u64::try_from(first).ok());
+        first.unwrap_or(SOME_LONG_REVISION)
+    }
+
     /// The value of [`SOURCE_HEADER`]. Headers are ASCII, so other characters are escaped.
     #[must_use]
     pub fn to_header(&self) -> String {
@@ -79,8 +95,8 @@ impl From<&SavedSnapshot> for SnapshotSource {
             taken_at: Some(saved.taken_at.clone()),
             revision: Some(saved.revision),
             cluster_id: Some(saved.cluster_id),
-            timeline: None,
             doubtful: saved.doubtful,
+            ..Self::default()
         }
     }
 }

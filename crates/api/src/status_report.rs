@@ -76,6 +76,9 @@ pub struct StatusReport {
     /// Revision of the data on a volume that is to be adopted; none for any other volume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adoptable_revision: Option<u64>,
+    /// The highest revision that the agent knows of, in archived data too; absent with an agent of an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub highest_revision: Option<u64>,
     /// True if the API server has not answered the agent lately.
     #[serde(default)]
     pub cut_off: bool,
@@ -160,6 +163,7 @@ mod tests {
                 hash: 7,
             }],
             adoptable_revision: None,
+            highest_revision: None,
         };
         let expected = serde_json::json!({
             "cluster": "db", "namespace": "ns", "seat": 1, "pod": "db-1", "podUID": "u", "volume": "v", "hasData": true,

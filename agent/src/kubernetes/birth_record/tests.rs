@@ -3,6 +3,7 @@
 use hyper::Response;
 use kube::client::Body;
 use muster_api::birth::BirthRecord;
+use muster_api::revision::RevisionScale;
 use muster_api::transport::Transport;
 
 use super::*;
@@ -22,6 +23,14 @@ async fn after_record(
     record: BirthRecord,
     change: impl AsyncFnOnce(&BirthStore) -> Result<(), BirthFailure>,
 ) -> Option<Founding> {
+    Some(written(record, change).await?.phase)
+}
+
+/// The whole record that a change writes.
+async fn written(
+    record: BirthRecord,
+    change: impl AsyncFnOnce(&BirthStore) -> Result<(), BirthFailure>,
+) -> Option<BirthRecord> {
     let (client, mut server) = pair();
     let store = BirthStore::new(Kubernetes::new(client, &config()));
     let object = ConfigMap {
@@ -36,7 +45,7 @@ async fn after_record(
         let body = request.into_body().collect_bytes().await.unwrap();
         write.send_response(Response::new(Body::from(answer)));
         let written: ConfigMap = serde_json::from_slice(&body).unwrap();
-        Some(parse(&written).unwrap().phase)
+        Some(parse(&written).unwrap())
     });
     store.read().await.unwrap();
     let changed = change(&store).await;
@@ -153,4 +162,26 @@ async fn a_write_without_an_answer_is_given_up() {
     let claimed = store.claim("t", Seat(0), "v", ClusterId(1), true).await;
     assert!(matches!(claimed, Err(BirthFailure::Silent)), "{claimed:?}");
     mute.abort();
+}
+
+#[tokio::test]
+async fn the_long_scale_outlives_an_abandoned_cluster_and_the_agent_that_saw_it() {
+    // One agent claims the record, and the next one starts from a snapshot at revision 7.
+    let scale = async |restored_from: Option<SnapshotSource>, on_a_seat: u64| {
+        let abandoned = BirthRecord {
+            abandoned: Some(HexId(1)),
+            restored_from,
+            ..BirthRecord::formed("", HexId(1))
+        };
+        let claim = async |store: &BirthStore| {
+            store.saw_revisions([on_a_seat]);
+            store.claim("t", Seat(0), "v", ClusterId(2), false).await
+        };
+        let store = BirthStore::new(Kubernetes::new(pair().0, &config()));
+        *store.known.lock().unwrap() = written(abandoned, claim).await;
+        RevisionScale::of(store.first_revision(7, 0).unwrap())
+    };
+    assert_eq!(scale(None, 9).await, RevisionScale::Short);
+    assert_eq!(scale(None, 1_798_313_643_006_458).await, RevisionScale::Long);
+    assert_eq!(scale(Some(SnapshotSource::default()), 9).await, RevisionScale::Long);
 }

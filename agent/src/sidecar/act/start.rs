@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use anyhow::Context as _;
 use muster_api::HexId;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, FirstStart, StartPlan, founding_cluster_id};
@@ -10,13 +11,12 @@ use super::Executor;
 use super::volume::archives_are_in_the_way;
 use super::volume::prune_archives;
 use crate::flags::{SeatFlags, restore_args, start_flags};
-use crate::revision;
 use crate::sidecar::clock::wall_clock;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::database;
-use crate::volume::{Archiving, FoundingClaim};
+use crate::volume::{Archiving, FoundingClaim, Volume};
 
 /// Time that the kubelet gets to bring the present certificates.
 const CERTIFICATES_PATIENCE: Duration = Duration::from_secs(20);
@@ -41,7 +41,7 @@ impl Executor {
             };
             member.update_volume(|id| id.claim = Some(claim))?;
             set_unborn_aside(member)?;
-            let source = from_snapshot.then(|| snapshot_source(member)).transpose()?;
+            let source = from_snapshot.then(|| self.restored_from(member)).transpose()?;
             member.update_volume(|id| id.restored_from = source)?;
         }
         if let StartPlan::Existing { .. } = plan {
@@ -95,6 +95,23 @@ impl Executor {
         })?)
     }
 
+    /// Describes the snapshot that is here, and chooses the revision at which the cluster starts from it.
+    fn restored_from(&self, member: &LocalMember) -> anyhow::Result<SnapshotSource> {
+        let source = snapshot_source(member)?;
+        let unsigned = |revision: Option<i64>| revision.and_then(|it| u64::try_from(it).ok()).unwrap_or(0);
+        // The cluster that a rollback replaces may have written more since it last reported.
+        let replaced = member.volume.as_ref().and_then(Volume::rolled_back_database);
+        let replaced = replaced.and_then(|file| database::revisions(&file));
+        self.ctx
+            .birth
+            .saw_revisions(replaced.map(|revisions| revisions.current));
+        let (data, stored) = (unsigned(source.revision), unsigned(source.highest_stored_revision));
+        Ok(SnapshotSource {
+            first_revision: Some(self.ctx.birth.first_revision(data, stored)?.try_into()?),
+            ..source
+        })
+    }
+
     /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
     fn restore_order(&self, member: &LocalMember, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
         let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited_snapshot()) else {
@@ -103,12 +120,10 @@ impl Executor {
         let made = volume.restored();
         // If the file is no database, `etcdutl` says so.
         let last = database::revisions(&snapshot).map_or(0, |revisions| revisions.last_key);
-        // The cluster that a rollback replaces may have been ahead of the clock.
-        let replaced = volume
-            .rolled_back_database()
-            .and_then(|file| database::revisions(&file));
-        let seen = replaced.map_or(last, |revisions| revisions.current.max(last));
-        let bump = seen - last + revision::bump(seen, self.ctx.api.clock.now());
+        let first = volume.identity().restored_from.as_ref().map(SnapshotSource::started_at);
+        let bump = first
+            .context("the first revision is not recorded")?
+            .saturating_sub(last);
         Ok(RestoreOrder {
             args: restore_args(seat.name, seat.peer_url, token, &snapshot, &made, bump),
             made,

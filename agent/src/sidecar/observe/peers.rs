@@ -65,6 +65,10 @@ impl Observer {
             terminating: address.terminating,
             ..Peer::default()
         };
+        if let Ok(report) = &report {
+            let etcd = status.as_ref().ok().map(|(_, answer)| answer);
+            self.ctx.birth.saw_revisions(revisions(report, etcd));
+        }
         let mut database = 0;
         match status {
             Ok((sent, answer)) => {
@@ -127,6 +131,19 @@ impl Observer {
             timed("a peer's agent", report)
         )
     }
+}
+
+/// The revisions that another seat shows. Agents of earlier releases report none of their member's, so its etcd counts too, if
+/// it is of the cluster that the agent names: addresses are reused.
+fn revisions(report: &StatusReport, etcd: Option<&StatusAnswer>) -> impl Iterator<Item = u64> + use<> {
+    let cluster = report.cluster_id.map(|id| ClusterId(id.0));
+    let etcd = etcd.filter(|etcd| Some(etcd.status.identity.cluster) == cluster);
+    let shown = [
+        report.highest_revision,
+        report.adoptable_revision,
+        etcd.map(|etcd| etcd.revision),
+    ];
+    shown.into_iter().flatten()
 }
 
 /// Records what the other seats report besides their state.
@@ -266,6 +283,7 @@ mod tests {
             defragmentation: String::new(),
             data_hashes: Vec::new(),
             adoptable_revision: None,
+            highest_revision: None,
         }
     }
 

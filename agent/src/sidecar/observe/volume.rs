@@ -1,7 +1,8 @@
 //! The volume: its identity, and what etcd left on it.
 
 use muster_membership::{
-    ClusterId, Disk, Identity, MemberId, RollbackNotes, founding_cluster_id, founding_member_id, founding_urls,
+    ClusterId, Disk, Identity, Launcher, MemberId, RollbackNotes, founding_cluster_id, founding_member_id,
+    founding_urls,
 };
 
 use super::Observer;
@@ -12,6 +13,7 @@ use crate::volume::{Volume, VolumeError};
 impl Observer {
     /// Opens the volume if it is not open, and notes what is on it.
     pub(super) fn look_at_volume(&self, member: &mut LocalMember) {
+        let was_open = member.volume.is_some();
         if let Err(error) = self.open_volume(member) {
             member.observed.disk = Disk {
                 of_another: is_of_another(&error),
@@ -21,6 +23,16 @@ impl Observer {
             return;
         }
         let Some(volume) = &member.volume else { return };
+        if !was_open {
+            self.ctx.birth.saw_revisions(volume.archived_revisions());
+        }
+        // A running etcd changes its database during the read, and reports its revision itself.
+        if matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
+            let revisions = database::revisions(&volume.database());
+            self.ctx
+                .birth
+                .saw_revisions(revisions.map(|revisions| revisions.current));
+        }
         member.observed.me.volume.clone_from(&volume.identity().volume);
         member.observed.disk = disk(volume, &member.observed.me.peer_url);
     }

@@ -220,6 +220,7 @@ impl Reporter {
                 .as_ref()
                 .map_or(0, |volume| volume.identity().join_attempts),
             adoptable_revision: disk.foreign.then_some(disk.foreign_revision),
+            highest_revision: Some(self.ctx.birth.highest_revision()),
             cut_off: is_cut_off(&member.observed, self.ctx.now()),
             learner_places: facts.learner_slots,
             // Of an etcd that does not answer, this may have changed.

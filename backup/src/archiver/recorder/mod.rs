@@ -14,7 +14,8 @@ use crate::formats::segment::{Checkpoint, Event, Lease, Mark, Revision, Revision
 /// Revisions that are fetched from etcd's history at most. etcd reads the whole backlog again for every 1,000 of them, under a lock
 /// that writes need.
 const FAR_BEHIND: i64 = 50_000;
-/// A restore or a recovery adds a thousand million to the revision of its data, which may be older than the archive.
+/// A jump that shows a restore by hand, which can keep the cluster ID; etcd's manual has it add 10^9. Muster's own restores may
+/// jump less, and are recognized by their new cluster ID.
 const BUMPED: i64 = 500_000_000;
 /// The memory at which a segment closes before its time.
 const FULL: usize = 4 << 20;

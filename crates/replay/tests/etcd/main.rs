@@ -2,6 +2,7 @@
 //! `make replay` runs these tests with each minor version.
 #![cfg(test)]
 
+mod lua;
 mod server;
 
 use std::collections::{BTreeMap, BTreeSet};

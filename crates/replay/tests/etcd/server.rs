@@ -66,7 +66,7 @@ pub(crate) fn is_version(minor: &str) -> bool {
 pub(crate) struct Server {
     process: Child,
     _folder: TempDir,
-    url: String,
+    pub(crate) url: String,
     pub(crate) client: Client,
     /// The events of each revision: the encoded `KeyValue` of a put, or the key of a deletion.
     history: BTreeMap<i64, Vec<(EventType, Vec<u8>)>>,

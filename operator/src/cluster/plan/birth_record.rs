@@ -67,10 +67,12 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
         .namespace
         .clone()
         .map(|namespace| (key::HOME.to_owned(), namespace));
+    let scale = cluster.spec.revision_scale;
+    let scale = scale.map(|scale| (key::REVISION_SCALE.to_owned(), scale.name().to_owned()));
     let create = |record: BirthRecord| {
         RecordStep::create(BirthRecord {
             restore: cluster.spec.snapshot.clone(),
-            unknown: home.into_iter().collect(),
+            unknown: home.into_iter().chain(scale).collect(),
             ..record
         })
     };

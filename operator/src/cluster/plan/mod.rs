@@ -100,6 +100,7 @@ pub(crate) fn plan(
     let record = birth_record::plan(cluster, RecordInput::new(observed, published, cluster))?;
 
     let mut origin = origin::to_record(cluster, observed.record.as_ref(), published.cluster_id.is_some());
+    origin.extend(origin::revisions(cluster, observed.record.as_ref(), published));
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
     let mut size_input = size_input::size_input(cluster, observed, published);
     rollback::hold_size(observed, &mut size_input);

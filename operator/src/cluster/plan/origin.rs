@@ -3,6 +3,7 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
+use muster_api::snapshot_source::SnapshotSource;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
 
 use crate::cluster::desired::DesiredCluster;
@@ -60,6 +61,29 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     if is_new && formed && !opens && !parsed.owner.is_empty() {
         wanted.push((key::INHERITED, parsed.cluster_id().map(|id| id.to_string())));
     }
+    wanted.retain(|(key, value)| data.get(*key) != value.as_ref());
+    wanted
+}
+
+/// The changes that give the record the revision scale in the spec, and the revision at which a restored cluster started.
+/// That note outlives `restoredFrom`, which a reset removes. A record that was re-created gets it back from the status.
+pub(crate) fn revisions(
+    cluster: &DesiredCluster,
+    record: Option<&ConfigMap>,
+    published: &EtcdClusterStatus,
+) -> RecordNotes {
+    let data = record.and_then(|record| record.data.as_ref());
+    let Some((data, parsed)) = data.and_then(|data| Some((data, BirthRecord::from_data(data).ok()?))) else {
+        return RecordNotes::new();
+    };
+    let is_silent = parsed.seen_revisions().next().is_none();
+    let in_status = published.restored_from.as_ref().filter(|_| is_silent);
+    let mut noted = parsed.having_seen(in_status.map(SnapshotSource::started_at)).unknown;
+    let scale = cluster.spec.revision_scale.map(|scale| scale.name().to_owned());
+    let mut wanted = vec![
+        (key::REVISION_SCALE, scale),
+        (key::HIGHEST_REVISION, noted.remove(key::HIGHEST_REVISION)),
+    ];
     wanted.retain(|(key, value)| data.get(*key) != value.as_ref());
     wanted
 }
@@ -205,6 +229,37 @@ mod tests {
         let notes = to_record(&cluster, Some(&record), serves).into_iter();
         let notes = notes.map(|(key, value)| value.map_or_else(|| format!("-{key}"), |value| format!("{key}={value}")));
         notes.collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn the_record_gets_the_chosen_scale_and_remembers_16_digits_through_a_reset_or_its_loss() {
+        let notes = |revision_scale, in_record: Option<SnapshotSource>, in_status, noted: u64| {
+            let spec = EtcdClusterSpec {
+                revision_scale,
+                ..EtcdClusterSpec::of_size(1)
+            };
+            let cluster = desired("db", &spec).unwrap();
+            let record = BirthRecord {
+                restored_from: in_record,
+                ..BirthRecord::formed("1", HexId(7)).having_seen([noted])
+            };
+            let published = EtcdClusterStatus {
+                restored_from: in_status,
+                ..EtcdClusterStatus::default()
+            };
+            revisions(&cluster, Some(&birth_record::build(&cluster, &record)), &published)
+        };
+        let old = || Some(SnapshotSource::default());
+        let long = [(key::HIGHEST_REVISION, Some("1000000000000000".to_owned()))];
+        assert_eq!(notes(None, old(), None, 9), long);
+        assert_eq!(notes(None, None, old(), 0), long);
+        assert_eq!(notes(None, None, old(), 9), []);
+        assert_eq!(notes(None, None, None, 0), []);
+        let short = Some(muster_api::revision::RevisionScale::Short);
+        assert_eq!(
+            notes(short, None, None, 0),
+            [(key::REVISION_SCALE, Some("Short".to_owned()))]
+        );
     }
 
     const FORMED: &str = "phase=formed clusterID=7";

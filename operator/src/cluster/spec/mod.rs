@@ -14,6 +14,7 @@ use muster_api::healing::HealingSettings;
 use muster_api::migration::Migration;
 use muster_api::names::{MAX_NAME_LENGTH, Names};
 use muster_api::network::Network;
+use muster_api::revision::RevisionScale;
 use muster_api::status::EtcdClusterStatus;
 use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
 use muster_api::tls::Tls;
@@ -54,6 +55,8 @@ pub(crate) struct ValidSpec {
     pub(crate) joins: Option<Migration>,
     /// Whether to bootstrap from volumes that another tool wrote.
     pub(crate) adopts: bool,
+    /// The scale of the next first revision. It reaches the agents through the birth record, so it replaces no pods.
+    pub(crate) revision_scale: Option<RevisionScale>,
     pub(crate) paused: bool,
     /// What to do when the StatefulSet is scaled directly.
     pub(crate) scale_policy: StatefulSetScalePolicy,
@@ -175,6 +178,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         snapshot: bootstrap.snapshot(),
         joins: bootstrap.join,
         adopts: bootstrap.volumes.is_some(),
+        revision_scale: spec.revision_scale,
         paused: spec.paused,
         scale_policy: spec.stateful_set_scale_policy,
         size,

@@ -1,34 +1,71 @@
 //! What would make a healthy cluster better. Suggestions are no findings: scripts see them neither in the exit code nor in
 //! JSON or YAML.
 
+use muster_api::revision::RevisionScale;
+
 use crate::objects::ClusterObject;
 use crate::text::{HEAD, paint, paragraph};
 use crate::view::detail::ClusterDetail;
 
+/// A state, and what to do about it.
+type Suggestion = (&'static str, &'static str);
+
 /// The suggestions for a cluster; empty if there are none.
 pub(super) fn text(cluster: &ClusterObject, detail: &ClusterDetail) -> String {
+    let suggestions = [http_port(cluster, detail), long_revisions(detail)];
+    let paragraphs = suggestions.into_iter().flatten().flat_map(|(state, advice)| {
+        [
+            paint(HEAD, "Suggestion") + "\n",
+            paragraph("  ", state),
+            paragraph("  What to do: ", advice),
+        ]
+    });
+    paragraphs.collect()
+}
+
+fn http_port(cluster: &ClusterObject, detail: &ClusterDetail) -> Option<Suggestion> {
     let http_port = cluster.spec.network.as_ref().and_then(|network| network.http_port);
     // Without TLS, gRPC has its own server on a shared port too.
-    if http_port.is_some() || detail.cluster.certificates_end.is_none() {
-        return String::new();
-    }
-    let state = "gRPC shares port 2379 with HTTP, which lowers etcd's throughput with TLS.";
-    let advice = "Set spec.network.httpPort to 2378. This restarts the members one at a time, and clients of the JSON \
-                  gateway must move to that port: see docs/integrations/applications.md.";
-    [
-        paint(HEAD, "Suggestion"),
-        "\n".into(),
-        paragraph("  ", state),
-        paragraph("  What to do: ", advice),
-    ]
-    .concat()
+    (http_port.is_none() && detail.cluster.certificates_end.is_some()).then_some((
+        "gRPC shares port 2379 with HTTP, which lowers etcd's throughput with TLS.",
+        "Set spec.network.httpPort to 2378. This restarts the members one at a time, and clients of the JSON \
+         gateway must move to that port: see docs/integrations/applications.md.",
+    ))
+}
+
+/// Not a finding, because most clients are unaffected, and the state is permanent.
+fn long_revisions(detail: &ClusterDetail) -> Option<Suggestion> {
+    let first = detail.cluster.restored_from.as_ref()?.started_at();
+    (RevisionScale::of(first) == RevisionScale::Long).then_some((
+        "Revisions have 16 digits since the last restore, recovery or rollback. Clients that write JSON with Lua's \
+         cjson, such as APISIX and others built on lua-resty-etcd, round them to 14, so their watches can miss writes. \
+         gRPC clients are not affected.",
+        "If you have such a client, see \"Shorten revisions\" in docs/guides/upgrade-muster.md.",
+    ))
 }
 
 #[cfg(test)]
 mod tests {
+    use muster_api::snapshot_source::SnapshotSource;
+
     use super::*;
     use crate::objects::NetworkPart;
     use crate::view::tests::{NOW, detail_of, healthy};
+
+    #[test]
+    fn lua_clients_are_named_if_the_cluster_started_at_16_digits() {
+        for (first_revision, named) in [(None, true), (Some(1 << 50), true), (Some(1 << 42), false)] {
+            let example = healthy();
+            let mut detail = detail_of(&example);
+            assert!(!text(&example.cluster, &detail).contains("APISIX"));
+            detail.cluster.restored_from = Some(SnapshotSource {
+                first_revision,
+                ..SnapshotSource::default()
+            });
+            let shown = text(&example.cluster, &detail);
+            assert_eq!(shown.contains("APISIX"), named, "{first_revision:?}: {shown}");
+        }
+    }
 
     #[test]
     fn an_http_port_is_suggested_to_a_cluster_with_tls_that_has_none() {

@@ -74,6 +74,11 @@ async fn ambiguous(cx: &Ctx) -> Result<()> {
             "{field}: {source}, but the snapshot is {good}"
         );
     }
+    let (first, now) = (source["firstRevision"].as_i64(), revision(&copy).await?);
+    ensure!(
+        first == Some(now) && now < 10_i64.pow(14),
+        "revision {now} after {source}"
+    );
     has_event(cx, "Restored").await?;
     copy.check_data("before").await
 }

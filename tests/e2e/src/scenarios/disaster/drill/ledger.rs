@@ -33,7 +33,7 @@ impl Ledger {
             } else {
                 self.keys_of(source)?
             };
-            let is_later = self.seen < revision && revision < 1 << 53;
+            let is_later = self.seen < revision && revision < 10_i64.pow(14);
             ensure!(
                 source.is_null() || is_later,
                 "it starts at revision {revision}, and clients saw {}",

@@ -1,0 +1,40 @@
+//! Collects the revisions that clients may have seen, so that a new cluster starts above them.
+
+use std::sync::atomic::Ordering;
+
+use muster_api::revision;
+
+use super::{BirthFailure, BirthStore};
+
+impl BirthStore {
+    /// Notes revisions of this cluster's data, on any seat.
+    pub(crate) fn saw_revisions(&self, seen: impl IntoIterator<Item = u64>) {
+        self.highest_revision
+            .fetch_max(revision::highest(seen), Ordering::Relaxed);
+    }
+
+    /// The highest revision that was noted.
+    pub(crate) fn highest_revision(&self) -> u64 {
+        self.highest_revision.load(Ordering::Relaxed)
+    }
+
+    /// The first revision of a cluster whose data ends at `data`, for `restoredFrom.firstRevision`. It is above `floor` and all
+    /// that the seats and the record show, with one exception: it is far below a long `floor` if the record chooses `Short`.
+    ///
+    /// # Errors
+    /// The record was never read, or names an unknown scale.
+    pub(crate) fn first_revision(&self, data: u64, floor: u64) -> Result<u64, BirthFailure> {
+        let known = self.known.lock().ok().and_then(|known| known.clone());
+        let record = known.ok_or(BirthFailure::Changed("it is missing"))?;
+        let seen: Vec<_> = record
+            .seen_revisions()
+            .chain([self.highest_revision(), floor])
+            .collect();
+        Ok(revision::first_revision(
+            data,
+            &seen,
+            record.revision_scale()?,
+            self.api.clock.now(),
+        ))
+    }
+}
