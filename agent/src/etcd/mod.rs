@@ -104,8 +104,6 @@ pub(crate) struct StatusAnswer {
     pub(crate) status: EtcdStatus,
     pub(crate) release: EtcdVersion,
     pub(crate) usage: DatabaseUsage,
-    /// The member's current revision.
-    pub(crate) revision: u64,
 }
 
 impl Etcd {
@@ -238,7 +236,6 @@ impl Etcd {
                     .and_then(|info| MinorVersion::of(info.target_version())),
             },
             usage: DatabaseUsage::of(&answer),
-            revision: header.revision().try_into().unwrap_or(0),
         })
     }
 

@@ -13,9 +13,11 @@ use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
+use muster_api::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 
-use super::{Archiving, Result, Volume, VolumeError, archive, source_file, sync_dir};
+use super::identity::write_atomically;
+use super::{Archiving, Result, Volume, VolumeError, archive, source_file, source_of, sync_dir};
 
 /// Free bytes that staging leaves to etcd: for the WAL files of the old and the new cluster, and for the database to grow.
 const RESERVE: u64 = 256 << 20;
@@ -71,6 +73,17 @@ impl Volume {
     pub(crate) fn staged_data(&self, id: &str) -> (PathBuf, PathBuf) {
         let folder = self.staging().join(id);
         (folder.join("restored"), folder.join("data"))
+    }
+
+    /// Adds the first revision of the prepared directory to the description of the snapshot for the request `id`.
+    pub(crate) fn note_first_revision(&self, id: &str, first: i64) -> Result<()> {
+        let snapshot = self.staged_snapshot(id);
+        let source = SnapshotSource {
+            first_revision: Some(first),
+            ..source_of(&snapshot)
+        };
+        let folder = self.staging().join(id);
+        write_atomically(&folder, &source_file(&snapshot), source.to_header().as_bytes())
     }
 
     /// Records durably that `etcdutl` is about to start for the request `id`.
@@ -141,6 +154,11 @@ impl Volume {
     /// Where the directory that was prepared from `snapshot` waits for etcd's start. Releases that do not know it delete it.
     fn prepared_from(&self, snapshot: &Path) -> PathBuf {
         self.restored().join(snapshot.file_stem().unwrap_or_default())
+    }
+
+    /// Whether a directory that was prepared from `snapshot` waits for etcd's start.
+    pub(crate) fn has_prepared(&self, snapshot: &Path) -> bool {
+        self.prepared_from(snapshot).exists()
     }
 
     /// Makes the directory that was prepared from `snapshot` etcd's data. Returns false if there is none.

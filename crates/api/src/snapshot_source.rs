@@ -57,6 +57,14 @@ impl SnapshotSource {
         first.unwrap_or(SOME_LONG_REVISION)
     }
 
+    /// The highest revision in the store; 0 if the sender did not say.
+    #[must_use]
+    pub fn highest_stored(&self) -> u64 {
+        self.highest_stored_revision
+            .and_then(|it| it.try_into().ok())
+            .unwrap_or(0)
+    }
+
     /// The value of [`SOURCE_HEADER`]. Headers are ASCII, so other characters are escaped.
     #[must_use]
     pub fn to_header(&self) -> String {

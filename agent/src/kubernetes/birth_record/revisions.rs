@@ -18,18 +18,16 @@ impl BirthStore {
         self.highest_revision.load(Ordering::Relaxed)
     }
 
-    /// The first revision of a cluster whose data ends at `data`, for `restoredFrom.firstRevision`. It is above `floor` and all
-    /// that the seats and the record show, with one exception: it is far below a long `floor` if the record chooses `Short`.
+    /// The first revision of a cluster whose data ends at `data`, for `restoredFrom.firstRevision`. It is above `seen` and all
+    /// that the seats and the record show, except for revisions on the long scale if the record chooses `Short`.
     ///
     /// # Errors
     /// The record was never read, or names an unknown scale.
-    pub(crate) fn first_revision(&self, data: u64, floor: u64) -> Result<u64, BirthFailure> {
+    pub(crate) fn first_revision(&self, data: u64, seen: &[u64]) -> Result<u64, BirthFailure> {
         let known = self.known.lock().ok().and_then(|known| known.clone());
         let record = known.ok_or(BirthFailure::Changed("it is missing"))?;
-        let seen: Vec<_> = record
-            .seen_revisions()
-            .chain([self.highest_revision(), floor])
-            .collect();
+        let noted = record.seen_revisions().chain([self.highest_revision()]);
+        let seen: Vec<_> = noted.chain(seen.iter().copied()).collect();
         Ok(revision::first_revision(
             data,
             &seen,

@@ -179,7 +179,7 @@ async fn the_long_scale_outlives_an_abandoned_cluster_and_the_agent_that_saw_it(
         };
         let store = BirthStore::new(Kubernetes::new(pair().0, &config()));
         *store.known.lock().unwrap() = written(abandoned, claim).await;
-        RevisionScale::of(store.first_revision(7, 0).unwrap())
+        RevisionScale::of(store.first_revision(7, &[]).unwrap())
     };
     assert_eq!(scale(None, 9).await, RevisionScale::Short);
     assert_eq!(scale(None, 1_798_313_643_006_458).await, RevisionScale::Long);

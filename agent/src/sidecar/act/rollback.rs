@@ -8,12 +8,11 @@ use muster_membership::{Reading, RollbackStep};
 use super::Executor;
 use super::volume::set_aside;
 use crate::flags::restore_args;
-use crate::revision;
 use crate::sidecar::member::{LocalMember, opened};
 use crate::socket::protocol::{PrepareOrder, RestoreOrder};
 use crate::volume::archive::ROLLED_BACK;
 use crate::volume::staged::Attempt;
-use crate::volume::{FoundingClaim, database};
+use crate::volume::{FoundingClaim, database, source_of};
 
 /// The revisions that the old cluster can at least write between the preparation and its stop. The clock usually leaves far
 /// more. A larger number would take the first revision ahead of the clock, which later restores rely on.
@@ -67,14 +66,18 @@ impl Executor {
         let (snapshot, (made, data_dir)) = (volume.staged_snapshot(&id), volume.staged_data(&id));
         // If the file is no database, `etcdutl` says so.
         let stored = database::revisions(&snapshot);
-        let seen = stored.map_or(present, |stored| stored.current.max(present));
-        let first = (seen + revision::bump(seen, self.ctx.api.clock.now())).max(present + 2 * HEADROOM);
+        let seen = [present, source_of(&snapshot).highest_stored()];
+        let chosen = self
+            .ctx
+            .birth
+            .first_revision(stored.map_or(0, |it| it.current), &seen)?;
+        let (first, index_limit) = with_headroom(chosen, present, applied);
         let attempt = Attempt {
             token: token.to_owned(),
             peer_url: me.peer_url.clone(),
-            // Half, because etcd's Status reads the revision a moment before the index.
-            index_limit: applied + (first - present) / 2,
+            index_limit,
         };
+        volume.note_first_revision(&id, first.try_into()?)?;
         volume.note_attempt(&id, &attempt)?;
         let bump = first - stored.map_or(0, |stored| stored.last_key);
         let args = restore_args(&me.name, &me.peer_url, token, &snapshot, &made, bump);
@@ -85,6 +88,17 @@ impl Executor {
             data_dir,
         })?)
     }
+}
+
+/// The first revision, and the raft index up to which the old cluster, now at `present` and `applied`, stays below it.
+fn with_headroom(chosen: u64, present: u64, applied: u64) -> (u64, u64) {
+    if chosen < present {
+        // The administrator chose the short scale after the long one, so there is nothing to stay below.
+        return (chosen, u64::MAX);
+    }
+    let first = chosen.max(present + 2 * HEADROOM);
+    // Half, because etcd's Status reads the revision a moment before the index.
+    (first, applied + (first - present) / 2)
 }
 
 /// Notes the record's claim on the volume, which keeps it when its data is archived.
@@ -106,4 +120,15 @@ fn replace(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
     set_aside(member, ROLLED_BACK.to_owned(), why, false, |volume, archiving| {
         volume.replace_with_staged(&id, &file, archiving)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_old_cluster_gets_headroom_unless_the_scale_is_shortened() {
+        assert_eq!(with_headroom(8, 7, 5), (7 + 2 * HEADROOM, 5 + HEADROOM));
+        assert_eq!(with_headroom(1 << 42, 1 << 50, 5), (1 << 42, u64::MAX));
+    }
 }

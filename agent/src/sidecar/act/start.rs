@@ -98,16 +98,24 @@ impl Executor {
     /// Describes the snapshot that is here, and chooses the revision at which the cluster starts from it.
     fn restored_from(&self, member: &LocalMember) -> anyhow::Result<SnapshotSource> {
         let source = snapshot_source(member)?;
-        let unsigned = |revision: Option<i64>| revision.and_then(|it| u64::try_from(it).ok()).unwrap_or(0);
+        let (volume, snapshot) = (member.volume.as_ref(), member.awaited_snapshot());
+        if volume
+            .zip(snapshot)
+            .is_some_and(|(volume, snapshot)| volume.has_prepared(&snapshot))
+        {
+            // The preparation has chosen it, and noted it in the description.
+            return Ok(source);
+        }
+        let data = source.revision.and_then(|it| it.try_into().ok()).unwrap_or(0);
         // The cluster that a rollback replaces may have written more since it last reported.
-        let replaced = member.volume.as_ref().and_then(Volume::rolled_back_database);
+        let replaced = volume.and_then(Volume::rolled_back_database);
         let replaced = replaced.and_then(|file| database::revisions(&file));
-        self.ctx
-            .birth
-            .saw_revisions(replaced.map(|revisions| revisions.current));
-        let (data, stored) = (unsigned(source.revision), unsigned(source.highest_stored_revision));
+        let seen = [
+            source.highest_stored(),
+            replaced.map_or(0, |revisions| revisions.current),
+        ];
         Ok(SnapshotSource {
-            first_revision: Some(self.ctx.birth.first_revision(data, stored)?.try_into()?),
+            first_revision: Some(self.ctx.birth.first_revision(data, &seen)?.try_into()?),
             ..source
         })
     }

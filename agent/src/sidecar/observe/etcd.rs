@@ -109,10 +109,8 @@ impl Observer {
         };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
             let (sent, answer) = self.ctx.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
-            self.ctx.birth.saw_revisions([answer.revision]);
-            let StatusAnswer {
-                status, release, usage, ..
-            } = answer;
+            self.ctx.birth.saw_revisions([answer.usage.revision]);
+            let StatusAnswer { status, release, usage } = answer;
             let members = if status.learner {
                 None
             } else {

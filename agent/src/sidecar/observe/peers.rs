@@ -141,7 +141,7 @@ fn revisions(report: &StatusReport, etcd: Option<&StatusAnswer>) -> impl Iterato
     let shown = [
         report.highest_revision,
         report.adoptable_revision,
-        etcd.map(|etcd| etcd.revision),
+        etcd.map(|etcd| etcd.usage.revision),
     ];
     shown.into_iter().flatten()
 }

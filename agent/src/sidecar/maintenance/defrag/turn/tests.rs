@@ -10,7 +10,6 @@ const MIB: u64 = 1 << 20;
 /// A member whose database has this size and so much data, in MiB. The first one leads; the quota is 2 GiB.
 fn member(id: u64, size: u64, used: u64) -> Candidate {
     let status = StatusAnswer {
-        revision: 1,
         status: EtcdStatus {
             identity: Identity {
                 member: MemberId(id),
