@@ -4,11 +4,11 @@
 local cjson = require("cjson")
 
 local url = arg[1]
--- Closing a response would wait for curl, and a watch lasts until etcd exits.
+-- Closing a response would wait for curl, and a watch lasts until etcd exits. With `exec`, no shell keeps our stderr open.
 local responses = {}
 
 local function post(path, body)
-  local command = "curl -sN --noproxy '*' --max-time 60 -d '%s' %s/v3/%s 2>/dev/null"
+  local command = "exec curl -sN --noproxy '*' --max-time 60 -d '%s' %s/v3/%s 2>/dev/null"
   local response = assert(io.popen(command:format(cjson.encode(body), url, path)))
   table.insert(responses, response)
   return response
