@@ -13,6 +13,7 @@ use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
+use muster_api::snapshot_source::SnapshotSource;
 
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
@@ -20,7 +21,7 @@ use crate::restore::payload::Payload;
 use crate::restore::rebuild::{Rebuild, Users, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
-use crate::store::SnapshotStore;
+use crate::store::{SnapshotStore, is_own};
 
 /// Pause before the seat is asked again.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -58,10 +59,14 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     };
     let key = snapshot.source().key.unwrap_or_default();
     tracing::info!("sending snapshot {key} to {}", arguments.to);
+    let source = SnapshotSource {
+        highest_stored_revision: highest_stored_revision(&store, &key).await,
+        ..snapshot.source()
+    };
     let mut left = MORE_ATTEMPTS;
     loop {
         wait_for(&seat, patience).await?;
-        match hand_in(&seat, &store, &snapshot, arguments, patience).await {
+        match hand_in(&seat, &store, &snapshot, &source, arguments, patience).await {
             Ok(()) => return Ok(result),
             Err(Setback::Busy) => tracing::info!("the agent is receiving another snapshot"),
             Err(Setback::Passing(error)) if left > 0 => {
@@ -103,6 +108,21 @@ async fn prepare(
     }
 }
 
+/// The highest revision of any cluster that was backed up under the same name as the snapshot `key`. Clients may have seen it.
+async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64> {
+    let (cluster, _) = key.rsplit_once('/').filter(|_| is_own(key))?;
+    // A restore by key works with credentials that cannot list.
+    let warn = |error: &BackupError| tracing::warn!("cannot check the store for higher revisions: {error}");
+    let history = store.history(cluster).await.inspect_err(warn).ok()?;
+    let segments = history.segments.iter().chain(&history.truncated).map(|name| name.last);
+    history
+        .snapshots
+        .iter()
+        .map(|saved| saved.revision)
+        .chain(segments)
+        .max()
+}
+
 /// Waits until the seat wants a snapshot.
 async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupError> {
     let mut said = String::new();
@@ -134,6 +154,7 @@ async fn hand_in(
     seat: &FoundingSeat,
     store: &SnapshotStore,
     snapshot: &Payload,
+    source: &SnapshotSource,
     arguments: &RestoreArguments,
     patience: Duration,
 ) -> Result<(), Setback> {
@@ -141,7 +162,7 @@ async fn hand_in(
     let mut connection = seat.connect().await.map_err(broken)?;
     let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
     let body: Body = body.boxed();
-    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some(snapshot), body));
+    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some((snapshot, source)), body));
     // It owns the sender: a body of unknown length ends when that is dropped.
     let feed = snapshot.pass_on(store, arguments.store.settings.as_deref(), async move |part| {
         let sent = tokio::time::timeout(patience, parts.send_data(part)).await;

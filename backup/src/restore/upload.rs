@@ -11,7 +11,7 @@ use hyper::client::conn::http1::SendRequest;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use muster_api::snapshot_source::SOURCE_HEADER;
+use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -122,17 +122,17 @@ impl SeatConnection {
     pub(crate) async fn ask(
         &mut self,
         method: Method,
-        snapshot: Option<&Payload>,
+        snapshot: Option<(&Payload, &SnapshotSource)>,
         body: Body,
     ) -> Result<(StatusCode, String), Broken> {
         let mut request = Request::builder()
             .method(method)
             .uri(&self.path)
             .header(HOST, &self.host);
-        if let Some(snapshot) = snapshot {
-            request = request.header(SOURCE_HEADER, snapshot.source().to_header());
+        if let Some((_, source)) = snapshot {
+            request = request.header(SOURCE_HEADER, source.to_header());
         }
-        if let Some(length) = snapshot.and_then(Payload::size) {
+        if let Some(length) = snapshot.and_then(|(snapshot, _)| snapshot.size()) {
             request = request.header(CONTENT_LENGTH, length);
         }
         let answer = self

@@ -9,6 +9,7 @@ use muster_http::credentials::server_config;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tokio_rustls::TlsAcceptor;
 
+use crate::bucket::Bucket;
 use crate::etcd::{member, snapshot};
 use crate::seat::Seat;
 use crate::world::{CLUSTER, World};
@@ -29,6 +30,27 @@ async fn the_seat_is_waited_for_and_gets_the_snapshot_after_a_setback() {
     assert_eq!(world.result(), BackupResult::HandedIn(saved));
     let talk = seat.talk.lock().unwrap();
     assert!(talk.whole.last() == Some(&data));
+}
+
+#[tokio::test]
+async fn the_seat_learns_that_a_later_cluster_in_the_store_had_16_digits() {
+    const LONG: i64 = 1_798_313_643_006_458;
+    let bucket = Bucket::start(&[]).await;
+    let world = bucket.world();
+    let saved = world.save(&member(snapshot(2)).start().await, &[]).await;
+    let reported = async || {
+        let seat = Seat::start(&[], &[], None).await;
+        world
+            .run(&["restore", "--key", &saved.key, "--to", &seat.url])
+            .await
+            .unwrap();
+        seat.talk.lock().unwrap().source.highest_stored_revision
+    };
+    assert_eq!(reported().await, Some(saved.revision));
+    let name = format!("{LONG:019}-{LONG:019}-20200101T000000000Z-20200101T000001000Z-l-1-0000000000000000.seg1");
+    let key = format!("etcd/{CLUSTER}/segments/20200101T000000000Z-000000000000000a-17b788a7/{name}");
+    bucket.state().objects.insert(key, "x".into());
+    assert_eq!(reported().await, Some(LONG));
 }
 
 #[tokio::test]
