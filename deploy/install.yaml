@@ -1075,11 +1075,12 @@ spec:
                       until:
                         description: |-
                           Restores the continuous backup of the cluster in latestOf up to a time, a
-                          revision or its end. The restore fails if it cannot reach that point.
+                          revision or its end, which may also be a snapshot. The restore fails if it cannot
+                          reach that point.
                         nullable: true
                         properties:
                           end:
-                            description: Restores everything that was archived.
+                            description: Restores the newest data in the store, also if it has only snapshots.
                             type: boolean
                           revision:
                             description: Last etcd revision to restore.
@@ -5852,6 +5853,25 @@ spec:
                       The requested source: the snapshot in spec.bootstrap.restore, or the pod whose
                       volume the cluster was recovered from.
                     type: string
+                  storeEnd:
+                    description: |-
+                      Last point that the store could have restored, if latestOf without until took a
+                      snapshot from before it. The writes in between are not in this cluster.
+                    nullable: true
+                    properties:
+                      revision:
+                        description: The etcd revision.
+                        format: int64
+                        maximum: 9.223372036854775e+18
+                        minimum: -9.223372036854775e+18
+                        type: integer
+                      time:
+                        description: The time, in RFC 3339 format, in UTC and with milliseconds.
+                        type: string
+                    required:
+                    - revision
+                    - time
+                    type: object
                   takenAt:
                     description: |-
                       When the snapshot was taken, in RFC 3339 format. For a file or a snapshot from

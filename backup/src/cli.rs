@@ -4,9 +4,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use chrono::{DateTime, Utc};
 use clap::{Args, Parser, Subcommand};
 use muster_api::backup::RestoreTarget;
 use muster_api::backup::continuous::{INTERVALS, WINDOWS};
+use muster_api::catalog::Lineage;
 use muster_api::duration;
 use muster_api::version::Version;
 use url::Url;
@@ -39,7 +41,7 @@ pub(crate) enum BackupCommand {
     Archive(ArchiveArguments),
     /// Send a saved snapshot to the agent that bootstraps a new cluster
     Restore(RestoreArguments),
-    /// Print the key of the snapshot that --latest-of selects, or REVISION@TIMELINE for --until
+    /// Print what --latest-of and --until select: the key of a snapshot, or REVISION@TIMELINE
     Resolve(ResolveArguments),
     /// Copy muster-backup and age to a directory, so that `save --verify` can run in the etcd image
     Install {
@@ -109,6 +111,12 @@ pub(crate) struct PointArguments {
     /// Timeline as shown by `list`; needed only if several contain the target
     #[arg(long, value_name = "ID", requires = "until")]
     pub(crate) timeline: Option<TimelineId>,
+    /// Without --timeline, look for the target only in the history of these etcd cluster IDs
+    #[arg(long, value_name = "ID,ID,…", requires = "until")]
+    pub(crate) lineage: Option<Lineage>,
+    /// Prefer a base snapshot, and so users and roles, from before this time [default: the time in --until]
+    #[arg(long, value_name = "TIME", requires = "until")]
+    pub(crate) base_before: Option<DateTime<Utc>>,
 }
 
 /// The arguments of `save`.
@@ -163,7 +171,7 @@ pub(crate) struct ArchiveArguments {
     /// Encrypt segments and base snapshots with this age public key; can be repeated
     #[arg(long = "recipient", value_name = "AGE1…")]
     pub(crate) recipients: Vec<String>,
-    /// Name of the schedule that the archiver belongs to, for the log
+    /// Name of the schedule that the archiver belongs to; each schedule in a store has its own window
     #[arg(long, value_name = "NAME")]
     pub(crate) schedule: Option<String>,
     /// UID of the EtcdCluster; timelines with a different UID are never continued or pruned
@@ -175,6 +183,9 @@ pub(crate) struct ArchiveArguments {
     /// How far back any revision can be restored; older changes are deleted
     #[arg(long, value_name = "DURATION", default_value = "72h", value_parser = window)]
     pub(crate) window: Duration,
+    /// The window of another schedule in this store, in case its archiver has not recorded it; can be repeated
+    #[arg(long = "other-window", value_name = "NAME=DURATION", value_parser = other_window)]
+    pub(crate) other_windows: Vec<(String, Duration)>,
     /// Serve /readyz, /healthz, /metrics and /catalog here, without TLS or authentication
     #[arg(long, value_name = "ADDR:PORT")]
     pub(crate) listen: Option<SocketAddr>,
@@ -194,6 +205,13 @@ fn interval(text: &str) -> Result<Duration, &'static str> {
 fn window(text: &str) -> Result<Duration, &'static str> {
     let window = duration::parse(text).filter(|it| WINDOWS.contains(it));
     window.ok_or("expected a duration from 1m to 3650d, for example 72h or 7d")
+}
+
+fn other_window(text: &str) -> Result<(String, Duration), &'static str> {
+    let (schedule, length) = text
+        .split_once('=')
+        .ok_or("expected NAME=DURATION, for example nightly=72h")?;
+    Ok((schedule.to_owned(), window(length)?))
 }
 
 /// The snapshots of the schedule that stay. Without any of these numbers, all do.
@@ -234,6 +252,9 @@ pub(crate) struct RestoreArguments {
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
+    /// Report it if the store goes further than the snapshot at --key, as --latest-of does
+    #[arg(long, conflicts_with = "latest_of")]
+    pub(crate) report_store_end: bool,
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,

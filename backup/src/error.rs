@@ -2,6 +2,7 @@
 
 use muster_api::Reason;
 use muster_api::backup_result::BackupFailure;
+use muster_api::catalog::Refusal;
 
 /// A failure, with what to do about it where that is not obvious.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -11,6 +12,12 @@ pub(crate) struct BackupError {
     message: String,
     /// The store did not take the form of a request, and may take a plainer one.
     pub(crate) rejected: bool,
+}
+
+impl From<Refusal> for BackupError {
+    fn from(refusal: Refusal) -> Self {
+        Self::new(refusal.reason, refusal.message)
+    }
 }
 
 impl BackupError {

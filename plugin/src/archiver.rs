@@ -8,8 +8,7 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
-use muster_api::HexId;
-use muster_api::catalog::{Catalog, Point, Timeline};
+use muster_api::catalog::Catalog;
 use muster_api::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_OF, BACKUP_SCHEDULE};
 
 use crate::forward::get;
@@ -49,12 +48,6 @@ fn by_schedule(mut pods: Vec<Pod>) -> BTreeMap<String, String> {
     pods.sort_by_key(|pod| (is_ready(pod), pod.metadata.deletion_timestamp.is_none()));
     let named = |pod: &Pod| Some((pod.labels().get(BACKUP_SCHEDULE)?.clone(), pod.name_any()));
     pods.iter().filter_map(named).collect()
-}
-
-/// The newest timeline of the etcd cluster `id` that can be restored, and its end.
-pub(crate) fn newest_of(catalog: &Catalog, id: HexId) -> Option<(&Timeline, &Point)> {
-    let mut own = catalog.timelines.iter().rev().filter(|it| it.cluster_id == id);
-    own.find_map(|timeline| Some((timeline, timeline.end()?)))
 }
 
 #[cfg(test)]

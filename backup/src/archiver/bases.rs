@@ -1,11 +1,12 @@
-//! Takes the snapshots that segments are applied to: when the newest segments have none, and when users or roles have changed,
-//! which no watch shows. The watch goes on meanwhile, so the segments reach across the snapshot.
+//! Takes the snapshots that segments are applied to: when the newest segments have none, when etcd's minor version has
+//! changed, and when users or roles have, which no watch shows. The watch goes on meanwhile, so the segments reach across the snapshot.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::version::Version;
 use tokio::time::{sleep, timeout_at};
 
 use super::pace::Pace;
@@ -26,6 +27,8 @@ struct Bases {
     pace: Pace,
     /// The auth revision of the last base; none if authentication was disabled.
     saved_auth: Option<u64>,
+    /// The etcd version of the last base. An earlier minor version cannot start from it.
+    saved_version: Option<String>,
     /// The auth revision at the last check, if there was one.
     seen_auth: Option<SeenAuth>,
 }
@@ -37,12 +40,13 @@ struct SeenAuth {
 }
 
 /// Returns when the process is told to end.
-pub(super) async fn run(ctx: Rc<Context>, pace: Pace, saved_auth: Option<u64>) {
+pub(super) async fn run(ctx: Rc<Context>, pace: Pace, saved_auth: Option<u64>, saved_version: Option<String>) {
     let told = ctx.told.clone();
     let mut bases = Bases {
         ctx,
         pace,
         saved_auth,
+        saved_version,
         seen_auth: None,
     };
     while let Some((watching, auth)) = told.run_until_cancelled(bases.due()).await {
@@ -62,20 +66,28 @@ fn is_missing(progress: &Progress) -> bool {
 }
 
 impl Bases {
+    /// True if the newest segments have no base that the watched member's version can read, or wrote.
+    fn lacks_base(&self, progress: &Progress) -> bool {
+        let minor = |text: &str| text.parse().ok().map(|it: Version| it.minor_version());
+        let running = progress.watching.as_ref().and_then(|it| minor(&it.member.version));
+        let saved = self.saved_version.as_deref().and_then(minor);
+        is_missing(progress) || running.zip(saved).is_some_and(|(running, saved)| running != saved)
+    }
+
     /// Waits until a base is needed and possible. Returns the auth revision from before it, so that no later change is missed.
     async fn due(&mut self) -> (Watching, Option<u64>) {
         let ctx = &*self.ctx;
         loop {
             if let Some(seen) = self.seen_auth.filter(|seen| seen.revision == self.saved_auth) {
                 let next_check = seen.at + ctx.arguments.check_interval;
-                _ = timeout_at(next_check.into(), ctx.wait_for(is_missing)).await;
+                _ = timeout_at(next_check.into(), ctx.wait_for(|it| self.lacks_base(it))).await;
             }
             ctx.wait_for(|it| usable(it).is_some()).await;
             let Some(watching) = usable(&ctx.progress.borrow()).cloned() else {
                 continue;
             };
             let has_changed = self.seen_auth.is_some_and(|seen| seen.revision != self.saved_auth);
-            let is_needed = has_changed || is_missing(&ctx.progress.borrow());
+            let is_needed = has_changed || self.lacks_base(&ctx.progress.borrow());
             let wait = self.pace.wait(watching.member.cluster, Instant::now());
             if is_needed && !wait.is_zero() {
                 if !ctx.progress.borrow().is_failing(Part::Base) {
@@ -93,7 +105,7 @@ impl Bases {
                 Ok(revision) => {
                     let at = Instant::now();
                     self.seen_auth = Some(SeenAuth { revision, at });
-                    if is_missing(&ctx.progress.borrow()) || revision != self.saved_auth {
+                    if self.lacks_base(&ctx.progress.borrow()) || revision != self.saved_auth {
                         if wait.is_zero() {
                             return (watching, revision);
                         }
@@ -115,7 +127,9 @@ impl Bases {
     async fn take(&mut self, watching: &Watching, auth: Option<u64>) {
         let ctx = &*self.ctx;
         if !is_missing(&ctx.progress.borrow()) {
-            tracing::info!("users, roles or authentication have changed, which needs a new base snapshot");
+            tracing::info!(
+                "users, roles, authentication or the etcd version have changed, which needs a new base snapshot"
+            );
         }
         ctx.progress.send_modify(|it| it.is_taking_base = true);
         let saved = async {
@@ -127,7 +141,7 @@ impl Bases {
         self.pace.note(watching.member.cluster, Instant::now());
         match saved {
             Ok(base) => {
-                self.saved_auth = auth;
+                (self.saved_auth, self.saved_version) = (auth, Some(base.etcd_version));
                 let (timeline, revision) = (watching.timeline, base.revision);
                 ctx.report(Part::Base, None);
                 ctx.progress

@@ -28,6 +28,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{LocalSet, spawn_local};
 use tokio_util::sync::CancellationToken;
 
+use crate::catalog::Promise;
 use crate::cli::ArchiveArguments;
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
@@ -50,6 +51,17 @@ impl Context {
     /// Opens the store with its present settings.
     fn store(&self) -> Result<SnapshotStore, BackupError> {
         SnapshotStore::open(&self.arguments.store, self.patience)
+    }
+
+    /// Makes sure that the store has the window of this schedule, and of the others that it knows of. Returns its own.
+    async fn promise(&self, store: &SnapshotStore) -> Result<Promise, BackupError> {
+        let (arguments, instance) = (&self.arguments, self.arguments.instance.as_deref());
+        let own = Promise::new(instance, arguments.schedule.as_deref(), arguments.window);
+        let others = arguments.other_windows.iter();
+        let others: Vec<_> = others
+            .map(|(name, window)| Promise::new(instance, Some(name), *window))
+            .collect();
+        store.promise(&arguments.cluster, &own, &others).await.map(|()| own)
     }
 
     /// Notes why a part fails, or that it works. A failure that repeats is logged once a minute.
@@ -110,7 +122,12 @@ pub(crate) async fn run(
 async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupError> {
     let (queue, queued) = mpsc::unbounded_channel();
     let uploads = spawn_local(upload::run(Rc::clone(ctx), queued));
-    let bases = spawn_local(bases::run(Rc::clone(ctx), start.pace, start.auth_revision));
+    let bases = spawn_local(bases::run(
+        Rc::clone(ctx),
+        start.pace,
+        start.auth_revision,
+        start.base_version,
+    ));
     spawn_local(upkeep::run(Rc::clone(ctx)));
     follow::run(ctx, start.head, start.newest, queue).await;
     // A base that is under way has been told, too, and aborts its upload.

@@ -9,10 +9,8 @@ use super::pace::Pace;
 use super::progress::{Base, Part, Position};
 use super::recorder::Head;
 use super::{Context, pauses, upkeep, upload};
-use crate::catalog::History;
 use crate::error::BackupError;
 use crate::formats::segment::TimelineId;
-use crate::store::SnapshotStore;
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 
@@ -24,6 +22,8 @@ pub(super) struct Start {
     pub(super) newest: Option<TimelineId>,
     /// As of that timeline's last base.
     pub(super) auth_revision: Option<u64>,
+    /// The etcd version of that base.
+    pub(super) base_version: Option<String>,
     pub(super) pace: Pace,
 }
 
@@ -45,6 +45,7 @@ pub(super) async fn read(ctx: &Context) -> Start {
 async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
     let (store, cluster) = (upload::open(ctx)?, &ctx.arguments.cluster);
     let history = store.history(cluster).await?;
+    ctx.promise(&store).await?;
     upkeep::count_gaps(ctx, &history);
     let mut start = Start::default();
     for base in history.snapshots.iter().filter(|it| TimelineId::of_base(it).is_some()) {
@@ -65,7 +66,20 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
         }
         Err(error) => return Err(error),
     };
-    start.auth_revision = auth_revision(&store, &history, timeline).await?;
+    if let Some(base) = history
+        .snapshots
+        .iter()
+        .rfind(|it| TimelineId::of_base(it) == Some(timeline))
+    {
+        start.auth_revision = store.auth_revision(&base.key).await?;
+        start.base_version = Some(base.etcd_version.clone());
+    } else {
+        let last = history
+            .snapshots
+            .iter()
+            .rfind(|it| it.cluster_id == timeline.cluster_id);
+        start.base_version = last.map(|it| it.etcd_version.clone());
+    }
     start.head = Some(Head {
         timeline,
         revision,
@@ -77,18 +91,6 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
         false => it.base = Base::Missing(Position { timeline, revision }),
     });
     Ok(start)
-}
-
-async fn auth_revision(
-    store: &SnapshotStore,
-    history: &History,
-    timeline: TimelineId,
-) -> Result<Option<u64>, BackupError> {
-    let mut snapshots = history.snapshots.iter();
-    match snapshots.rfind(|it| TimelineId::of_base(it) == Some(timeline)) {
-        Some(base) => store.auth_revision(&base.key).await,
-        None => Ok(None),
-    }
 }
 
 /// A past time on the monotonic clock.

@@ -7,7 +7,7 @@ use chrono::{DateTime, Utc};
 
 use super::Context;
 use super::progress::{Base, Part};
-use crate::catalog::History;
+use crate::catalog::{History, Pruner};
 use crate::formats::segment::TimelineId;
 
 /// The time between rounds, unless the window is shorter than four of them. A new base causes one at once.
@@ -22,7 +22,12 @@ pub(super) async fn run(ctx: Rc<Context>) {
         settled = ctx.progress.borrow().settled();
         let pruned = async {
             let (store, instance) = (ctx.store()?, arguments.instance.as_deref());
-            store.prune(&arguments.cluster, instance, arguments.window).await
+            let pruner = Pruner {
+                instance,
+                promise: &ctx.promise(&store).await?,
+                timeline: stored.map(|it| it.timeline),
+            };
+            store.prune(&arguments.cluster, pruner).await
         };
         let history = match pruned.await {
             Ok(history) => history,

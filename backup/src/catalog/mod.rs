@@ -1,7 +1,12 @@
 //! What a store has of one cluster, from its listing alone. Nothing here does I/O.
+//!
+//! A [`History`] has every segment. It makes the [`Catalog`], which says what a target means; it plans the way to that point; and
+//! it says what pruning and retention may delete.
 
-pub(crate) mod latest;
+#[cfg(test)]
+mod histories;
 mod plan;
+mod promise;
 #[cfg(test)]
 mod properties;
 mod prune;
@@ -15,6 +20,8 @@ use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Catalog, Point, Span, Timeline};
 
 pub(crate) use plan::Plan;
+pub(crate) use promise::Promise;
+pub(crate) use prune::Pruner;
 use run::Run;
 
 use crate::formats::segment::{SegmentName, TimelineId};
@@ -30,6 +37,8 @@ pub(crate) struct History {
     pub(crate) segments: Vec<SegmentName>,
     /// Objects with another size than their name says. They count as missing.
     pub(crate) truncated: Vec<SegmentName>,
+    /// Those of all schedules that have archived this name.
+    pub(crate) promises: Vec<Promise>,
 }
 
 impl History {
@@ -52,7 +61,10 @@ impl History {
         Catalog {
             cluster: self.cluster.clone(),
             snapshots: self.snapshots.clone(),
-            timelines: by_timeline(&self.runs()).map(timeline).collect(),
+            timelines: by_timeline(&self.runs())
+                .map(|runs| timeline(runs, &self.truncated))
+                .collect(),
+            windows: self.promises.iter().map(Into::into).collect(),
         }
     }
 
@@ -67,7 +79,7 @@ fn by_timeline<'a, 'b>(runs: &'a [Run<'b>]) -> impl Iterator<Item = &'a [Run<'b>
     runs.chunk_by(|one, next| one.timeline == next.timeline)
 }
 
-fn timeline(runs: &[Run<'_>]) -> Timeline {
+fn timeline(runs: &[Run<'_>], truncated: &[SegmentName]) -> Timeline {
     let span = |first: Moment, last: Moment| Span {
         first: first.into(),
         last: last.into(),
@@ -75,7 +87,13 @@ fn timeline(runs: &[Run<'_>]) -> Timeline {
     let ranges: Vec<_> = runs.iter().filter_map(|run| Some((run.start()?, run.end))).collect();
     let unreachable_end = runs.last().filter(|run| run.bases.is_empty()).map(|run| run.end);
     let gap_ends = ranges.iter().skip(1).map(|range| range.0).chain(unreachable_end);
+    let truncated = truncated.iter().filter(|name| name.timeline == runs[0].timeline);
+    let ends = truncated.map(|name| (name.last, name.to));
+    let ends = ends.chain(runs.iter().map(|run| (run.end.revision, run.end.time)));
     Timeline {
+        stored: ends
+            .max()
+            .map(|(revision, time)| span(runs[0].begin, Moment { revision, time })),
         id: runs[0].timeline.to_string(),
         cluster_id: runs[0].timeline.cluster_id,
         gaps: ranges

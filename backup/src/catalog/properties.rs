@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use chrono::TimeDelta;
+use muster_api::backup::RestoreTarget;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -91,11 +92,12 @@ impl Life {
     }
 
     fn revision_at(&self, history: &History, second: i64) -> Option<(TimelineId, i64)> {
-        let mut search = history.search_time(at(second), None).ok()?;
+        let (timeline, _) = history.found(RestoreTarget::Time(at(second)), None).ok()?;
+        let mut search = history.search_time(&timeline, at(second)).ok()?;
         loop {
             let name = search.next().ok()?;
             if let Some(revision) = search.take(&self.content[&name]) {
-                let plan = history.plan_revision(revision, Some(&search.timeline.to_string()));
+                let plan = history.plan(&timeline, revision, None);
                 return plan.ok().map(|plan| (plan.timeline, plan.revision));
             }
         }
@@ -155,7 +157,7 @@ fn pruning_keeps_every_time_of_the_window() {
     let mut pruned = 0;
     for seed in 0..SEEDS {
         let life = Life::new(seed);
-        let expired = life.history.expired(INSTANCE, TimeDelta::seconds(100), at(400));
+        let expired = life.history.expired_for(INSTANCE, TimeDelta::seconds(100), at(400));
         let mut left = life.history.clone();
         left.segments.retain(|name| !expired.segments.contains(name));
         left.snapshots.retain(|snapshot| !expired.bases.contains(snapshot));

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::version::Version;
 
-use super::History;
 use super::run::{Base, Run};
+use super::{History, Promise};
 use crate::formats::segment::{SegmentName, TimelineId};
 
 /// What can be deleted.
@@ -18,10 +19,53 @@ pub(crate) struct Expired {
     pub(crate) bases: Vec<SavedSnapshot>,
 }
 
+/// The archiver that prunes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Pruner<'a> {
+    /// The UID of its `EtcdCluster`.
+    pub(crate) instance: Option<&'a str>,
+    pub(crate) promise: &'a Promise,
+    /// The timeline that it writes, which therefore has the recipients of its schedule.
+    pub(crate) timeline: Option<TimelineId>,
+}
+
+impl Pruner<'_> {
+    /// True if whoever can read the run's segments can also read this base.
+    fn opens_with_segments(&self, run: &Run<'_>, base: &Base<'_>) -> bool {
+        let is_own =
+            self.timeline == Some(run.timeline) && base.snapshot.schedule.as_ref() == Some(&self.promise.schedule);
+        !base.snapshot.encrypted || TimelineId::of_base(base.snapshot).is_some() || is_own
+    }
+
+    /// The place of the newest base that makes all earlier ones needless for the points from `start` on.
+    fn oldest_needed(&self, run: &Run<'_>, start: DateTime<Utc>) -> Option<usize> {
+        let minor = |base: &Base<'_>| {
+            base.snapshot
+                .etcd_version
+                .parse()
+                .ok()
+                .map(|it: Version| it.minor_version())
+        };
+        (0..run.bases.len()).rfind(|&at| {
+            let base = &run.bases[at];
+            // After a downgrade, the cluster cannot read it.
+            let is_readable = || run.bases[at..].iter().all(|later| minor(later) >= minor(base));
+            is_dependable(base) && is_done(base, start) && self.opens_with_segments(run, base) && is_readable()
+        })
+    }
+}
+
 impl History {
-    /// What the archiver of this `EtcdCluster` may delete. The window ends at its last segment if that is before `now`, so a
-    /// cluster that is down loses nothing.
-    pub(crate) fn expired(&self, instance: Option<&str>, window: TimeDelta, now: DateTime<Utc>) -> Expired {
+    /// What an archiver may delete: what the longest window of its `EtcdCluster`'s schedules does not need. That window ends at
+    /// the last segment if that is before `now`, so a cluster that is down loses nothing.
+    pub(crate) fn expired(&self, pruner: Pruner<'_>, now: DateTime<Utc>) -> Expired {
+        let (instance, own) = (pruner.instance, pruner.promise);
+        let others = self
+            .promises
+            .iter()
+            .filter(|it| it.instance == own.instance && !it.is_by(own));
+        let window = others.map(|it| it.window).fold(own.window, Ord::max);
+        let window = TimeDelta::from_std(window).unwrap_or(TimeDelta::MAX);
         let mut runs = self.runs();
         runs.retain(|run| run.timeline.is_of(instance));
         let newest = runs.iter().map(|run| run.end.time).max();
@@ -38,10 +82,7 @@ impl History {
                 segments.extend(run.segments);
                 continue;
             }
-            let oldest = run
-                .bases
-                .iter()
-                .rposition(|base| is_dependable(base) && is_done(base, start));
+            let oldest = pruner.oldest_needed(run, start);
             if let Some(oldest) = oldest {
                 segments.extend(before(run, &run.bases[oldest]));
             }
@@ -59,13 +100,18 @@ impl History {
     }
 
     /// The keys of the snapshots that retention must keep: in each run the first base, and the first of each day (UTC). Without
-    /// the daily ones, a short retention would leave pruning no later base to move on to.
+    /// the daily ones, a short retention would leave pruning no later base to move on to. An encrypted snapshot stands in
+    /// only for those of its own schedule, as another may have other recipients.
     pub(crate) fn needed_bases(&self) -> BTreeSet<&str> {
         let mut needed = BTreeSet::new();
         for run in self.runs() {
-            let mut bases: Vec<_> = run.bases.into_iter().filter(is_dependable).collect();
-            bases.dedup_by_key(|base| base.taken.date_naive());
-            needed.extend(bases.into_iter().map(|base| base.snapshot.key.as_str()));
+            let mut seen = BTreeSet::new();
+            for Base { snapshot, taken } in run.bases.into_iter().filter(is_dependable) {
+                let readers = snapshot.schedule.as_ref().filter(|_| snapshot.encrypted);
+                if seen.insert((taken.date_naive(), readers, &snapshot.etcd_version)) {
+                    needed.insert(snapshot.key.as_str());
+                }
+            }
         }
         needed
     }

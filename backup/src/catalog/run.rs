@@ -1,13 +1,11 @@
 //! A run: segments of one timeline without a hole, and the snapshots to which they may be applied.
 
-use chrono::{DateTime, TimeDelta, Utc};
+use chrono::{DateTime, Utc};
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::SLACK;
 
 use super::Moment;
 use crate::formats::segment::{SegmentName, TimelineId};
-
-/// A snapshot's time is rounded down to a second, and comes from another clock than the archiver's.
-const SLACK: TimeDelta = TimeDelta::seconds(2);
 
 #[derive(Debug, Clone)]
 pub(super) struct Run<'a> {

@@ -1,6 +1,8 @@
 //! Single situations: forks, gaps, disasters and pruning.
 
 use chrono::TimeDelta;
+use muster_api::backup::RestoreTarget;
+use muster_api::catalog::{Found, Lineage, Scope};
 use muster_api::{HexId, Reason};
 
 use super::*;
@@ -10,6 +12,42 @@ use crate::error::BackupError;
 use crate::formats::segment::samples::{CLUSTER, INSTANCE, at, base, name, segment, snapshot, timeline};
 
 const DAY: i64 = 86_400;
+
+/// The steps of a restore and of pruning, without a store.
+impl History {
+    /// The timeline that a target means, and the end of its range.
+    pub(super) fn found(&self, target: RestoreTarget, timeline: Option<&str>) -> Result<(String, i64), BackupError> {
+        match self.catalog().find(target, Scope::new(timeline, None), at(DAY))? {
+            Found::Range(timeline, range) => Ok((timeline.id.clone(), range.last.revision)),
+            Found::Snapshot(snapshot) => Ok((snapshot.key.clone(), snapshot.revision)),
+        }
+    }
+
+    pub(super) fn plan_revision(&self, revision: i64, timeline: Option<&str>) -> Result<Plan, BackupError> {
+        self.plan(
+            &self.found(RestoreTarget::Revision(revision), timeline)?.0,
+            revision,
+            None,
+        )
+    }
+
+    fn plan_end(&self, timeline: Option<&str>) -> Result<Plan, BackupError> {
+        let (timeline, revision) = self.found(RestoreTarget::End, timeline)?;
+        self.plan(&timeline, revision, None)
+    }
+
+    pub(super) fn expired_for(&self, instance: Option<&str>, window: TimeDelta, now: DateTime<Utc>) -> prune::Expired {
+        let promise = &Promise::new(instance, Some("nightly"), window.to_std().unwrap());
+        self.expired(
+            Pruner {
+                instance,
+                promise,
+                timeline: None,
+            },
+            now,
+        )
+    }
+}
 
 /// Adds a base and segments of `step` revisions, in which revision N arrives in second N + `delay`.
 fn add(history: &mut History, timeline: TimelineId, (after, last): (i64, i64), step: i64, delay: i64) {
@@ -66,8 +104,9 @@ fn only_snapshots_of_the_same_history_are_bases() {
         snapshot(75, 75),
         snapshot(65, 25),
     ]);
-    assert_eq!(bases(&history.plan_revision(100, None).unwrap()), [95, 30, 10]);
-    let plan = history.plan_revision(45, None).unwrap();
+    let plan = |revision| history.plan(&timeline(0).to_string(), revision, None);
+    assert_eq!(bases(&plan(100).unwrap()), [95, 30, 10]);
+    let plan = plan(45).unwrap();
     assert_eq!(bases(&plan), [30, 10]);
     let read: Vec<_> = plan.segments_for(&plan.bases[0]).iter().map(|it| it.last).collect();
     assert_eq!(read, [30, 40, 50]);
@@ -84,10 +123,10 @@ fn a_missing_segment_is_a_gap_until_the_next_base() {
     assert_eq!(bases(&history.plan_end(None).unwrap()), [70]);
     let words = ["in a gap", "revision 40 at", "and revision 70 at"];
     assert_refused(history.plan_revision(60, None), &words);
-    assert_refused(history.search_time(at(60), None), &words);
+    assert_refused(history.found(RestoreTarget::Time(at(60)), None), &words);
     assert_refused(history.plan_revision(9, None), &["outside", "revision 10 at"]);
     assert_refused(
-        history.search_time(at(101), None),
+        history.found(RestoreTarget::Time(at(101)), None),
         &["after the end", "revision 100 at"],
     );
     let table = history.catalog().timeline_table().replace(&timeline(0).to_string(), "");
@@ -103,13 +142,19 @@ fn a_missing_segment_is_a_gap_until_the_next_base() {
 }
 
 #[test]
-fn the_end_is_refused_if_the_store_shows_later_revisions() {
+fn the_end_is_the_last_revision_that_the_store_shows_or_is_refused() {
     let mut truncated = history(10, 100);
     truncated.truncated.extend(truncated.segments.pop());
     assert_refused(truncated.plan_end(None), &["revision 100", "restored: revision 90 at"]);
     let mut outdated = history(10, 100);
     outdated.snapshots.push(snapshot(500, 500));
-    assert_refused(outdated.plan_end(None), &["-500 has the higher revision 500"]);
+    let newest = (snapshot(500, 500).key, 500);
+    assert_eq!(outdated.found(RestoreTarget::End, None), Ok(newest.clone()));
+    let snapshots_alone = History {
+        segments: vec![],
+        ..outdated.clone()
+    };
+    assert_eq!(snapshots_alone.found(RestoreTarget::End, None), Ok(newest));
     assert_eq!(outdated.plan_end(Some(&timeline(0).to_string())).unwrap().revision, 100);
 }
 
@@ -119,11 +164,15 @@ fn after_a_rollback_of_the_volumes_a_shared_revision_needs_a_timeline() {
     add(&mut history, timeline(200), (50, 80), 10, 150);
     let (old, new) = (timeline(0).to_string(), timeline(200).to_string());
     assert_refused(history.plan_revision(60, None), &["several timelines", &old, &new]);
-    assert_refused(history.plan_end(None), &[&format!("{old} has the higher revision 100")]);
+    assert_refused(
+        history.plan_end(None),
+        &[&format!("{old} (up to revision 100) has a higher")],
+    );
     assert_refused(history.plan_end(Some("other")), &["no timeline other", &new]);
     assert_eq!(bases(&history.plan_revision(60, Some(&new)).unwrap()), [50]);
-    assert_eq!(history.plan_revision(90, None).unwrap().timeline, timeline(0));
-    assert_eq!(history.search_time(at(210), None).unwrap().timeline, timeline(200));
+    assert_refused(history.plan_revision(90, None), &["may have used that revision too"]);
+    assert_eq!(history.plan_revision(90, Some(&old)).unwrap().timeline, timeline(0));
+    assert_eq!(history.found(RestoreTarget::Time(at(210)), None).unwrap().0, new);
     assert_eq!(history.resume_at(INSTANCE).map(|it| it.last), Some(80));
     assert_eq!(history.resume_at(Some("copy")), None);
 }
@@ -140,7 +189,7 @@ fn the_end_is_never_that_of_an_empty_cluster_or_a_copy() {
     let mut busy = with(other(200, 0xb), (1, 501), 200);
     assert_refused(busy.plan_end(None), &["timeline", "is from another cluster"]);
     busy.segments.retain(|name| name.timeline != timeline(0));
-    assert_refused(busy.plan_end(None), &["-10 is from another cluster"]);
+    assert_refused(busy.plan_end(None), &["-10 (cluster ID", "is from another cluster"]);
     assert_refused(
         with(other(50, 0xa), (50, 200), 50).plan_end(None),
         &["another EtcdCluster"],
@@ -153,16 +202,22 @@ fn the_end_is_never_that_of_an_empty_cluster_or_a_copy() {
 fn old_data_go_only_after_newer_data_were_restorable_for_a_window() {
     let window = TimeDelta::seconds(100);
     let mut history = history(10, 100);
-    assert_eq!(history.expired(INSTANCE, window, at(DAY)), prune::Expired::default());
+    assert_eq!(
+        history.expired_for(INSTANCE, window, at(DAY)),
+        prune::Expired::default()
+    );
     let old = history.clone();
     let mut young = history.clone();
     add(&mut young, timeline(DAY), (50, 100), 10, DAY);
-    assert_eq!(young.expired(INSTANCE, window, at(2 * DAY)), prune::Expired::default());
+    assert_eq!(
+        young.expired_for(INSTANCE, window, at(2 * DAY)),
+        prune::Expired::default()
+    );
     add(&mut history, timeline(DAY), (50, 200), 10, DAY);
-    let expired = history.expired(INSTANCE, window, at(2 * DAY));
+    let expired = history.expired_for(INSTANCE, window, at(2 * DAY));
     assert_eq!((expired.segments, expired.bases), (old.segments, old.snapshots));
     assert_eq!(
-        history.expired(Some("copy"), window, at(2 * DAY)),
+        history.expired_for(Some("copy"), window, at(2 * DAY)),
         prune::Expired::default()
     );
 }
@@ -183,7 +238,7 @@ fn a_short_retention_neither_shortens_the_window_nor_stops_pruning() {
         let new = snapshot(now, now);
         history.snapshots.push(new.clone());
         let deletable = retention::deletable(&history, &new, keep, at(now));
-        let expired = history.expired(INSTANCE, TimeDelta::days(3), at(now));
+        let expired = history.expired_for(INSTANCE, TimeDelta::days(3), at(now));
         history
             .snapshots
             .retain(|it| !deletable.contains(it) && !expired.bases.contains(it));
@@ -205,4 +260,45 @@ fn retention_deletes_the_archivers_bases_once_their_segments_are_gone() {
     history.segments.clear();
     assert_eq!(deleted(&history, 200), []);
     assert_eq!(deleted(&history, 2 * DAY), history.snapshots);
+}
+
+#[test]
+fn a_revision_never_means_a_deleted_cluster_unless_its_timeline_is_named() {
+    let (mut history, own) = (history(1, 101), Lineage(vec![HexId(0xb)]));
+    let rollback = |history: &History| {
+        let catalog = history.catalog();
+        let found = catalog.find(RestoreTarget::Revision(50), Scope::Cluster(&own), at(DAY));
+        found.map(drop).map_err(BackupError::from)
+    };
+    assert_refused(
+        rollback(&history),
+        &["no continuous backup of this cluster", "never had"],
+    );
+    add(
+        &mut history,
+        TimelineId::new(at(200), HexId(0xb), Some("new")),
+        (1, 11),
+        10,
+        200,
+    );
+    assert_refused(rollback(&history), &["after the end", "never had"]);
+    assert_refused(history.plan_revision(50, None), &["may have used that revision too"]);
+    assert!(history.plan_revision(50, Some(&timeline(0).to_string())).is_ok());
+}
+
+#[test]
+fn a_time_prefers_the_users_from_before_it() {
+    let mut history = history(10, 100);
+    history
+        .snapshots
+        .extend([base(timeline(0), 40, 40), base(timeline(0), 40, 45)]);
+    let taken = |time| {
+        let plan = history.plan(&timeline(0).to_string(), 40, time).unwrap();
+        plan.bases
+            .iter()
+            .map(|base| base.taken_at[17..19].to_owned())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(taken(None), ["45", "40", "10"]);
+    assert_eq!(taken(Some(at(42))), ["40", "10", "45"]);
 }

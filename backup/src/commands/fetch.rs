@@ -40,7 +40,7 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
                 users: None,
                 patience,
             };
-            Payload::Rebuilt(rebuild.until(&wanted).await?)
+            Payload::until(&rebuild, &wanted).await?
         }
     };
     snapshot

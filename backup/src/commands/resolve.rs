@@ -7,7 +7,7 @@ use muster_api::backup_result::BackupResult;
 
 use crate::cli::ResolveArguments;
 use crate::error::BackupError;
-use crate::restore::rebuild::{Route, Wanted};
+use crate::restore::rebuild::{Destination, Route, Wanted};
 use crate::store::SnapshotStore;
 
 /// Carries the command out.
@@ -18,12 +18,17 @@ pub(crate) async fn run(arguments: &ResolveArguments, patience: Duration) -> Res
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let (text, result) = match Wanted::of(Some(&arguments.latest_of), &arguments.point) {
         None => {
-            let snapshot = store.latest(&arguments.latest_of).await?;
+            let (snapshot, _) = store.latest(&arguments.latest_of).await?;
             (snapshot.key.clone(), BackupResult::Resolved(snapshot))
         }
         Some(wanted) => {
-            let (_, point) = Route::find(&store, arguments.store.settings.as_deref(), &wanted, patience).await?;
-            (point.pinned().to_string(), BackupResult::ResolvedPoint(point))
+            match Route::find(&store, arguments.store.settings.as_deref(), &wanted, patience)
+                .await?
+                .1
+            {
+                Destination::Point(point) => (point.pinned().to_string(), BackupResult::ResolvedPoint(point)),
+                Destination::Snapshot(snapshot) => (snapshot.key.clone(), BackupResult::Resolved(*snapshot)),
+            }
         }
     };
     _ = writeln!(io::stdout(), "{text}");

@@ -53,7 +53,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     }
     let snapshot = prepare(&store, arguments, patience).await?;
     let result = match &snapshot {
-        Payload::Stored(ChosenSnapshot::Own(saved)) => BackupResult::HandedIn(saved.clone()),
+        Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
         Payload::Rebuilt(_) => BackupResult::Replayed(snapshot.source()),
     };
@@ -98,14 +98,13 @@ async fn prepare(
         patience,
     };
     if let Some(wanted) = Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
-        return rebuild.until(&wanted).await.map(Payload::Rebuilt);
+        return Payload::until(&rebuild, &wanted).await;
     }
-    let snapshot = ChosenSnapshot::find(store, &arguments.choice, arguments.skip_hash_check).await?;
-    snapshot.is_readable_for(arguments.etcd_version)?;
-    match rebuild.users {
-        Some(_) => rebuild.with_users(&snapshot).await.map(Payload::Rebuilt),
-        None => Ok(Payload::Stored(snapshot)),
+    let mut snapshot = ChosenSnapshot::find(store, &arguments.choice, arguments.skip_hash_check).await?;
+    if arguments.report_store_end {
+        snapshot.note_store_end(store).await?;
     }
+    Payload::of(&rebuild, snapshot).await
 }
 
 /// The highest revision of any cluster that was backed up under the same name as the snapshot `key`. Clients may have seen it.

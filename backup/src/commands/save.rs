@@ -111,7 +111,7 @@ pub(crate) async fn take(
             pruned: vec![],
         };
         store.write_entry(&snapshot, auth_revision).await?;
-        Ok(snapshot)
+        Ok::<_, BackupError>(snapshot)
     };
     let saved = saved.await;
     store.release_key(&taken.key).await;

@@ -74,15 +74,7 @@ impl Passage {
         if !encrypted {
             return Ok(Self::plain());
         }
-        let identity = settings
-            .map(|folder| folder.join(IDENTITY))
-            .filter(|file| file.exists());
-        let identity = identity.ok_or_else(|| {
-            BackupError::setting(format!(
-                "the backup is encrypted: put the age private key as `{IDENTITY}` into the Secret that store.secretName or a \
-                 rollback's --secret names, or into the directory of muster-backup --settings"
-            ))
-        })?;
+        let identity = identity(settings)?;
         Self::start(
             vec!["--decrypt".into(), "--identity".into(), identity],
             Reason::BackupUnreadable,
@@ -180,6 +172,22 @@ impl Age {
         let words = self.words.await.unwrap_or_default();
         BackupError::new(self.reason, format!("age failed ({status}): {words}"))
     }
+}
+
+/// The file with the secret keys.
+///
+/// # Errors
+/// There is none.
+pub(crate) fn identity(settings: Option<&Path>) -> Result<PathBuf, BackupError> {
+    let identity = settings
+        .map(|folder| folder.join(IDENTITY))
+        .filter(|file| file.exists());
+    identity.ok_or_else(|| {
+            BackupError::setting(format!(
+                "the backup is encrypted: put the age private key as `{IDENTITY}` into the Secret that store.secretName or a \
+                 rollback's --secret names, or into the directory of muster-backup --settings"
+            ))
+        })
 }
 
 /// The program beside this one, as in the image, or the one that the shell would find.

@@ -6,7 +6,7 @@ use hyper::body::Bytes;
 use muster_api::snapshot_source::SnapshotSource;
 
 use crate::error::BackupError;
-use crate::restore::rebuild::Rebuilt;
+use crate::restore::rebuild::{Destination, Rebuild, Rebuilt, Route, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::store::SnapshotStore;
 
@@ -17,6 +17,29 @@ pub(crate) enum Payload {
 }
 
 impl Payload {
+    /// The data that `--until` stands for.
+    ///
+    /// # Errors
+    /// It cannot be reached or built.
+    pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
+        match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await? {
+            (route, Destination::Point(point)) => rebuild.until(route, point, wanted).await.map(Self::Rebuilt),
+            (_, Destination::Snapshot(saved)) => Self::of(rebuild, ChosenSnapshot::Own(saved, None)).await,
+        }
+    }
+
+    /// A stored snapshot, with the present users if those are to be kept.
+    ///
+    /// # Errors
+    /// It is too new, or cannot be given those users.
+    pub(crate) async fn of(rebuild: &Rebuild<'_>, snapshot: ChosenSnapshot) -> Result<Self, BackupError> {
+        snapshot.is_readable_for(rebuild.etcd_version)?;
+        match rebuild.users {
+            Some(_) => rebuild.with_users(&snapshot).await.map(Self::Rebuilt),
+            None => Ok(Self::Stored(snapshot)),
+        }
+    }
+
     /// Describes it for the cluster's status.
     pub(crate) fn source(&self) -> SnapshotSource {
         match self {

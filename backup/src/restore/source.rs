@@ -6,6 +6,7 @@ use std::path::Path;
 use hyper::body::Bytes;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::Point;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_api::version::Version;
 use muster_snapshot::{UnpackError, UnpackOptions, unpack};
@@ -20,10 +21,16 @@ use crate::store::{SnapshotStore, is_own};
 /// A snapshot in a store.
 #[derive(Debug, Clone)]
 pub(crate) enum ChosenSnapshot {
-    /// It has an entry.
-    Own(SavedSnapshot),
+    /// It has an entry. With the last point in the store, if the newest data was asked for and that point is later.
+    Own(Box<SavedSnapshot>, Option<Point>),
     /// It is an object without an entry, in any format that [`unpack`] knows.
     Foreign { object: ObjectMeta, skip_hash_check: bool },
+}
+
+impl From<SavedSnapshot> for ChosenSnapshot {
+    fn from(saved: SavedSnapshot) -> Self {
+        Self::Own(Box::new(saved), None)
+    }
 }
 
 impl ChosenSnapshot {
@@ -38,7 +45,7 @@ impl ChosenSnapshot {
     ) -> Result<Self, BackupError> {
         let Some(key) = &choice.key else {
             let latest = store.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
-            return latest.map(Self::Own);
+            return latest.map(|(saved, end)| Self::Own(Box::new(saved), end));
         };
         let foreign = if is_own(key) { None } else { store.object(key).await? };
         match foreign {
@@ -46,14 +53,30 @@ impl ChosenSnapshot {
                 object,
                 skip_hash_check,
             }),
-            None => store.entry(key).await.map(Self::Own),
+            None => store.entry(key).await.map(Self::from),
         }
+    }
+
+    /// Notes how far the store goes beyond it.
+    ///
+    /// # Errors
+    /// The store refuses.
+    pub(crate) async fn note_store_end(&mut self, store: &SnapshotStore) -> Result<(), BackupError> {
+        if let Self::Own(saved, end) = self
+            && let Some((cluster, _)) = saved.key.rsplit_once('/')
+        {
+            *end = store.snapshot_catalog(cluster).await?.beyond(saved).cloned();
+        }
+        Ok(())
     }
 
     /// Describes it for the cluster's status.
     pub(crate) fn source(&self) -> SnapshotSource {
         match self {
-            Self::Own(saved) => saved.into(),
+            Self::Own(saved, end) => SnapshotSource {
+                store_end: end.clone(),
+                ..SnapshotSource::from(&**saved)
+            },
             Self::Foreign { object, .. } => SnapshotSource {
                 key: Some(object.location.to_string()),
                 taken_at: Some(object.last_modified.to_rfc3339_opts(chrono::SecondsFormat::Secs, true)),
@@ -65,7 +88,7 @@ impl ChosenSnapshot {
     /// Bytes of the snapshot, if they are known before it is unpacked.
     pub(crate) fn size(&self) -> Option<u64> {
         match self {
-            Self::Own(saved) => Some(saved.size),
+            Self::Own(saved, _) => Some(saved.size),
             Self::Foreign { .. } => None,
         }
     }
@@ -76,7 +99,7 @@ impl ChosenSnapshot {
     /// # Errors
     /// It is too new. The version of another tool's snapshot is left to the seat, which reads it from the database.
     pub(crate) fn is_readable_for(&self, version: Option<Version>) -> Result<(), BackupError> {
-        let Self::Own(snapshot) = self else { return Ok(()) };
+        let Self::Own(snapshot, _) = self else { return Ok(()) };
         let from = snapshot.etcd_version.parse::<Version>().ok();
         match (from, version) {
             (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
@@ -101,7 +124,7 @@ impl ChosenSnapshot {
         mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
     ) -> Result<(), BackupError> {
         let (object, options) = match self {
-            Self::Own(saved) => return download::pass_on(store, settings, saved, sink).await,
+            Self::Own(saved, _) => return download::pass_on(store, settings, saved, sink).await,
             Self::Foreign {
                 object,
                 skip_hash_check,
@@ -172,7 +195,7 @@ mod tests {
                 seconds: 0,
                 pruned: vec![],
             };
-            ChosenSnapshot::Own(snapshot)
+            ChosenSnapshot::from(snapshot)
                 .is_readable_for(to.map(|to| to.parse().unwrap()))
                 .is_ok()
         };

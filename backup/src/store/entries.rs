@@ -5,6 +5,7 @@ use chrono::{DateTime, SubsecRound as _, Utc};
 use futures::{StreamExt as _, TryStreamExt as _};
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::{Catalog, Point};
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore as _, ObjectStoreExt as _, PutMode};
 use serde::{Deserialize, Serialize};
@@ -14,9 +15,7 @@ use super::{
     ENTRY, KEY_TIME, SEGMENTS, SnapshotStore, begun_path, data_path, entry_path, is_own, refusal, split, volume,
 };
 
-use crate::catalog::latest;
 use crate::error::BackupError;
-use crate::formats::segment::TimelineId;
 
 /// Entries that are read at a time.
 const AT_A_TIME: usize = 8;
@@ -227,29 +226,49 @@ impl SnapshotStore {
         Ok(files)
     }
 
-    /// The newest snapshot of a cluster, if it is certainly the one to restore.
+    /// The catalog of a cluster, for a choice among its snapshots. Segments of a newer format do not stand in the way of that.
     ///
     /// # Errors
-    /// There is none, another one may be better, or the store refuses.
-    pub(crate) async fn latest(&self, cluster: &str) -> Result<SavedSnapshot, BackupError> {
-        let mut entries = self.entries(Some(cluster)).await?;
-        // An entry that cannot be read was left out above, and must not make an older snapshot the newest.
-        let mut keys = self.keys(Some(cluster)).await?;
-        // The archiver's bases come and go with its window, so they count only where there is nothing else.
-        let is_base = |entry: &SavedSnapshot| TimelineId::of_base(entry).is_some();
-        if !entries.iter().all(is_base) {
-            keys.retain(|key| !entries.iter().any(|entry| entry.key == *key && is_base(entry)));
-            entries.retain(|entry| !is_base(entry));
+    /// The store refuses.
+    pub(crate) async fn snapshot_catalog(&self, cluster: &str) -> Result<Catalog, BackupError> {
+        let snapshots = self.entries(Some(cluster)).await?;
+        match self.history_with(cluster, snapshots.clone()).await {
+            Err(error) if error.reason == Reason::BackupUnreadable => {
+                tracing::warn!("ignoring the continuous backup: {error}");
+                Ok(Catalog {
+                    cluster: cluster.to_owned(),
+                    snapshots,
+                    ..Catalog::default()
+                })
+            }
+            history => Ok(history?.catalog()),
         }
-        let newest = entries.last().map(|entry| &entry.key);
-        if let Some(key) = keys.last().filter(|key| Some(*key) != newest) {
-            self.entry(key).await?;
+    }
+
+    /// Checks the newest entry. One that cannot be read is not in a catalog, and must not make an older snapshot the newest.
+    ///
+    /// # Errors
+    /// It cannot be read, or the store refuses.
+    pub(crate) async fn check_newest_entry(&self, catalog: &Catalog) -> Result<(), BackupError> {
+        let newest = catalog.snapshots.last().map(|entry| &entry.key);
+        match self.keys(Some(&catalog.cluster)).await?.last() {
+            Some(key) if Some(key) != newest => self.entry(key).await.map(drop),
+            _ => Ok(()),
         }
-        let chosen = latest::choose(cluster, &entries, Utc::now()).cloned();
-        chosen.map_err(|error| match error.reason {
-            Reason::BackupMissing => self.missing(error),
-            _ => error,
-        })
+    }
+
+    /// The snapshot that `--latest-of` stands for, and the last point in the store if that is after it.
+    ///
+    /// # Errors
+    /// There is none, other data may be better, or the store refuses.
+    pub(crate) async fn latest(&self, cluster: &str) -> Result<(SavedSnapshot, Option<Point>), BackupError> {
+        let catalog = self.snapshot_catalog(cluster).await?;
+        self.check_newest_entry(&catalog).await?;
+        match catalog.latest_snapshot(Utc::now()) {
+            Ok(snapshot) => Ok((snapshot.clone(), catalog.beyond(snapshot).cloned())),
+            Err(refusal) if refusal.reason == Reason::BackupMissing => Err(self.missing(refusal)),
+            Err(refusal) => Err(refusal.into()),
+        }
     }
 
     /// The data of a snapshot, as it is stored.

@@ -5,6 +5,7 @@
 //!   {namespace}/{cluster}/{time}-{revision}.db.zst    the data, compressed; with .age behind it, also encrypted
 //!   {namespace}/{cluster}/{time}-{revision}.begun     the name is taken; gone when the entry is there
 //!   {namespace}/{cluster}/segments/{timeline}/…       the continuous backup
+//!   {namespace}/{cluster}/windows/…                   the window of each continuous schedule
 //! ```
 
 mod client;
@@ -14,6 +15,7 @@ mod entries;
 mod missing;
 mod object;
 mod open;
+mod promises;
 mod proxy;
 mod reader;
 mod refusal;

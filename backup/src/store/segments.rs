@@ -1,10 +1,10 @@
 //! The segments of the continuous backup in a store: writing, listing and pruning.
 
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
-use chrono::{TimeDelta, Utc};
+use chrono::Utc;
 use futures::{StreamExt as _, TryStreamExt as _};
+use hyper::body::Bytes;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
@@ -12,13 +12,12 @@ use object_store::{ObjectStore as _, ObjectStoreExt as _};
 
 use super::refusal::is_rejected;
 use super::{SEGMENTS, SnapshotStore, refusal, remains, volume};
-use crate::catalog::History;
+use crate::catalog::{History, Pruner};
 use crate::error::BackupError;
 use crate::formats::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
 
 /// Segments that are deleted at a time.
 const AT_A_TIME: usize = 8;
-const UNWRITTEN: &str = "cannot write a segment";
 
 fn folder(cluster: &str) -> Path {
     Path::from(format!("{cluster}/{SEGMENTS}"))
@@ -35,29 +34,32 @@ impl SnapshotStore {
     /// The store refuses.
     pub(crate) async fn write_segment(&self, cluster: &str, segment: &EncodedSegment) -> Result<(), BackupError> {
         let path = segment_path(cluster, &segment.name);
-        if let Some(file) = self.file(&path) {
-            return volume::write_again(file, &segment.data)
-                .await
-                .map_err(refusal(UNWRITTEN));
+        self.write_again(&path, &segment.data, "cannot write a segment").await
+    }
+
+    /// Writes an object whose name determines its content.
+    pub(super) async fn write_again(&self, path: &Path, data: &Bytes, what: &'static str) -> Result<(), BackupError> {
+        if let Some(file) = self.file(path) {
+            return volume::write_again(file, data).await.map_err(refusal(what));
         }
         let plain = self.without_checksums.as_ref();
         let known = plain.filter(|_| self.rejects_checksums.load(Ordering::Relaxed));
-        let put = known.unwrap_or(&self.objects).put(&path, segment.data.clone().into());
+        let put = known.unwrap_or(&self.objects).put(path, data.clone().into());
         let Err(error) = put.await else { return Ok(()) };
         if let Some(plain) = plain.filter(|_| known.is_none() && is_rejected(&error))
-            && plain.put(&path, segment.data.clone().into()).await.is_ok()
+            && plain.put(path, data.clone().into()).await.is_ok()
         {
             tracing::warn!(%error, "writing segments without checksums, as AWS_CHECKSUM_ALGORITHM=none does");
             self.rejects_checksums.store(true, Ordering::Relaxed);
             return Ok(());
         }
         // A store that forbids overwriting refuses the repetition of a write whose answer was lost.
-        let error = refusal(UNWRITTEN)(error);
+        let error = refusal(what)(error);
         let is_there = async || {
             self.objects
-                .head(&path)
+                .head(path)
                 .await
-                .is_ok_and(|it| it.size == segment.name.size)
+                .is_ok_and(|it| it.size == data.len() as u64)
         };
         match error.reason == Reason::StoreRefused && is_there().await {
             true => Ok(()),
@@ -106,6 +108,7 @@ impl SnapshotStore {
         let mut history = History {
             cluster: cluster.to_owned(),
             snapshots,
+            promises: self.promises(cluster).await?,
             ..History::default()
         };
         let prefix = format!("{}/", folder(cluster));
@@ -131,15 +134,9 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// The store cannot be listed.
-    pub(crate) async fn prune(
-        &self,
-        cluster: &str,
-        instance: Option<&str>,
-        window: Duration,
-    ) -> Result<History, BackupError> {
+    pub(crate) async fn prune(&self, cluster: &str, pruner: Pruner<'_>) -> Result<History, BackupError> {
         let mut history = self.history(cluster).await?;
-        let window = TimeDelta::from_std(window).unwrap_or(TimeDelta::MAX);
-        let expired = history.expired(instance, window, Utc::now());
+        let expired = history.expired(pruner, Utc::now());
         let delete = |name: SegmentName| async move {
             match self.objects.delete(&segment_path(cluster, &name)).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(name),

@@ -11,6 +11,7 @@ use muster_api::Reason;
 use tempfile::TempDir;
 
 use super::*;
+use crate::catalog::{Promise, Pruner};
 use crate::cli::StoreArguments;
 use crate::error::BackupError;
 use crate::formats::segment::samples::{CLUSTER, INSTANCE, base, segment, snapshot, timeline};
@@ -35,6 +36,26 @@ async fn folder(segments: &[Segment]) -> (TempDir, SnapshotStore) {
 async fn write(store: &SnapshotStore, segment: &Segment) -> Result<SegmentName, BackupError> {
     let encoded = segment.encode(&timeline(0), &[]).await?;
     store.write_segment(CLUSTER, &encoded).await.map(|()| encoded.name)
+}
+
+fn promise(schedule: &str, seconds: u64) -> Promise {
+    Promise::new(INSTANCE, Some(schedule), Duration::from_secs(seconds))
+}
+
+/// A round of a schedule's archiver.
+async fn prune(store: &SnapshotStore, schedule: &str, seconds: u64) -> Result<crate::catalog::History, BackupError> {
+    let promise = &promise(schedule, seconds);
+    store.promise(CLUSTER, promise, &[]).await?;
+    store
+        .prune(
+            CLUSTER,
+            Pruner {
+                instance: INSTANCE,
+                promise,
+                timeline: None,
+            },
+        )
+        .await
 }
 
 async fn read_all(store: &SnapshotStore) -> Result<Vec<i64>, BackupError> {
@@ -75,8 +96,9 @@ async fn a_repeated_write_replaces_what_an_interrupted_one_left() {
         assert_eq!(read_all(&store).await.unwrap(), [2, 3, 4, 5]);
     }
     std::fs::write(file.with_file_name("anything.seg2"), "").unwrap();
-    let error = store.prune(CLUSTER, INSTANCE, Duration::ZERO).await.unwrap_err();
+    let error = prune(&store, "a", 0).await.unwrap_err();
     assert!(error.to_string().contains("format version 2"), "{error}");
+    assert_eq!(store.latest(CLUSTER).await.unwrap().0.revision, 1);
 }
 
 #[tokio::test]
@@ -84,19 +106,47 @@ async fn pruning_deletes_what_a_later_base_replaces() {
     let segments: Vec<_> = (0..9).map(|at| segment(at * 10 + 1, at * 10 + 11)).collect();
     let (_folder, store) = folder(&segments).await;
     store.write_entry(&snapshot(45, 45), None).await.unwrap();
-    let left = store.prune(CLUSTER, INSTANCE, Duration::from_secs(20)).await.unwrap();
+    let left = prune(&store, "a", 20).await.unwrap();
     assert_eq!(left, store.history(CLUSTER).await.unwrap());
     assert_eq!(left.snapshots, [snapshot(45, 45)]);
     assert_eq!(left.segments[0].after, 31);
 }
 
 #[tokio::test]
-async fn the_latest_snapshot_is_the_archivers_only_if_there_is_no_other() {
-    let (_folder, store) = folder(&[]).await;
-    assert_eq!(store.latest(CLUSTER).await.unwrap().revision, 1);
+async fn a_short_window_keeps_the_longer_one_of_another_schedule_until_that_is_shortened() {
+    let segments: Vec<_> = (0..9).map(|at| segment(at * 10 + 1, at * 10 + 11)).collect();
+    let (_folder, store) = folder(&segments).await;
+    store.write_entry(&snapshot(45, 45), None).await.unwrap();
+    // As for a schedule that was suspended under an older release.
+    let tell = async || {
+        store
+            .promise(CLUSTER, &promise("short", 20), &[promise("long-1", 3600)])
+            .await
+            .unwrap()
+    };
+    tell().await;
+    assert_eq!(prune(&store, "short", 20).await.unwrap().segments.len(), 9);
+    store.promise(CLUSTER, &promise("long-1", 20), &[]).await.unwrap();
+    tell().await;
+    assert_eq!(prune(&store, "short", 20).await.unwrap().segments.len(), 6);
+}
+
+#[tokio::test]
+async fn the_latest_snapshot_may_be_the_archivers_and_comes_with_the_end_of_the_store() {
+    let (_folder, store) = folder(&[segment(1, 20)]).await;
     store.write_entry(&snapshot(5, 5), None).await.unwrap();
     store.write_entry(&base(timeline(0), 9, 9), None).await.unwrap();
-    assert_eq!(store.latest(CLUSTER).await.unwrap().revision, 5);
+    let (latest, end) = store.latest(CLUSTER).await.unwrap();
+    assert_eq!((latest.revision, end.map(|it| it.revision)), (9, Some(20)));
+}
+
+#[tokio::test]
+async fn an_empty_cluster_does_not_hide_one_that_has_only_the_archivers_snapshots() {
+    let (_folder, store) = folder(&[segment(1, 20)]).await;
+    let mut empty = snapshot(1, 100);
+    empty.cluster_id = muster_api::HexId(0xb);
+    store.write_entry(&empty, None).await.unwrap();
+    assert_eq!(store.latest(CLUSTER).await.unwrap_err().reason, Reason::BackupAmbiguous);
 }
 
 /// A bucket that answers with the status that `answer` gives a request, and says that objects have `size`. Returns the statuses, too.

@@ -68,6 +68,22 @@ async fn a_snapshot_without_a_quorum_is_marked_and_loses_to_a_better_one() {
 }
 
 #[tokio::test]
+async fn the_end_of_a_store_without_segments_is_its_newest_snapshot() {
+    let world = World::new();
+    save(&world, 4, voter(), &[]).await;
+    let newest = save(&world, 9, voter(), &[]).await;
+    let end = ["--latest-of", CLUSTER, "--until=end"];
+    world.run(&[&["resolve"][..], &end].concat()).await.unwrap();
+    assert_eq!(world.result(), BackupResult::Resolved(newest.clone()));
+    let seat = Seat::start(&[], &[], None).await;
+    world
+        .run(&[&["restore", "--to", &seat.url][..], &end].concat())
+        .await
+        .unwrap();
+    assert_eq!(world.result(), BackupResult::HandedIn(newest));
+}
+
+#[tokio::test]
 async fn an_unreadable_newest_entry_does_not_make_an_older_snapshot_the_newest() {
     let world = World::new();
     save(&world, 4, voter(), &[]).await;

@@ -3,8 +3,9 @@
 use muster_api::catalog::Catalog;
 use muster_api::sha256::Sha256;
 
-use crate::bucket::{Bucket, parameter};
+use crate::bucket::Bucket;
 use crate::etcd::{REVISION, member, snapshot};
+use crate::seat::Seat;
 use crate::world::CLUSTER;
 
 #[tokio::test]
@@ -35,15 +36,21 @@ async fn list_shows_ranges_and_gaps_and_retention_keeps_their_base() {
     assert_eq!(new.pruned, [""; 0]);
     assert_eq!(bucket.keys().len(), 6);
 
-    bucket.state().requests.clear();
-    assert_eq!(
-        world.run(&["resolve", "--latest-of", CLUSTER]).await.unwrap().trim(),
-        new.key
-    );
-    let state = bucket.state();
-    let mut listings = state
-        .requests
-        .iter()
-        .filter_map(|it| Some((parameter(it, "prefix")?, it)));
-    assert!(listings.all(|(prefix, it)| !prefix.contains("segments") && parameter(it, "delimiter").is_some()));
+    let resolved = world.run(&["resolve", "--latest-of", CLUSTER]).await.unwrap();
+    assert_eq!(resolved.trim(), new.key);
+    for choice in [
+        &["--latest-of", CLUSTER][..],
+        &["--key", &new.key, "--report-store-end"],
+    ] {
+        let seat = Seat::start(&[], &[], None).await;
+        world
+            .run(&[&["restore", "--to", &seat.url], choice].concat())
+            .await
+            .unwrap();
+        let said = seat.talk.lock().unwrap().source.describe();
+        assert!(
+            said.contains("8 revisions behind the store, which has revision 50"),
+            "{said}"
+        );
+    }
 }

@@ -1,11 +1,26 @@
 //! What can be restored of one cluster. A catalog holds no keys or values of etcd, and is made without the age identity.
+//!
+//! Every choice of data is made here, for the backup program, the operator and the plugin alike. The backup program builds a
+//! catalog from the listing of a store, and the archiver serves it to the plugin.
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::HexId;
 use crate::backup_result::SavedSnapshot;
+
+mod lineage;
+mod newest;
+mod target;
+#[cfg(test)]
+mod tests;
+mod trace;
+
+pub use lineage::{Lineage, Scope};
+pub use target::{Found, Refusal};
+pub use trace::SLACK;
 
 /// The snapshots and the continuous backup of a cluster in one store. `Display` gives the tables of `muster-backup list`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +32,18 @@ pub struct Catalog {
     pub snapshots: Vec<SavedSnapshot>,
     /// The oldest first.
     pub timelines: Vec<Timeline>,
+    /// The windows that pruning keeps.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub windows: Vec<Window>,
+}
+
+/// How far back a continuous schedule promises that any revision can be restored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Window {
+    /// The name of the schedule, which may be suspended or deleted by now.
+    pub schedule: String,
+    /// The length of the window.
+    pub seconds: u64,
 }
 
 /// One history of a cluster. A restore never crosses from one to another.
@@ -34,6 +61,9 @@ pub struct Timeline {
     /// What cannot be restored after the first range: from a range's end to the next range, or to the timeline's last segment.
     #[serde(default)]
     pub gaps: Vec<Span>,
+    /// All segments, also those that cannot be restored. Older releases leave it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stored: Option<Span>,
 }
 
 /// A part of a timeline.
@@ -46,11 +76,11 @@ pub struct Span {
 }
 
 /// A revision, and a time at which it was current.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Point {
-    /// etcd's revision.
+    /// The etcd revision.
     pub revision: i64,
-    /// RFC 3339 in UTC with milliseconds, so that times compare as text.
+    /// The time, in RFC 3339 format, in UTC and with milliseconds.
     pub time: String,
 }
 
@@ -116,7 +146,14 @@ impl Catalog {
                 [timeline.id.as_str(), state, &first.time, &last.time, &revisions].map(str::to_owned)
             }));
         }
-        table(["TIMELINE", "STATE", "FROM", "TO", "REVISIONS"], rows.into_iter())
+        let windows = self
+            .windows
+            .iter()
+            .map(|Window { schedule, seconds }| match seconds % 3600 {
+                0 => format!("Schedule {schedule} keeps a window of {}h.\n", seconds / 3600),
+                _ => format!("Schedule {schedule} keeps a window of {seconds}s.\n"),
+            });
+        table(["TIMELINE", "STATE", "FROM", "TO", "REVISIONS"], rows.into_iter()) + &windows.collect::<String>()
     }
 }
 

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backup_result::SavedSnapshot;
+use crate::catalog::Point;
 use crate::id::HexId;
 use crate::revision::SOME_LONG_REVISION;
 
@@ -47,6 +48,10 @@ pub struct SnapshotSource {
     /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
+    /// Last point that the store could have restored, if latestOf without until took a
+    /// snapshot from before it. The writes in between are not in this cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub store_end: Option<Point>,
 }
 
 impl SnapshotSource {
@@ -76,6 +81,15 @@ impl SnapshotSource {
         escaped.collect()
     }
 
+    /// How much further the store went than this data, for example `3 revisions behind the store, which has revision 15 at …`.
+    #[must_use]
+    pub fn shortfall(&self) -> Option<String> {
+        let end = self.store_end.as_ref()?;
+        let count = Some(end.revision - self.revision?).filter(|count| *count > 0)?;
+        let plural = if count == 1 { "" } else { "s" };
+        Some(format!("{count} revision{plural} behind the store, which has {end}"))
+    }
+
     /// Describes the data for a message, for example `EtcdBackup b (key prod/db/…, revision 12)`.
     #[must_use]
     pub fn describe(&self) -> String {
@@ -86,6 +100,7 @@ impl SnapshotSource {
             self.cluster_id.map(|id| format!("cluster ID {id}")),
             self.timeline.as_ref().map(|timeline| format!("timeline {timeline}")),
             self.doubtful.then(|| "not confirmed by a quorum".to_owned()),
+            self.shortfall(),
         ];
         let facts: Vec<String> = facts.into_iter().flatten().collect();
         match facts.is_empty() {

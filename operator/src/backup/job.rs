@@ -58,6 +58,8 @@ pub(crate) enum RestoreStep {
     Replay {
         latest_of: String,
         point: PinnedPoint,
+        /// The target in the spec. A time also chooses the users and roles.
+        target: RestoreTarget,
         version: Version,
     },
     /// Send a snapshot to the founding seat, which runs this version of etcd.
@@ -148,10 +150,14 @@ impl JobSettings<'_> {
             RestoreStep::Replay {
                 latest_of,
                 point,
+                target,
                 version,
             } => {
                 let mut arguments = flag("--latest-of", latest_of);
                 arguments.extend(point.flags());
+                if let RestoreTarget::Time(_) = target {
+                    arguments.push(format!("--base-before={target}"));
+                }
                 arguments.extend(flag("--scratch", TRIAL_DIR));
                 arguments.extend(founder(version));
                 ("restore", Load::Replay, arguments)
@@ -160,6 +166,8 @@ impl JobSettings<'_> {
                 let mut arguments = flag("--key", key);
                 arguments.extend(founder(version));
                 arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
+                let is_latest = restore.latest_of.is_some() && restore.key.is_none() && restore.until.is_none();
+                arguments.extend(is_latest.then(|| "--report-store-end".to_owned()));
                 ("restore", Load::Stream, arguments)
             }
         };

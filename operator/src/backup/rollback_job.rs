@@ -8,6 +8,7 @@ use muster_api::backup::BackupJob;
 use muster_api::backup::store::BackupStore;
 use muster_api::backup::target::RestoreTarget;
 use muster_api::birth::rollback::Request;
+use muster_api::catalog::Lineage;
 use muster_api::version::Version;
 
 use super::access::OWN_NAMESPACE;
@@ -29,6 +30,8 @@ pub(crate) enum RollbackData {
     Point {
         target: RestoreTarget,
         timeline: Option<String>,
+        /// Whose history the target means, unless a timeline is named.
+        lineage: Lineage,
     },
     /// The snapshot with this key.
     Key(String),
@@ -53,13 +56,17 @@ impl JobSettings<'_> {
         let access = self.access;
         let mut arguments = match &rollback.data {
             RollbackData::Key(key) => vec![format!("--key={key}")],
-            RollbackData::Point { target, timeline } => {
+            RollbackData::Point {
+                target,
+                timeline,
+                lineage,
+            } => {
                 let cluster = format!("--latest-of={OWN_NAMESPACE}/{}", access.names);
-                let timeline = timeline.iter().map(|id| format!("--timeline={id}"));
-                [cluster, format!("--until={target}")]
-                    .into_iter()
-                    .chain(timeline)
-                    .collect()
+                let scope = match timeline {
+                    Some(id) => format!("--timeline={id}"),
+                    None => format!("--lineage={lineage}"),
+                };
+                vec![cluster, format!("--until={target}"), scope]
             }
         };
         arguments.extend(rollback.version.map(|version| format!("--etcd-version={version}")));

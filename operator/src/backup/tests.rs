@@ -109,7 +109,9 @@ pub(crate) fn archiver() -> Deployment {
         "verify": true, "job": job_settings(),
     });
     schedule.spec.template = serde_json::from_value(template).unwrap();
-    with_setting(|setting| super::archiver::deployment::build(&schedule, &setting, (DEFAULT_INTERVAL, DEFAULT_WINDOW)))
+    with_setting(|setting| {
+        super::archiver::deployment::build(&schedule, &setting, (DEFAULT_INTERVAL, DEFAULT_WINDOW), &[])
+    })
 }
 
 fn restore() -> Job {
@@ -340,6 +342,7 @@ fn a_target_is_resolved_and_then_replayed_on_a_scratch_volume() {
     assert_eq!(arguments(&resolve), expected);
     let replay = pod(RestoreStep::Replay {
         latest_of: "prod/db".into(),
+        target: muster_api::backup::RestoreTarget::End,
         point: "12@a".parse().unwrap(),
         version: "3.6.16".parse().unwrap(),
     });

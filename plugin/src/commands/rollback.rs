@@ -5,20 +5,22 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use futures::future::join_all;
+use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::target::{RestoreTarget, TargetError};
 use muster_api::backup::{EtcdBackup, EtcdBackupSpec};
-use muster_api::catalog::Catalog;
+use muster_api::birth::BirthRecord;
+use muster_api::catalog::{Catalog, Lineage, Scope};
 use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source};
 use muster_api::{HexId, Names};
 
 use self::preview::{Goal, Preview};
 use super::why::ANSWER;
-use crate::archiver::{LISTING, catalogs, newest_of};
+use crate::archiver::{LISTING, catalogs};
 use crate::confirm::confirm;
 use crate::forward::progress;
 use crate::kubernetes::{ApiAccess, ask};
@@ -53,7 +55,7 @@ pub(crate) struct RollbackArguments {
     /// A time with its zone, a revision, `end` of a timeline, or an EtcdBackup as NAME or etcdbackup/NAME
     #[arg(long, value_name = "TIME|REVISION|BACKUP", value_parser = source)]
     to: Source,
-    /// Timeline as shown by `backups`. Default: the only one that contains the target
+    /// Timeline as shown by `backups`. Default: the one of this cluster or its ancestors that contains the target
     #[arg(long, value_name = "ID")]
     timeline: Option<String>,
     /// Secret to use in place of the store's, for example one that also has the key age-identity
@@ -104,7 +106,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
         Source::Backup(backup) => of_backup(kubernetes, arguments, backup).await?,
         Source::Point { target, .. } => of_point(kubernetes, arguments, *target, (id, revision)).await?,
     };
-    let undo = catalog.as_ref().and_then(|catalog| newest_of(catalog, id));
+    let undo = catalog.as_ref().and_then(|catalog| catalog.end_of(id));
     let undo = undo.map(|(timeline, _)| kubernetes.kubectl.muster(&arguments.undo(&timeline.id)));
     let preview = Preview {
         cluster: format!("{}/{name}", kubernetes.namespace),
@@ -183,6 +185,18 @@ async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup
     Ok((Source::Backup(backup.to_owned()), Goal::from(&snapshot), catalog))
 }
 
+/// The cluster `id` and its ancestors. If the birth record cannot be read, only a named timeline reaches an ancestor.
+async fn lineage(kubernetes: &ApiAccess, name: &str, id: HexId) -> Lineage {
+    let (records, name) = (kubernetes.api::<ConfigMap>(), Names::new(name).birth_record());
+    let data = ask("read the birth record", records.get(&name))
+        .await
+        .ok()
+        .and_then(|it| it.data);
+    let record = data.and_then(|data| BirthRecord::from_data(&data).ok());
+    let own = record.filter(|record| record.cluster_id() == Some(id));
+    own.map_or(Lineage(vec![id]), |record| Lineage::of(&record))
+}
+
 /// `present` is the cluster's ID and revision.
 async fn of_point(
     kubernetes: &ApiAccess,
@@ -197,6 +211,7 @@ async fn of_point(
     arguments.can_decrypt(&schedule.spec.template)?;
     let interval = schedule.spec.continuous.as_ref().and_then(|it| it.interval().ok());
     let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default() + FLUSH;
+    let lineage = lineage(kubernetes, name, present.0).await;
     let (asked_at, mut waits) = (Timestamp::now(), false);
     loop {
         let answer = catalogs(kubernetes, name, LISTING).await?.remove(&schedule.name_any());
@@ -209,9 +224,8 @@ async fn of_point(
                 return Ok((Source::Point { target, timeline }, Goal::from(target), None));
             }
         };
-        match reach::find(&catalog, target, timeline.as_deref()) {
-            Ok((id, goal)) => {
-                let timeline = Some(id);
+        match reach::find(&catalog, target, Scope::new(timeline.as_deref(), Some(&lineage))) {
+            Ok((timeline, goal)) => {
                 return Ok((Source::Point { target, timeline }, goal, Some(catalog)));
             }
             Err(_)

@@ -41,6 +41,8 @@ pub(crate) struct EtcdFailure(pub(crate) String);
 pub(crate) struct Member {
     pub(crate) url: Url,
     pub(crate) cluster: HexId,
+    /// Its etcd version, which changes only with a restart.
+    pub(crate) version: String,
     pub(super) leads: bool,
     channel: Channel,
 }
@@ -60,6 +62,7 @@ impl Member {
         let mut member = Self {
             url: url.clone(),
             cluster: HexId(0),
+            version: String::new(),
             leads: false,
             channel: endpoint.connect_lazy(),
         };
@@ -70,6 +73,7 @@ impl Member {
             return Err(member.failure("the member has a CORRUPT alarm"));
         }
         (member.cluster, member.leads) = (HexId(header.cluster_id), status.leader == header.member_id);
+        member.version.clone_from(&status.version);
         Ok(member)
     }
 

@@ -40,6 +40,8 @@ macro_rules! responses {
 responses! {
     PlainResponse {}
     StatusResponse {
+        #[prost(string, tag = "2")]
+        pub(super) version: String,
         #[prost(uint64, tag = "4")]
         pub(super) leader: u64,
         #[prost(string, repeated, tag = "8")]

@@ -14,7 +14,7 @@ use chrono::{DateTime, Utc};
 
 pub(crate) use digest::RevisionDigest;
 pub(crate) use format::{EncodedSegment, PackedSegment, newer_format};
-pub(crate) use name::{SegmentName, TimelineId};
+pub(crate) use name::{SegmentName, TimelineId, instance_tag};
 
 /// The version of the stored form that this program writes, and the newest that it reads.
 pub(crate) const FORMAT: u32 = 1;

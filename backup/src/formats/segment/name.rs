@@ -29,18 +29,13 @@ impl TimelineId {
         Self {
             started: now.trunc_subsecs(3),
             cluster_id,
-            instance: tag(instance),
+            instance: instance_tag(instance),
         }
     }
 
     /// True if the `EtcdCluster` with this UID wrote it.
     pub(crate) fn is_of(&self, instance: Option<&str>) -> bool {
-        self.instance == tag(instance)
-    }
-
-    /// True if the same `EtcdCluster` wrote both.
-    pub(crate) fn has_instance_of(&self, other: &Self) -> bool {
-        self.instance == other.instance
+        self.instance == instance_tag(instance)
     }
 
     /// The `schedule` that the archiver gives its own snapshots. It makes them bases of this timeline, and hides them from retention.
@@ -54,7 +49,8 @@ impl TimelineId {
     }
 }
 
-fn tag(instance: Option<&str>) -> u32 {
+/// The hash that stands for an `EtcdCluster`'s UID in names.
+pub(crate) fn instance_tag(instance: Option<&str>) -> u32 {
     let hash = Sha256::of(instance.unwrap_or_default().as_bytes());
     hash.first_chunk().copied().map_or(0, u32::from_be_bytes)
 }

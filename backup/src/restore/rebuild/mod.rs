@@ -18,6 +18,8 @@ use std::time::Duration;
 
 use hyper::body::Bytes;
 use muster_api::Reason;
+use muster_api::backup_result::SavedSnapshot;
+use muster_api::restore_point::RestorePoint;
 use muster_api::snapshot_source::SnapshotSource;
 use muster_api::version::Version;
 use muster_replay::{Folded, Replay, ReplayError, Verification};
@@ -27,9 +29,10 @@ use url::Url;
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
 use crate::etcd;
+use crate::formats::age;
 use crate::restore::source::{ChosenSnapshot, PartWriter};
 use crate::store::SnapshotStore;
-pub(crate) use route::{Route, Wanted};
+pub(crate) use route::{Destination, Route, Wanted};
 use scratch::ScratchFile;
 
 /// The running cluster whose users are kept.
@@ -57,19 +60,26 @@ pub(crate) struct Rebuilt {
 }
 
 impl Rebuild<'_> {
-    /// Builds the snapshot of a point in the continuous backup.
+    /// Builds the snapshot of a point in the continuous backup, from the first base that is usable.
     ///
     /// # Errors
     /// The point cannot be reached, or the store, the scratch directory or the cluster with the users fails.
-    pub(crate) async fn until(&self, wanted: &Wanted<'_>) -> Result<Rebuilt, BackupError> {
-        let (mut route, point) = Route::find(self.store, self.settings, wanted, self.patience).await?;
+    pub(crate) async fn until(
+        &self,
+        mut route: Route<'_>,
+        point: RestorePoint,
+        wanted: &Wanted<'_>,
+    ) -> Result<Rebuilt, BackupError> {
         // Each turn that does not return takes a base or a segment out of the route.
         loop {
-            let plan = route.plan(&point)?;
+            let plan = route.plan(&point, wanted)?;
             let base = &plan.bases[0];
-            let (snapshot, names) = (ChosenSnapshot::Own(base.clone()), plan.segments_for(base));
-            snapshot.is_readable_for(self.etcd_version)?;
+            let (snapshot, names) = (ChosenSnapshot::from(base.clone()), plan.segments_for(base));
             let (key, count) = (&base.key, names.len());
+            if let Err(error) = self.can_read(base) {
+                route.drop_base(key, error);
+                continue;
+            }
             tracing::info!("building {} from snapshot {key} and {count} segments", point.pinned());
             let replay = match self.open(&snapshot, names.iter().map(|name| name.size).sum()).await {
                 Err(error) if matches!(error.reason, Reason::BackupUnreadable | Reason::BackupMissing) => {
@@ -93,6 +103,14 @@ impl Rebuild<'_> {
             };
             return self.finish(replay, source).await;
         }
+    }
+
+    /// Refuses a base that is too new, or encrypted while there is no identity.
+    fn can_read(&self, base: &SavedSnapshot) -> Result<(), BackupError> {
+        if base.encrypted {
+            age::identity(self.settings)?;
+        }
+        ChosenSnapshot::from(base.clone()).is_readable_for(self.etcd_version)
     }
 
     /// Builds a snapshot with the keys of a stored one.

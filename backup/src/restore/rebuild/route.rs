@@ -7,12 +7,14 @@ use backon::{BackoffBuilder as _, ExponentialBuilder};
 use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
 use muster_api::Reason;
 use muster_api::backup::RestoreTarget;
+use muster_api::backup_result::SavedSnapshot;
+use muster_api::catalog::{Found, Lineage, Scope};
 use muster_api::restore_point::RestorePoint;
 
 use crate::catalog::{History, Plan};
 use crate::cli::PointArguments;
 use crate::error::BackupError;
-use crate::formats::segment::{Segment, SegmentName, TimelineId};
+use crate::formats::segment::{Segment, SegmentName};
 use crate::store::{SegmentReader, SnapshotStore};
 
 /// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
@@ -26,24 +28,50 @@ const FOR_REVISION: Duration = Duration::from_secs(30);
 pub(crate) struct Wanted<'a> {
     cluster: &'a str,
     target: RestoreTarget,
-    timeline: Option<TimelineId>,
+    timeline: Option<String>,
+    lineage: Option<Lineage>,
+    /// The time whose users and roles are wanted.
+    base_before: Option<DateTime<Utc>>,
+}
+
+/// What a target stands for.
+pub(crate) enum Destination {
+    Point(RestorePoint),
+    /// The end of a store whose newest data is a snapshot.
+    Snapshot(Box<SavedSnapshot>),
 }
 
 impl<'a> Wanted<'a> {
     /// Nothing without `--until`.
     pub(crate) fn of(cluster: Option<&'a str>, arguments: &PointArguments) -> Option<Self> {
+        let time = match arguments.until? {
+            RestoreTarget::Time(time) => Some(time),
+            _ => None,
+        };
         Some(Self {
             cluster: cluster?,
             target: arguments.until?,
-            timeline: arguments.timeline,
+            timeline: arguments.timeline.map(|id| id.to_string()),
+            lineage: arguments.lineage.clone(),
+            base_before: arguments.base_before.or(time),
         })
+    }
+
+    fn scope(&self) -> Scope<'_> {
+        Scope::new(self.timeline.as_deref(), self.lineage.as_ref())
     }
 
     /// True if the target is after all that the store has, and the next segments may bring it.
     fn is_due(&self, history: &History, now: DateTime<Utc>) -> bool {
-        let names = history.segments.iter();
-        let names = names.filter(|name| self.timeline.is_none_or(|timeline| timeline == name.timeline));
-        let newest = names.max_by_key(|name| (name.to, name.last));
+        let timelines = history.segments.chunk_by(|one, next| one.timeline == next.timeline);
+        let in_scope = |names: &&[SegmentName]| {
+            let id = names[0].timeline;
+            self.scope().has(id.cluster_id, Some(&id.to_string()))
+        };
+        let newest = timelines
+            .filter(in_scope)
+            .flatten()
+            .max_by_key(|name| (name.to, name.last));
         newest.is_some_and(|newest| {
             let is_later = match self.target {
                 RestoreTarget::Time(time) => time > newest.to && time <= now + SKEW,
@@ -91,7 +119,7 @@ impl<'a> Route<'a> {
         settings: Option<&'a Path>,
         wanted: &Wanted<'a>,
         patience: Duration,
-    ) -> Result<(Self, RestorePoint), BackupError> {
+    ) -> Result<(Self, Destination), BackupError> {
         let limit = match wanted.target {
             RestoreTarget::Revision(_) => patience.min(FOR_REVISION),
             _ => patience,
@@ -124,7 +152,7 @@ impl<'a> Route<'a> {
         }
     }
 
-    async fn point(&mut self, wanted: &Wanted<'_>) -> Result<RestorePoint, BackupError> {
+    async fn point(&mut self, wanted: &Wanted<'_>) -> Result<Destination, BackupError> {
         loop {
             if let Some(point) = self.try_point(wanted).await? {
                 return Ok(point);
@@ -133,25 +161,31 @@ impl<'a> Route<'a> {
     }
 
     /// Nothing if it came upon a damaged segment.
-    async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<RestorePoint>, BackupError> {
-        let timeline = wanted.timeline.map(|timeline| timeline.to_string());
-        let plan = match wanted.target {
-            RestoreTarget::End => self.history.plan_end(timeline.as_deref())?,
-            RestoreTarget::Revision(revision) => self.history.plan_revision(revision, timeline.as_deref())?,
+    async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<Destination>, BackupError> {
+        let catalog = self.history.catalog();
+        let (timeline, range) = match catalog.find(wanted.target, wanted.scope(), Utc::now())? {
+            Found::Range(timeline, range) => (&timeline.id, range),
+            Found::Snapshot(snapshot) => {
+                self.store.check_newest_entry(&catalog).await?;
+                return Ok(Some(Destination::Snapshot(Box::new(snapshot.clone()))));
+            }
+        };
+        let revision = match wanted.target {
+            RestoreTarget::End => range.last.revision,
+            RestoreTarget::Revision(revision) => revision,
             RestoreTarget::Time(time) => {
-                let mut search = self.history.search_time(time, timeline.as_deref())?;
+                let mut search = self.history.search_time(timeline, time)?;
                 loop {
                     let Some(segment) = self.read(search.next()?).await? else {
                         return Ok(None);
                     };
                     if let Some(revision) = search.take(&segment) {
-                        break self
-                            .history
-                            .plan_revision(revision, Some(&search.timeline.to_string()))?;
+                        break revision;
                     }
                 }
             }
         };
+        let plan = self.history.plan(timeline, revision, None)?;
         let has_it = |name: &&SegmentName| {
             name.timeline == plan.timeline && (name.after + 1..=name.last).contains(&plan.revision)
         };
@@ -163,20 +197,20 @@ impl<'a> Route<'a> {
             let revision = segment.revisions.iter().find(|it| it.number == plan.revision);
             arrived = revision.filter(|it| !it.catch_up).map(|it| it.arrived);
         }
-        Ok(Some(RestorePoint {
+        Ok(Some(Destination::Point(RestorePoint {
             timeline: plan.timeline.to_string(),
             revision: plan.revision,
             time: arrived.map(|time| time.to_rfc3339_opts(SecondsFormat::Millis, true)),
             cluster_id: plan.timeline.cluster_id,
-        }))
+        })))
     }
 
     /// The plan for a point, with what is left.
     ///
     /// # Errors
     /// That no longer reaches it.
-    pub(super) fn plan(&self, point: &RestorePoint) -> Result<Plan, BackupError> {
-        let plan = self.history.plan_revision(point.revision, Some(&point.timeline));
+    pub(super) fn plan(&self, point: &RestorePoint, wanted: &Wanted<'_>) -> Result<Plan, BackupError> {
+        let plan = self.history.plan(&point.timeline, point.revision, wanted.base_before);
         plan.map_err(|error| self.blame(error))
     }
 
@@ -213,9 +247,9 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// Avoids a base that cannot be read.
+    /// Avoids a base that this restore cannot use.
     pub(super) fn drop_base(&mut self, key: &str, damage: BackupError) {
-        tracing::warn!("trying an earlier snapshot: {damage}");
+        tracing::warn!("trying another snapshot: {damage}");
         self.history.snapshots.retain(|snapshot| snapshot.key != key);
         self.damage = Some(damage);
     }
@@ -234,6 +268,7 @@ mod tests {
     use muster_api::HexId;
 
     use super::*;
+    use crate::formats::segment::TimelineId;
 
     #[test]
     fn only_what_a_running_archiver_may_still_store_is_waited_for() {
@@ -271,7 +306,9 @@ mod tests {
             let wanted = Wanted {
                 cluster,
                 target,
-                timeline,
+                timeline: timeline.map(|id| id.to_string()),
+                lineage: None,
+                base_before: None,
             };
             assert_eq!(wanted.is_due(&history, at(now)), is_due, "{target} at {now}");
         }

@@ -124,6 +124,54 @@ async fn an_earlier_base_replaces_one_that_is_damaged_or_past_the_target() {
 
 #[tokio::test]
 #[ignore = "needs etcd: make archive"]
+async fn a_base_that_is_too_new_or_has_another_key_is_passed_over_and_a_downgrade_gets_one() {
+    let (bench, mut archiver) = archived(false).await;
+    let first = bench.catalog().await.snapshots.remove(0);
+    put(&bench, &[&archiver], "before").await;
+    let second = bench.save().await;
+    let target = put(&bench, &[&archiver], "target").await;
+    archiver.process.kill().await.unwrap();
+    let change = |key: &str, change: fn(&mut SavedSnapshot)| {
+        let (entry, objects) = (format!("etcd/{key}.json"), &mut bench.bucket.state().objects);
+        let mut saved = serde_json::from_slice(&objects[&entry]).unwrap();
+        change(&mut saved);
+        objects.insert(entry, serde_json::to_vec(&saved).unwrap().into());
+    };
+    let (until, version) = (
+        format!("--until={target}"),
+        format!("--etcd-version={}", first.etcd_version),
+    );
+    let restored_from = async || {
+        let seat = Seat::start(&[], &[], None).await;
+        let restore = ["restore", "--latest-of", CLUSTER, &until, &version, "--to", &seat.url];
+        bench.world.run(&restore).await.unwrap();
+        seat.talk.lock().unwrap().source.key.clone().unwrap()
+    };
+    assert_eq!(restored_from().await, second);
+    change(&second, |it| it.etcd_version = "3.99.0".into());
+    assert_eq!(restored_from().await, first.key);
+    let data = bench.bucket.state().objects[&format!("etcd/{second}.db.zst")].clone();
+    bench
+        .bucket
+        .state()
+        .objects
+        .insert(format!("etcd/{second}.db.zst.age"), data);
+    change(&second, |it| (it.etcd_version, it.encrypted) = ("3.5.11".into(), true));
+    assert_eq!(restored_from().await, first.key);
+
+    change(&first.key, |it| it.etcd_version = "3.99.0".into());
+    archiver = bench.archiver();
+    let has_base = async || {
+        ensure!(archiver.metric("bases_total").await? == 1.0);
+        Ok(())
+    };
+    muster_test_support::wait::until("a base", secs(30), has_base)
+        .await
+        .unwrap();
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make archive"]
 async fn two_histories_of_one_cluster_are_never_mixed() {
     let (mut bench, mut archiver) = archived(false).await;
     let common = put(&bench, &[&archiver], "common").await;

@@ -72,7 +72,8 @@ pub struct Restore {
     #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
     pub latest_of: Option<String>,
     /// Restores the continuous backup of the cluster in latestOf up to a time, a
-    /// revision or its end. The restore fails if it cannot reach that point.
+    /// revision or its end, which may also be a snapshot. The restore fails if it cannot
+    /// reach that point.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Until>,
     /// ID of the timeline to restore. Required only if several contain until.

@@ -118,7 +118,7 @@ pub struct Until {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub revision: Option<i64>,
-    /// Restores everything that was archived.
+    /// Restores the newest data in the store, also if it has only snapshots.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub end: bool,
 }

@@ -1,6 +1,6 @@
 //! The Deployment of a schedule's archiver. Its pod is that of a backup Job, with probes. No client.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
@@ -33,6 +33,7 @@ pub(crate) fn build(
     schedule: &EtcdBackupSchedule,
     setting: &JobSettings<'_>,
     (interval, window): (Duration, Duration),
+    schedules: &[EtcdBackupSchedule],
 ) -> Deployment {
     let (name, spec) = (schedule.name_any(), &schedule.spec.template);
     let mut arguments = setting.source(spec);
@@ -43,6 +44,7 @@ pub(crate) fn build(
         ["--listen".to_owned(), format!("[::]:{ARCHIVER_PORT}")],
     ];
     arguments.extend(own.into_iter().flatten());
+    arguments.extend(other_windows(schedule, schedules));
     let work = Work {
         task: "archive",
         arguments,
@@ -76,6 +78,20 @@ pub(crate) fn build(
         }),
         status: None,
     }
+}
+
+/// The windows of the cluster's other continuous schedules in the same store. An archiver records its own window, but that of a
+/// suspended schedule may not have run since an older release.
+fn other_windows(own: &EtcdBackupSchedule, schedules: &[EtcdBackupSchedule]) -> BTreeSet<String> {
+    let place = |it: &EtcdBackupSchedule| (it.spec.template.cluster_name.clone(), it.spec.template.store.name());
+    let others = schedules
+        .iter()
+        .filter(|it| it.name_any() != own.name_any() && place(it) == place(own));
+    let flag = |it: &EtcdBackupSchedule| {
+        let window = it.spec.continuous.as_ref()?.window().ok()?;
+        Some(format!("--other-window={}={}s", it.name_any(), window.as_secs()))
+    };
+    others.filter_map(flag).collect()
 }
 
 /// Stops the old pod without waiting for the new one, which may need its volume. `Recreate` would wait forever for a pod on

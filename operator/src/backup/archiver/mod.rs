@@ -19,7 +19,7 @@ use serde_json::json;
 
 use self::condition::{ArchiverView, not_archiving};
 use super::access::{Access, Reachability};
-use super::{observe, pods};
+use super::{active, observe, pods};
 use crate::k8s::conditions::Finding;
 use crate::k8s::diagnose::read::{Events, of_pod};
 use crate::k8s::diagnose::{self, Obstacle};
@@ -136,7 +136,8 @@ impl Archiver<'_> {
             Err(problem) => return Ok(self.outcome(not_archiving(Reason::InvalidSpec, format!("{problem}.")))),
         };
         let setting = observe::settings(self.context, access, template.job.as_ref()).await?;
-        let wanted = Patch::Apply(deployment::build(self.schedule, &setting, timing));
+        let schedules = active::all_schedules(self.context, &self.namespace, &template.cluster_name).await?;
+        let wanted = Patch::Apply(deployment::build(self.schedule, &setting, timing, &schedules));
         let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
         let applied = self.deployments.patch(&self.name, &parameters, &wanted).await;
         let applied = applied.map_err(ReconcileError::writing("apply the Deployment"))?;

@@ -264,3 +264,18 @@ fn a_working_archiver_hides_a_suspended_one_and_no_failing_one() {
     let reason = |schedules| mirror::of_schedules(schedules, None, Timestamp::now()).unwrap().reason;
     assert_eq!([reason(&all[..2]), reason(&all)], ["Archiving", "OOMKilled"]);
 }
+
+#[tokio::test]
+async fn an_archiver_learns_the_window_of_a_suspended_schedule_in_its_store() {
+    let world = World::new();
+    for (name, store) in [("long", "s3://bucket"), ("elsewhere", "s3://other")] {
+        let template = json!({ "clusterName": "db", "store": { "url": store } });
+        let spec =
+            json!({ "schedule": "@daily", "suspend": true, "continuous": { "window": "30d" }, "template": template });
+        world.patch(&format!("etcdbackupschedules/{name}"), json!({ "spec": spec }));
+    }
+    world.reconciled().await;
+    let arguments = world.get(ARCHIVER)["spec"]["template"]["spec"]["containers"][0]["args"].to_string();
+    assert!(arguments.contains("--other-window=long=2592000s"), "{arguments}");
+    assert_eq!(arguments.matches("--other-window").count(), 1);
+}

@@ -16,7 +16,7 @@ use kube::api::Patch;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::backup::restore::Restore;
 use muster_api::backup::store::BackupStore;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec};
+use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, RestoreTarget};
 use muster_api::backup_result::BackupResult;
 use muster_api::birth::{BirthRecord, Founding, key};
 use muster_api::cluster::EtcdCluster;
@@ -44,6 +44,9 @@ use crate::runtime::context::Context;
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
 /// The Job's annotation with a digest of its spec and of the pod plan. A change to either restarts the Job at once.
 const SPEC_DIGEST: &str = "etcd.etcd.io/order";
+
+/// Precedes the key of the snapshot that `until: {end: true}` was resolved to. A release without `until` records bare keys.
+const END_SNAPSHOT: &str = "end=";
 
 /// Creates or replaces the restore Job of a cluster that awaits a snapshot, and deletes it once the cluster is formed.
 /// `version` is the cluster's initial etcd version. Returns a message if something blocks the restore.
@@ -120,7 +123,15 @@ async fn follow(
     let namespace = observed.cluster.namespace().unwrap_or_default();
     let order = |metadata: &ObjectMeta| metadata.annotations.as_ref()?.get(SPEC_DIGEST).cloned();
     let is_current = order(&job.metadata) == order(&wanted.metadata) && controller(&job.metadata).is_some();
+    let restore = observed
+        .cluster
+        .spec
+        .bootstrap
+        .as_ref()
+        .and_then(|it| it.restore.as_ref());
+    let has_target = restore.is_some_and(|it| it.until.is_some());
     let found = match &job.result {
+        Some(BackupResult::Resolved(snapshot)) if has_target => Some(format!("{END_SNAPSHOT}{}", snapshot.key)),
         Some(BackupResult::Resolved(snapshot)) => Some(snapshot.key.clone()),
         Some(BackupResult::ResolvedPoint(point)) => Some(point.pinned().to_string()),
         _ => None,
@@ -239,14 +250,19 @@ fn step(restore: &Restore, known: Option<String>, version: Version) -> Result<Re
     Ok(match (restore.target()?, known) {
         (None, Some(key)) => RestoreStep::Send { key, version },
         (None, None) => RestoreStep::Resolve { latest_of },
-        // A key that an earlier release has recorded is no point.
-        (Some(target), known) => match known.and_then(|point| point.parse().ok()) {
-            Some(point) => RestoreStep::Replay {
+        (Some(target), known) => match (known.as_ref().and_then(|point| point.parse().ok()), known) {
+            (Some(point), _) => RestoreStep::Replay {
                 latest_of,
                 point,
+                target,
                 version,
             },
-            None => RestoreStep::ResolvePoint { latest_of, target },
+            (None, Some(end)) if target == RestoreTarget::End && end.starts_with(END_SNAPSHOT) => RestoreStep::Send {
+                key: end[END_SNAPSHOT.len()..].to_owned(),
+                version,
+            },
+            // A key that an earlier release has recorded is no point.
+            (None, _) => RestoreStep::ResolvePoint { latest_of, target },
         },
     })
 }
@@ -309,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restore_with_a_target_never_sends_a_plain_snapshot() {
+    fn a_restore_with_a_target_sends_only_what_that_target_was_resolved_to() {
         let version = "3.6.16".parse().unwrap();
         let next = |restore: &Restore, known: Option<&str>| step(restore, known.map(str::to_owned), version);
         let (end, key) = (until(&json!({ "end": true })), Some("prod/db/20270101T000000Z-12"));
@@ -317,6 +333,8 @@ mod tests {
             assert!(matches!(next(&end, known), Ok(RestoreStep::ResolvePoint { .. })));
         }
         assert!(matches!(next(&end, Some("12@a")), Ok(RestoreStep::Replay { point, .. }) if point.revision == 12));
+        let sent = next(&end, Some("end=prod/db/1-12"));
+        assert!(matches!(sent, Ok(RestoreStep::Send { key, .. }) if key == "prod/db/1-12"));
         let with_key = Restore {
             key: key.map(str::to_owned),
             ..end

@@ -97,6 +97,7 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
         behind,
         budgets,
         certificates,
+        restored,
     ];
     let mut found: Vec<_> = checks.iter().flat_map(|check| check(examined)).collect();
     found.sort_by_key(|diagnosis| std::cmp::Reverse(diagnosis.severity));
@@ -308,6 +309,23 @@ fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
     ended.into_iter().collect()
 }
 
+/// Until `spec.bootstrap` is removed.
+fn restored(examined: &Examined<'_>) -> Vec<Diagnosis> {
+    let source = examined.detail.cluster.restored_from.as_ref();
+    let shortfall = source
+        .filter(|_| examined.cluster.spec.bootstrap.is_some())
+        .and_then(|it| it.shortfall());
+    let advice =
+        "To get those writes, restore again with until: {end: true}. To accept the loss, remove spec.bootstrap.";
+    let warning = |it| {
+        Diagnosis::warning(
+            format!("The cluster was restored from a snapshot that is {it}."),
+            advice,
+        )
+    };
+    shortfall.map(warning).into_iter().collect()
+}
+
 #[cfg(test)]
 pub(super) mod tests {
     use muster_api::HexId;
@@ -431,5 +449,19 @@ pub(super) mod tests {
             cluster.status.as_mut().unwrap().observed_generation = Some(1);
         });
         assert!(late.contains("latest spec"));
+    }
+
+    #[test]
+    fn a_restore_that_left_writes_in_the_store_is_reported_until_it_is_accepted() {
+        let source = r#"{"revision": 696, "storeEnd": {"revision": 1597, "time": "T"}}"#;
+        let restored = |detail: &mut ClusterDetail| detail.cluster.restored_from = serde_json::from_str(source).ok();
+        let mut example = healthy();
+        assert_eq!(examined(&example, restored), []);
+        example.cluster.spec.bootstrap = serde_json::from_str("{}").ok();
+        assert!(
+            examined(&example, restored)[0]
+                .sentence
+                .contains("901 revisions behind the store")
+        );
     }
 }

@@ -11,7 +11,7 @@ use muster_api::birth::Founding;
 use muster_api::catalog::Catalog;
 use muster_api::status::LastBackup;
 
-use crate::archiver::{catalogs, newest_of};
+use crate::archiver::catalogs;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::output::tell;
@@ -55,10 +55,9 @@ pub(super) async fn newer_than(
         look.kubectl.muster(&arguments)
     };
     let of_archive = cluster.and_then(|id| archive_warning(&archived, id, (seat, revision), rollback));
-    let warnings: Vec<_> = of_archive
-        .into_iter()
-        .chain(warning(backups, cluster, seat, revision))
-        .collect();
+    let of_store = || store_warning(&archived, cluster?, (seat, revision));
+    let of_snapshot = warning(backups, cluster, seat, revision).or_else(of_store);
+    let warnings: Vec<_> = of_archive.into_iter().chain(of_snapshot).collect();
     Ok((!warnings.is_empty()).then(|| warnings.join(". Also, ")))
 }
 
@@ -83,13 +82,29 @@ fn archive_warning(
     (seat, revision): (&str, Option<u64>),
     rollback: impl Fn(&str) -> String,
 ) -> Option<String> {
-    let ends = catalogs.iter().filter_map(|catalog| newest_of(catalog, id));
+    let ends = catalogs.iter().filter_map(|catalog| catalog.end_of(id));
     let (timeline, end) = ends.max_by_key(|(_, end)| end.revision)?;
     Some(format!(
         "the continuous backup has {end}, but {}. To keep those writes, pass --yes --force, and then run {} before \
          clients write again; or restore a new cluster with until: {{end: true}} (docs/guides/continuous-backup.md)",
         shortfall(seat, revision, end.revision)?,
         rollback(&timeline.id)
+    ))
+}
+
+/// The same for a snapshot that has no EtcdBackup, if it is after the end of the continuous backup.
+fn store_warning(catalogs: &[Catalog], id: HexId, (seat, revision): (&str, Option<u64>)) -> Option<String> {
+    let best = catalogs.iter().filter_map(|catalog| {
+        let archived = catalog.end_of(id).map(|(_, end)| end.revision);
+        catalog.best_snapshot_of(id).filter(|it| Some(it.revision) > archived)
+    });
+    let best = best.max_by_key(|it| it.revision)?;
+    Some(format!(
+        "snapshot {} has revision {}, but {}. Restore that snapshot (docs/guides/restore.md), or pass --yes --force to \
+         recover from {seat} without those writes",
+        best.key,
+        best.revision,
+        shortfall(seat, revision, best.revision)?
     ))
 }
 
@@ -145,6 +160,18 @@ mod tests {
         let warning = warned(7, 399).unwrap();
         let facts = "has revision 400 at 2026-01-01T23:00:00.000Z, but db-2 has only revision 399";
         assert!(warning.contains(facts) && warning.contains("run NEW"), "{warning}");
+    }
+
+    #[test]
+    fn a_snapshot_after_the_end_of_the_archive_counts_without_an_etcd_backup() {
+        let mut catalogs = [crate::archiver::tests::catalog()];
+        let snapshot = serde_json::json!({
+            "key": "k", "takenAt": "", "revision": 500, "clusterID": "7", "etcdVersion": "", "size": 1, "storedSize": 1, "sha256": "",
+        });
+        catalogs[0].snapshots.push(serde_json::from_value(snapshot).unwrap());
+        let warned = |id, revision| store_warning(&catalogs, HexId(id), ("db-2", Some(revision)));
+        assert!(warned(7, 450).unwrap().starts_with("snapshot k has revision 500"));
+        assert_eq!((warned(7, 500), warned(6, 1)), (None, None));
     }
 
     #[test]

@@ -110,6 +110,8 @@ impl Preview<'_> {
 
 #[cfg(test)]
 mod tests {
+    use muster_api::catalog::Scope;
+
     use super::super::reach::find;
     use super::*;
     use crate::archiver::tests::catalog;
@@ -120,8 +122,8 @@ mod tests {
     fn the_loss_is_counted_only_within_the_present_cluster() {
         let previews = ["350", "2026-01-01T22:00:00Z", "50"].map(|text| {
             let target = text.parse().unwrap();
-            let (timeline, goal) = find(&catalog(), target, None).unwrap();
-            let timeline = Some(timeline);
+            let scope = Scope::Timeline(if text == "50" { "old" } else { "new" });
+            let (timeline, goal) = find(&catalog(), target, scope).unwrap();
             let preview = Preview {
                 cluster: "apps/db".into(),
                 id: HexId(7),

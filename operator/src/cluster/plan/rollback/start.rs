@@ -1,11 +1,12 @@
 //! The start of a new order: its age, the source of its data, and its Job.
 
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use muster_api::Reason;
 use muster_api::backup::EtcdBackupSpec;
 use muster_api::birth::rollback::Request;
+use muster_api::catalog::Lineage;
 use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source, TIME_TO_START};
-use muster_api::{HexId, Reason};
 
 use super::{RollbackPlan, Scene, Sources};
 use crate::backup::rollback_job::{self, RollbackData, RollbackJob};
@@ -78,16 +79,24 @@ impl Scene<'_> {
     /// The spec with the store and the Job's settings, and what to read from that store.
     fn data<'s>(&self, order: &Order, sources: &'s Sources) -> Result<(&'s EtcdBackupSpec, RollbackData), String> {
         let cluster = self.names.cluster();
+        let lineage = self.record.as_ref().map_or(Lineage(vec![order.cluster]), Lineage::of);
         match &order.source {
             Source::Point { target, timeline } => {
                 let schedule = continuous_schedule(cluster, &sources.schedules)?;
                 let (target, timeline) = (*target, timeline.clone());
-                Ok((&schedule.spec.template, RollbackData::Point { target, timeline }))
+                Ok((
+                    &schedule.spec.template,
+                    RollbackData::Point {
+                        target,
+                        timeline,
+                        lineage,
+                    },
+                ))
             }
             Source::Backup(name) => {
                 let snapshot = snapshot_of(cluster, name, sources.backup.as_ref())?;
                 match &sources.backup {
-                    Some(backup) if self.descends_from(snapshot.cluster_id) => {
+                    Some(backup) if lineage.has(snapshot.cluster_id) => {
                         Ok((&backup.spec, RollbackData::Key(snapshot.key)))
                     }
                     _ => Err(format!(
@@ -98,13 +107,5 @@ impl Scene<'_> {
                 }
             }
         }
-    }
-
-    /// Whether `id` is the cluster's own, or that of a cluster which it was recovered, rolled back or restored from.
-    fn descends_from(&self, id: HexId) -> bool {
-        self.record.as_ref().is_some_and(|record| {
-            let restored = record.restored_from.as_ref().and_then(|source| source.cluster_id);
-            record.cluster_id() == Some(id) || record.predecessors.contains(&id) || restored == Some(id)
-        })
     }
 }

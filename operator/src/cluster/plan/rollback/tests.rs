@@ -164,6 +164,14 @@ fn a_point_comes_from_the_schedules_store_and_keeps_the_present_users() {
 }
 
 #[test]
+fn a_point_without_a_timeline_means_the_history_of_this_cluster() {
+    let mut case = ordered_case();
+    case.note(key::PREDECESSORS, "5,6");
+    let lineage = format!("--until=88312 --lineage={},{},{} ", HexId(7), HexId(6), HexId(5));
+    assert!(case.arguments().contains(&lineage), "{}", case.arguments());
+}
+
+#[test]
 fn a_backup_of_a_predecessor_comes_from_its_own_store_with_the_orders_secret() {
     let mut case = ordered_case();
     case.snapshot().cluster_id = HexId(6);

@@ -1,0 +1,136 @@
+//! The newest data in a store. It is not always the right data: it may come from a member that was cut off, or from an empty
+//! cluster that took the name after a disaster.
+
+use chrono::{DateTime, TimeDelta, Utc};
+
+use super::trace::{SLACK, Trace};
+use super::{Catalog, Point, Refusal, Scope, Timeline};
+use crate::backup_result::SavedSnapshot;
+use crate::{HexId, Reason};
+
+impl Catalog {
+    /// The snapshot that `latestOf` stands for: the newest of all, whoever took it.
+    ///
+    /// # Errors
+    /// There is none, or other data may be better.
+    pub fn latest_snapshot(&self, now: DateTime<Utc>) -> Result<&SavedSnapshot, Refusal> {
+        let traces = without_outdone(&self.traces(Scope::Name), false);
+        let newest = newest_snapshot(&traces, now).and_then(|it| Some((it, it.snapshot()?)));
+        let Some((newest, snapshot)) = newest else {
+            let message = format!(
+                "the store has no snapshot of {}; to restore a snapshot from another tool, use key instead of latestOf",
+                self.cluster
+            );
+            return Err(Refusal::new(Reason::BackupMissing, message));
+        };
+        let Some((rival, why)) = rival(&traces, newest) else {
+            return Ok(snapshot);
+        };
+        let message = format!(
+            "the newest snapshot is {newest}, but {rival} {why}. Choose one, and re-create the EtcdCluster with a \
+             snapshot's key in spec.bootstrap.restore.key instead of latestOf, or with until and timeline (--key, or \
+             --until and --timeline)."
+        );
+        Err(Refusal::new(Reason::BackupAmbiguous, message))
+    }
+
+    /// The last point that can be restored of a snapshot's cluster, if that is after the snapshot.
+    #[must_use]
+    pub fn beyond(&self, snapshot: &SavedSnapshot) -> Option<&Point> {
+        let (_, end) = self.end_of(snapshot.cluster_id)?;
+        (end.revision > snapshot.revision).then_some(end)
+    }
+
+    /// The timeline of the etcd cluster `id` that can be restored to the latest time, and its end.
+    #[must_use]
+    pub fn end_of(&self, id: HexId) -> Option<(&Timeline, &Point)> {
+        let own = self.timelines.iter().filter(|it| it.cluster_id == id);
+        let ends = own.filter_map(|timeline| Some((timeline, timeline.end()?)));
+        ends.max_by_key(|(_, end)| &end.time)
+    }
+
+    /// The snapshot of the etcd cluster `id` with the most writes.
+    #[must_use]
+    pub fn best_snapshot_of(&self, id: HexId) -> Option<&SavedSnapshot> {
+        let own = self.snapshots.iter().filter(|it| it.cluster_id == id);
+        own.max_by_key(|it| it.revision)
+    }
+
+    /// The highest revision that any snapshot or segment shows, whether or not it can be restored.
+    #[must_use]
+    pub fn highest_revision(&self) -> Option<i64> {
+        self.traces(Scope::Name).iter().map(|it| it.revision).max()
+    }
+
+    /// The snapshot or timeline that `end` stands for. A rollback always goes to the end of a timeline.
+    pub(super) fn newest(&self, scope: Scope<'_>, now: DateTime<Utc>) -> Result<Option<Trace<'_>>, Refusal> {
+        let mut traces = without_outdone(&self.traces(scope), true);
+        traces.retain(|it| it.is_timeline() || matches!(scope, Scope::Name));
+        let timeline = traces.iter().filter(|it| it.is_timeline()).max_by_key(|it| it.time);
+        let newest = match (timeline, newest_snapshot(&traces, now)) {
+            (Some(timeline), Some(snapshot)) if is_after(snapshot, timeline) => snapshot,
+            (Some(only), _) | (None, Some(only)) => only,
+            (None, None) => return Ok(None),
+        };
+        match rival(&traces, newest) {
+            None => Ok(Some(*newest)),
+            Some((rival, why)) => Err(Refusal::unreachable(format!(
+                "cannot choose the end: the newest data is {newest}, but {rival} {why}. Choose one: name a timeline \
+                 (spec.bootstrap.restore.timeline or --timeline), or restore a snapshot by its key"
+            ))),
+        }
+    }
+}
+
+/// Where the times are too close to tell, the revisions do.
+fn is_after(snapshot: &Trace<'_>, timeline: &Trace<'_>) -> bool {
+    match snapshot.cluster_id == timeline.cluster_id && (snapshot.time - timeline.time).abs() <= SLACK {
+        true => snapshot.revision > timeline.revision,
+        false => snapshot.time > timeline.time,
+    }
+}
+
+/// Leaves out each doubtful snapshot whose writes another snapshot has, or, if `timelines` count, a timeline.
+fn without_outdone<'a>(traces: &[Trace<'a>], timelines: bool) -> Vec<Trace<'a>> {
+    let is_outdone = |doubtful: &Trace<'_>| {
+        let others = traces.iter().filter(|it| timelines || !it.is_timeline());
+        let mut own = others.filter(|it| it.cluster_id == doubtful.cluster_id);
+        own.any(|other| (other.revision, !other.is_doubtful()) > (doubtful.revision, false))
+    };
+    let kept = traces.iter().filter(|it| !(it.is_doubtful() && is_outdone(it)));
+    kept.copied().collect()
+}
+
+/// A clock that was ahead once must not hide all later snapshots.
+fn newest_snapshot<'a, 'b>(traces: &'b [Trace<'a>], now: DateTime<Utc>) -> Option<&'b Trace<'a>> {
+    let snapshots = traces.iter().filter(|it| !it.is_timeline());
+    snapshots.max_by_key(|it| (it.time <= now + TimeDelta::hours(1), it.time, it.revision))
+}
+
+/// Data that may be better than the `newest`, and the reason.
+fn rival<'a, 'b>(traces: &'b [Trace<'a>], newest: &Trace<'_>) -> Option<(&'b Trace<'a>, &'static str)> {
+    // The archiver goes on after a snapshot. That is more of the same history, and no other.
+    let continues = |it: &Trace<'_>| {
+        let is_later = it.time + SLACK >= newest.time || newest.is_doubtful();
+        it.is_timeline() && !newest.is_timeline() && it.cluster_id == newest.cluster_id && is_later
+    };
+    let others = traces.iter().filter(|it| !continues(it));
+    let highest = others.max_by_key(|it| (it.revision, !it.is_timeline()))?;
+    if highest.revision > newest.revision {
+        return Some((highest, "has a higher revision"));
+    }
+    // An empty cluster that has had enough writes passes the revision of the one before it.
+    let with_data = |it: &&Trace<'_>| it.cluster_id != newest.cluster_id && it.revision > 1;
+    let is_unrelated = |it: &&Trace<'_>| newest.began_empty() || it.is_timeline() && it.first_time > newest.time;
+    if let Some(other) = traces.iter().filter(with_data).rfind(is_unrelated) {
+        return Some((other, "is from another cluster, from which the newest was not restored"));
+    }
+    let alike = traces.iter().filter(|it| it.is_timeline() == newest.is_timeline());
+    let own = alike.clone().filter(|it| it.writer() == newest.writer());
+    let since = own.map(|it| it.first_time).filter(|it| *it < newest.time).max()?;
+    let is_other = |it: &&Trace<'_>| it.writer().zip(newest.writer()).is_some_and(|(one, own)| one != own);
+    let copy = alike
+        .filter(is_other)
+        .find(|it| it.time > since && it.time <= newest.time)?;
+    Some((copy, "is from another EtcdCluster that writes to the same prefix"))
+}
