@@ -90,6 +90,11 @@ impl Config {
         }
     }
 
+    /// The directory that the agent shares with etcd's container.
+    pub(crate) fn run_dir(&self) -> &std::path::Path {
+        self.socket.parent().unwrap_or(&self.socket)
+    }
+
     /// The data directory of etcd.
     pub(crate) fn data_dir(&self) -> std::path::PathBuf {
         self.volume.join("data")

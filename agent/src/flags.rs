@@ -10,7 +10,7 @@
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
-//! | `--auth-token` | signed tokens, if the pod has the key; see [`crate::login_tokens`] |
+//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; these come from [`crate::client_auth`] |
 //! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise or a migration is under way |
 //! | the further options | as the EtcdCluster's spec has them |
 //! | `--initial-cluster` | the plan's: this seat alone, or the members that this one joins |
@@ -82,7 +82,6 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     flags.extend(for_http.map(|urls| format!("--listen-client-http-urls={urls}")));
     if seat.certificates.are_used() {
         flags.extend(tls_flags(seat));
-        flags.extend(crate::login_tokens::flag(seat.certificates, seat.options));
     }
     // Whoever only names the usual mode has not asked to keep everything.
     let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
@@ -173,7 +172,6 @@ fn tls_flags(seat: SeatFlags<'_>) -> Vec<String> {
     let mut flags = vec![
         file("cert-file", Certificate::Server, "tls.crt"),
         file("key-file", Certificate::Server, "tls.key"),
-        file("trusted-ca-file", Certificate::Server, "ca.crt"),
         "--client-cert-auth".into(),
         file("peer-cert-file", Certificate::Peer, "tls.crt"),
         file("peer-key-file", Certificate::Peer, "tls.key"),
@@ -305,7 +303,7 @@ mod tests {
         };
         let flags = start_flags(given, &StartPlan::Resume);
         assert_eq!(
-            flags[2..18],
+            flags[2..17],
             [
                 "--listen-peer-urls=https://0.0.0.0:2380,https://0.0.0.0:2385",
                 "--listen-client-urls=https://0.0.0.0:2379",
@@ -314,7 +312,6 @@ mod tests {
                 "--initial-advertise-peer-urls=https://db-1.db-peer:2380",
                 "--cert-file=/tls/server/tls.crt",
                 "--key-file=/tls/server/tls.key",
-                "--trusted-ca-file=/tls/server/ca.crt",
                 "--client-cert-auth",
                 "--peer-cert-file=/tls/peer/tls.crt",
                 "--peer-key-file=/tls/peer/tls.key",
@@ -330,7 +327,7 @@ mod tests {
             ..given
         };
         let flags = start_flags(beside_others, &StartPlan::Resume);
-        assert_eq!(flags[16], "--peer-client-cert-auth");
+        assert_eq!(flags[15], "--peer-client-cert-auth");
         assert!(!flags.iter().any(|flag| flag.contains("allowed-cn")), "{flags:?}");
     }
 

@@ -77,6 +77,12 @@ impl BirthStore {
         Ok(record.map(|r| seen(&r, &self.api.config.namespace, self.api.clock.now())))
     }
 
+    /// Whether the record, as it was last seen, says that `cluster` has its own token key.
+    pub(crate) fn has_own_token_key(&self, cluster: HexId) -> bool {
+        let lists = |record: &BirthRecord| record.own_token_keys().any(|id| id == cluster);
+        self.known.lock().is_ok_and(|known| known.as_ref().is_some_and(lists))
+    }
+
     /// Claims the record that was read last, or takes over the claim of `token`, which this seat's last volume had. With
     /// `operated` there is an operator, which notes in the record whether pods are to have TLS, and replaces those that differ.
     ///
@@ -240,7 +246,11 @@ impl BirthStore {
     ///
     /// # Errors
     /// No answer, or the record is not of a claimed cluster.
-    pub(crate) async fn mark_formed(&self, source: Option<SnapshotSource>) -> Result<(), BirthFailure> {
+    pub(crate) async fn mark_formed(
+        &self,
+        source: Option<SnapshotSource>,
+        own_token_key: Option<HexId>,
+    ) -> Result<(), BirthFailure> {
         self.write(|record| match record.phase.clone() {
             Founding::Claimed(claim) => Ok(BirthRecord {
                 phase: Founding::Formed(Formed {
@@ -258,7 +268,8 @@ impl BirthStore {
                     .filter(|_| record.predecessors.is_empty())
                     .collect(),
                 ..record
-            }),
+            }
+            .with_own_token_key(own_token_key)),
             _ => Err(BirthFailure::Changed("it is not claimed")),
         })
         .await
@@ -269,7 +280,7 @@ impl BirthStore {
     ///
     /// # Errors
     /// No answer, or the record names a cluster already.
-    pub(crate) async fn republish(&self, cluster: ClusterId) -> Result<(), BirthFailure> {
+    pub(crate) async fn republish(&self, cluster: ClusterId, own_token_key: Option<HexId>) -> Result<(), BirthFailure> {
         let missing = self.last.lock().is_ok_and(|last| last.is_none());
         let namespace = Some(self.api.config.namespace.clone());
         let transport = self.api.config.certificates.transport();
@@ -300,7 +311,12 @@ impl BirthStore {
                     labels: Some(names.labels()),
                     ..ObjectMeta::default()
                 },
-                data: Some(record.having_seen([self.highest_revision()]).to_data()),
+                data: Some(
+                    record
+                        .having_seen([self.highest_revision()])
+                        .with_own_token_key(own_token_key)
+                        .to_data(),
+                ),
                 ..ConfigMap::default()
             };
             // Not a plain create: a Role can allow that only for all names, this one for one name.
@@ -321,7 +337,8 @@ impl BirthStore {
                 namespace,
                 transport,
                 ..record
-            }),
+            }
+            .with_own_token_key(own_token_key)),
             _ => Err(BirthFailure::Changed("it already names a cluster")),
         })
         .await

@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use muster_api::HexId;
 use muster_api::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -60,6 +61,9 @@ pub(crate) struct VolumeIdentity {
     /// The data from which this volume bootstrapped its cluster; none if that started empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) restored_from: Option<SnapshotSource>,
+    /// The ID of the member's cluster, if that has its own key for login tokens.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) own_token_key: Option<HexId>,
     /// The member on this volume was removed from its cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) tombstone: Option<Tombstone>,
@@ -175,6 +179,7 @@ impl VolumeIdentity {
             wal_seen: false,
             claim: None,
             restored_from: None,
+            own_token_key: None,
             tombstone: None,
             last_good: None,
             discarded_corrupt: false,

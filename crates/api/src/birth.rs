@@ -19,6 +19,7 @@ mod revisions;
 pub mod rollback;
 #[cfg(test)]
 mod tests;
+pub mod token_key;
 
 /// The keys of the ConfigMap's data.
 pub mod key {

@@ -8,7 +8,8 @@ use crate::status::{Quorum, SeatPhase};
 /// An agent's view of its own seat.
 ///
 /// Other agents decide by whose report it is, by `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`, `cut_off`,
-/// `learner_places`, `beyond_3_5`, `downgrades`, `uptime_seconds` and `settled_voters`. They compare `data_hashes`. Everything else is for people, and a report of another release counts without it.
+/// `learner_places`, `beyond_3_5`, `derives_token_key`,
+/// `downgrades`, `uptime_seconds` and `settled_voters`. They compare `data_hashes`. Everything else is for people, and a report of another release counts without it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -88,6 +89,9 @@ pub struct StatusReport {
     /// True if the cluster's version keeps members of etcd 3.5 out.
     #[serde(default, rename = "beyondEtcd35")]
     pub beyond_3_5: bool,
+    /// True if the agent can give etcd a token key that depends on the cluster ID.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub derives_token_key: bool,
     /// True if the cluster is to go back to an earlier version of etcd.
     #[serde(default)]
     pub downgrades: bool,
@@ -153,6 +157,7 @@ mod tests {
             cut_off: false,
             learner_places: 8,
             beyond_3_5: true,
+            derives_token_key: false,
             downgrades: false,
             uptime_seconds: Some(60),
             settled_voters: vec![HexId(1)],

@@ -118,6 +118,7 @@ reasons! {
     ForeignObject: Condition OperatorEvent Backup, "An object with a name that Muster needs already exists and belongs to something else.";
     Formed: AgentEvent, "Bootstrap is complete: the cluster's first member is serving.";
     Founding: Seat AgentEvent, "The seat is bootstrapping the cluster as its first member.";
+    GatewayExposed: Condition OperatorEvent, "With an outdated agent, a request to the JSON gateway without a token can run as the server certificate's common name.";
     Growing: Condition OperatorEvent, "The StatefulSet is being scaled up to spec.size.";
     HealingCompleted: OperatorEvent, "A lost member was removed and its PVC and pod are gone, so its seat joins as a new member.";
     HealingHeld: Condition OperatorEvent, "A lost member is not replaced yet; the message gives the cause.";
@@ -198,7 +199,7 @@ reasons! {
     SeatsSilent: Condition, "Some agents cannot report their status; the message says since when.";
     SecondCluster: Seat, "Bootstrapping would create a second cluster: one is known, but the birth record does not list it.";
     Serving: Seat, "The member is serving requests.";
-    SharedCA: Condition OperatorEvent, "Another cluster trusts the same CA, so each accepts the other's client certificates.";
+    SharedCA: Condition OperatorEvent, "The cluster trusts a CA in the chain of another cluster's certificates, so it accepts that cluster's clients.";
     ShrinkCompleted: OperatorEvent, "The surplus members have been removed, and the StatefulSet was scaled down.";
     ShrinkStarted: OperatorEvent, "A scale-down has started: members leave first, and then their pods terminate.";
     ShrinkWaiting: Condition, "A scale-down is waiting for the remaining seats to become ready.";

@@ -140,7 +140,7 @@ async fn act(
     resolved: ResolvedSpec,
 ) -> Result<Action, ReconcileError> {
     let name = named(&observed.cluster);
-    let is_shared = |trust: &str| state.cache.shares_trust(&name, trust);
+    let is_shared = |trust: &str, anchors: &[String]| state.cache.shares_trust(&name, trust, anchors);
     let users = state.users(&name, observed.cluster.metadata.uid.as_deref());
     let Ensured {
         resolved,

@@ -27,7 +27,7 @@ pub(crate) enum Exposure {
     Root,
     /// It does not trust its own root, but `ca.crt` lists another.
     OtherRoot,
-    /// Another cluster trusts the same CAs.
+    /// It trusts the same CAs as another cluster, or a CA in the chain of that cluster's certificates.
     Shared,
 }
 
@@ -66,6 +66,13 @@ pub(super) fn set_optional(data: &mut Data, key: &str, value: &str) {
     if !value.is_empty() || data.contains_key(key) {
         data.insert(key.to_owned(), value.to_owned());
     }
+}
+
+/// The CAs in the chains of these certificates. A cluster that trusts one of them accepts the certificates.
+pub(super) fn issuers(certificates: &[Lineage]) -> Vec<CaId> {
+    let signers = certificates.iter().flat_map(|it| &it.signers).map(|ca| &ca.id);
+    let all: BTreeSet<_> = signers.chain(certificates.iter().flat_map(|it| &it.above)).collect();
+    all.into_iter().cloned().collect()
 }
 
 /// Whether `trusted` has a CA above the signer of one of these certificates.

@@ -57,6 +57,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 
 /// The separator before the problem message in the annotation.
 const PROBLEM: &str = " | ";
+/// The prefix of an issuer's ID in the annotation.
+const ISSUER: &str = "by:";
+/// The word in the annotation for a server certificate with a common name.
+const NAMED_SERVER: &str = "named-server";
 
 /// The data keys of the Secrets. The type `kubernetes.io/tls` requires the first two.
 pub(crate) mod key {
@@ -100,6 +104,10 @@ pub(crate) struct CertificateState {
     /// The next step of a CA rotation, if one is in progress.
     pub(crate) rotation: Option<Rotation>,
     pub(crate) exposure: Option<Exposure>,
+    /// The IDs of the external CAs that sign the certificates, and of the known CAs above those.
+    pub(crate) issuers: Vec<String>,
+    /// Whether the server certificate has a common name.
+    pub(crate) named_server: bool,
 }
 
 /// The expiry of the certificate that expires first.
@@ -142,6 +150,10 @@ impl fmt::Display for CertificateState {
         self.exposure
             .iter()
             .try_for_each(|exposure| write!(f, " {}", exposure.word()))?;
+        self.issuers.iter().try_for_each(|id| write!(f, " {ISSUER}{id}"))?;
+        if self.named_server {
+            write!(f, " {NAMED_SERVER}")?;
+        }
         self.stuck
             .iter()
             .try_for_each(|stuck| write!(f, " {}", stuck.folder()))?;
@@ -169,6 +181,9 @@ impl FromStr for CertificateState {
         let exposure = Exposure::ALL
             .into_iter()
             .find(|exposure| words.next_if_eq(&exposure.word()).is_some());
+        let issuers = std::iter::from_fn(|| words.next_if(|word| word.starts_with(ISSUER)));
+        let issuers = issuers.map(|word| word[ISSUER.len()..].to_owned()).collect();
+        let named_server = words.next_if_eq(&NAMED_SERVER).is_some();
         let stuck = words.map(|word| named(word).ok_or(())).collect::<Result<_, _>>()?;
         Ok(Self {
             request,
@@ -179,6 +194,8 @@ impl FromStr for CertificateState {
             problem,
             rotation,
             exposure,
+            issuers,
+            named_server,
         })
     }
 }
@@ -263,6 +280,12 @@ pub(crate) struct SecretsPlan {
     pub(crate) problem: Option<String>,
     pub(crate) rotation: Option<Rotation>,
     pub(crate) exposure: Option<Exposure>,
+    /// The IDs of the external CAs that sign the certificates, and of the known CAs above those.
+    pub(crate) issuers: Vec<String>,
+    /// Whether the server certificate has a common name.
+    pub(crate) named_server: bool,
+    /// The IDs of the external CAs that the pods trust.
+    pub(crate) anchors: Vec<String>,
 }
 
 /// Computes the Secrets of a cluster whose CA the operator manages, taking every step that is due. `wish` is the value
@@ -308,6 +331,9 @@ pub(crate) fn advance(
         rotation,
         problem: None,
         exposure: None,
+        issuers: Vec::new(),
+        named_server: false,
+        anchors: Vec::new(),
     })
 }
 

@@ -133,8 +133,8 @@ impl Request {
     pub(crate) fn subject(&self, certificate: Certificate) -> Subject {
         let local = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
         match certificate {
-            // etcd's gRPC gateway presents this certificate to etcd as a client. With authentication enabled, etcd
-            // rejects the gateway's requests if the certificate has a common name.
+            // With an agent before 0.2.0, etcd's JSON gateway presents this certificate to etcd as a client, and a
+            // request without a token can run as its common name.
             Certificate::Server => {
                 let addresses = self.client_addresses.iter().map(ToString::to_string);
                 let own = [self.server.clone(), LOCAL.into()];

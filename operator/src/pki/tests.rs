@@ -194,11 +194,7 @@ fn a_note_that_says_nothing_new_keeps_its_next_look() {
         request: "a".into(),
         trust: trust.into(),
         next_check: later(now(), Duration::from_secs(60 * minutes)),
-        end: Expiry::first([].into_iter(), now()),
-        stuck: vec![],
-        problem: None,
-        rotation: None,
-        exposure: None,
+        ..format!("a b {0} {0} {0}", now()).parse().unwrap()
     };
     assert_eq!(noted("b", 5).after(Some(noted("b", 1)), now()), noted("b", 1));
     assert_eq!(noted("b", 5).after(Some(noted("b", 0)), now()), noted("b", 5));
@@ -220,6 +216,8 @@ fn a_note_is_read_as_it_was_written() {
         problem: Some("Secret a is not there; Secret b | c".into()),
         rotation: Some("held-sign@2027-01-16T08:00:00Z".parse().unwrap()),
         exposure: Some(Exposure::Root),
+        issuers: vec!["c".into(), "d".into()],
+        named_server: true,
     };
     // `certificates_end` reads the expiry from the same annotation.
     let mut set = StatefulSet::default();

@@ -6,6 +6,7 @@ mod members;
 mod rollback;
 mod snapshot_upload;
 mod start;
+mod token_key;
 mod volume;
 mod workarounds;
 
@@ -136,11 +137,11 @@ impl Executor {
             Action::MarkFormed => {
                 member.observed.birth = Reading::default();
                 let source = opened(&mut member.volume)?.identity().restored_from.clone();
-                Ok(self.ctx.birth.mark_formed(source).await?)
+                Ok(self.ctx.birth.mark_formed(source, token_key::noted(member)).await?)
             }
             Action::RepublishBirth { cluster } => {
                 member.observed.birth = Reading::default();
-                Ok(self.ctx.birth.republish(*cluster).await?)
+                Ok(self.ctx.birth.republish(*cluster, token_key::noted(member)).await?)
             }
             Action::ChangePeerUrl { url } => self.change_peer_url(member, url).await,
             Action::PublishMembers => self.publish_members(member).await,

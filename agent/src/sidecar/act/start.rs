@@ -10,6 +10,7 @@ use muster_membership::{Birth, FirstStart, StartPlan, founding_cluster_id};
 use super::Executor;
 use super::volume::archives_are_in_the_way;
 use super::volume::prune_archives;
+use crate::client_auth;
 use crate::flags::{SeatFlags, restore_args, start_flags};
 use crate::sidecar::clock::wall_clock;
 use crate::sidecar::member::LocalMember;
@@ -56,6 +57,7 @@ impl Executor {
             }
         }
         let beside_others = is_beside_others(member, plan)?;
+        let own_token_key = self.own_token_key(member, plan)?;
         let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
         let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
         let seat = SeatFlags {
@@ -69,7 +71,8 @@ impl Executor {
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &options,
         };
-        let args = start_flags(seat, plan);
+        let mut args = client_auth::prepare(seat.certificates, self.ctx.config.run_dir(), &options, own_token_key)?;
+        args.extend(start_flags(seat, plan));
         let restore = match plan {
             StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
                 Some(self.restore_order(member, seat, token)?)

@@ -41,6 +41,8 @@ pub(crate) struct LocalMember {
     pub(crate) addresses: Option<(Time, BTreeMap<Seat, PeerAddress>)>,
     /// Whether the WALs of all other members are free of etcd 3.5 entries, among the agents that responded.
     pub(crate) peer_wals_upgraded: bool,
+    /// Whether an agent that responded cannot derive a token key from the cluster ID.
+    pub(crate) peer_lacks_token_keys: bool,
     /// The oldest version of another member, among the agents that responded.
     pub(crate) oldest_version: Option<MinorVersion>,
     /// The operator's confirmation request that the local member list is known to be newer than.
@@ -93,6 +95,7 @@ impl LocalMember {
             usage: DatabaseUsage::default(),
             addresses: None,
             peer_wals_upgraded: false,
+            peer_lacks_token_keys: false,
             oldest_version: None,
             confirmed: None,
             hooks: Vec::new(),

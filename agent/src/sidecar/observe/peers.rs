@@ -35,6 +35,8 @@ pub(super) struct OtherSeat {
     database: u64,
     /// True if its member's log has nothing of etcd 3.5; none if it has no member, or does not say.
     wal_upgraded: Option<bool>,
+    /// True if its agent responded, and cannot derive a token key from the cluster ID.
+    lacks_token_keys: bool,
     /// The version of its member, if it has one.
     version: Option<MinorVersion>,
     /// The cluster and its voters, if the seat's agent says that none of them is new.
@@ -86,6 +88,7 @@ impl Observer {
         let wal_upgraded = report.as_ref().ok().and_then(log);
         let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
         let version = report.as_ref().ok().and_then(version);
+        let lacks_token_keys = report.as_ref().is_ok_and(|report| !report.derives_token_key);
         let report = report.map(|report| AgentReport {
             has_data: report.has_data || report.member_id.is_some(),
             snapshot_bytes: report.snapshot_bytes,
@@ -102,6 +105,7 @@ impl Observer {
             peer,
             database,
             wal_upgraded,
+            lacks_token_keys,
             version,
             settled,
         }
@@ -151,6 +155,7 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
     let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
+    member.peer_lacks_token_keys = others.clone().any(|other| other.lacks_token_keys);
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
     // An agent has not watched the others for long when its own member gets its vote.
     let Some(list) = &member.observed.local_list else {
@@ -277,6 +282,7 @@ mod tests {
             cut_off: false,
             learner_places: 1,
             beyond_3_5: false,
+            derives_token_key: true,
             downgrades: false,
             uptime_seconds: None,
             settled_voters: Vec::new(),

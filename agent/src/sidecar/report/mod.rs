@@ -225,6 +225,7 @@ impl Reporter {
             learner_places: facts.learner_slots,
             // Of an etcd that does not answer, this may have changed.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
+            derives_token_key: true,
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),

@@ -24,7 +24,8 @@ use crate::pki::{
 };
 
 impl Target<'_> {
-    /// Reads the TLS Secrets, issues or renews what is due, and returns the state to record on the StatefulSet.
+    /// Reads the TLS Secrets, issues or renews what is due, and returns the state to record on the StatefulSet,
+    /// with the IDs of the external CAs that the pods trust.
     ///
     /// # Errors
     /// One of the Secrets belongs to something else, a request failed, or new pods would have no certificates.
@@ -34,7 +35,7 @@ impl Target<'_> {
         plan: &TlsPlan,
         running: &PodTrust,
         domain: &str,
-    ) -> Result<CertificateState, ReconcileError> {
+    ) -> Result<(CertificateState, Vec<String>), ReconcileError> {
         let (secrets, names) = (self.secrets(), cluster.names.secrets());
         let found = self.read_secrets(cluster, &names).await?;
         let mut before = found.iter().map(|secret| secret.as_ref().map(data));
@@ -73,7 +74,7 @@ impl Target<'_> {
             return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
         }
         let awaited = *running == PodTrust::WithoutTls && incomplete;
-        Ok(CertificateState {
+        let state = CertificateState {
             request: cluster.certificate_request(plan),
             trust: if awaited {
                 CertificateState::AWAITED.to_owned()
@@ -86,7 +87,10 @@ impl Target<'_> {
             problem: next.problem,
             rotation: next.rotation,
             exposure: next.exposure,
-        })
+            issuers: next.issuers,
+            named_server: next.named_server,
+        };
+        Ok((state, next.anchors))
     }
 
     /// Reads the named Secrets, and sets their owner reference and the root password's to match the retention policy.

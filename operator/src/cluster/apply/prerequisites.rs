@@ -21,6 +21,7 @@ use crate::cluster::desired::{ExistingData, Prerequisites, ResolvedSpec};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::{requeue, takeover};
 use crate::cluster::spec::ValidSpec;
+use crate::k8s::conditions::{READY, previous};
 use crate::k8s::error::ReconcileError;
 use crate::pki::settings::CertificateMaker;
 use crate::pki::{CertificateState, Exposure, domain_of_members};
@@ -35,8 +36,8 @@ pub(crate) struct Ensured {
     pub(crate) deferred: Option<ReconcileError>,
 }
 
-/// Makes the writes that are due. A paused cluster gets none. `is_shared` tells whether another cluster trusts the CAs
-/// with a given digest. `user_state` is the result of the last check of the users.
+/// Makes the writes that are due. A paused cluster gets none. `is_shared` tells whether the CAs with a given digest
+/// and given IDs admit another cluster's clients. `user_state` is the result of the last check of the users.
 ///
 /// # Errors
 /// A request failed, an object belongs to something else, or new pods would have no certificates.
@@ -47,7 +48,7 @@ pub(crate) async fn ensure(
     existing: &ExistingData,
     resolved: ResolvedSpec,
     mut user_state: Arc<UserState>,
-    is_shared: impl Fn(&str) -> bool,
+    is_shared: impl Fn(&str, &[String]) -> bool,
 ) -> Result<Ensured, ReconcileError> {
     let (resolved, upgrade_backup) = upgrade_backup::ensure(context, observed, published, existing, resolved).await?;
     let spec = &resolved.spec;
@@ -106,7 +107,7 @@ async fn certificates(
     existing: &ExistingData,
     spec: &ValidSpec,
     doubted: bool,
-    is_shared: impl Fn(&str) -> bool,
+    is_shared: impl Fn(&str, &[String]) -> bool,
 ) -> Result<Option<CertificateState>, ReconcileError> {
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
     let recorded = set.and_then(CertificateState::on);
@@ -116,20 +117,28 @@ async fn certificates(
         .values()
         .any(|obstacle| obstacle.reason == Reason::FailedMount);
     let suspect = !spec.paused && (doubted || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
+    let target = Target::new(&context.client, &observed.cluster);
+    let has_key = set.is_some_and(|set| token_key::is_mounted(set, &spec.names));
+    let own_key = observed.own_token_key();
     let Some(tls) = spec.tls.as_ref().filter(|_| suspect || check_is_due(spec, set, now)) else {
+        // A new cluster ID comes with an outage, so the Secret gets it long before the next check.
+        let is_ready = previous(&observed.cluster, READY).is_some_and(|ready| ready.status == "True");
+        if has_key && own_key.is_some() && !is_ready && !spec.paused {
+            takeover::check(observed, spec)?;
+            target.token_key(spec, own_key).await?;
+        }
         return Ok(recorded);
     };
     takeover::check(observed, spec)?;
-    let target = Target::new(&context.client, &observed.cluster);
     let trusted = trusted_by_pods(observed, existing.reached);
-    let mut state = target
+    let (mut state, anchors) = target
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
-    if set.is_some_and(|set| token_key::is_mounted(set, &spec.names)) {
-        target.token_key(spec).await?;
+    if has_key {
+        target.token_key(spec, own_key).await?;
     }
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);
-    if expects_own && state.exposure.is_none() && is_shared(&state.trust) {
+    if expects_own && state.exposure.is_none() && is_shared(&state.trust, &anchors) {
         state.exposure = Some(Exposure::Shared);
     }
     Ok(Some(state.after(recorded, now)))

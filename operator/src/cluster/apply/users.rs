@@ -120,7 +120,9 @@ impl UserRound<'_> {
             false => differing(&ledger.list, &list),
         };
         let has_leftovers = self.discard_leftovers(&mut ledger.written, &state, deadline).await;
-        let is_used = ledger.exists() || !self.spec.users.is_empty() || self.spec.snapshot.is_some();
+        // Data from elsewhere may have declared users, which only a list removes.
+        let inherits = self.spec.snapshot.is_some() || self.spec.adopts;
+        let is_used = ledger.exists() || !self.spec.users.is_empty() || inherits;
         if !is_used && state.digest.is_none() {
             return Ok(UserState::default());
         }

@@ -10,7 +10,7 @@ use rand::distr::{Alphanumeric, SampleString};
 use super::data_metadata;
 use crate::cluster::spec::ValidSpec;
 
-const KEY: &str = "key";
+pub(crate) const KEY: &str = "key";
 /// The block size of HMAC-SHA256.
 const LENGTH: usize = 64;
 

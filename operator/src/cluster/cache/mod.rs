@@ -68,6 +68,8 @@ pub(crate) struct ClusterEntry {
     ca_rotation: Option<i64>,
     /// The digest of the CAs that the pods trust.
     trust: Option<String>,
+    /// The IDs of the external CAs in the chains of the cluster's certificates.
+    issuers: Vec<String>,
     record: Option<Packed<ConfigMap>>,
     pods: Vec<PodView>,
     /// The nodes of deleted pods by seat, until the seat's pod is scheduled again.
@@ -126,9 +128,12 @@ impl Cache {
         self.lock().get(cluster).is_some_and(|entry| entry.changed)
     }
 
-    /// Whether a cluster other than `cluster` trusts the CAs with the digest `trust`.
-    pub(crate) fn shares_trust(&self, cluster: &str, trust: &str) -> bool {
-        let trusts = |entry: &ClusterEntry| entry.trust.as_deref() == Some(trust);
+    /// Whether a cluster other than `cluster` trusts the CAs with the digest `trust`, or has certificates below one of
+    /// the `anchors`.
+    pub(crate) fn shares_trust(&self, cluster: &str, trust: &str, anchors: &[String]) -> bool {
+        let trusts = |entry: &ClusterEntry| {
+            entry.trust.as_deref() == Some(trust) || entry.issuers.iter().any(|id| anchors.contains(id))
+        };
         self.lock().iter().any(|(name, entry)| trusts(entry) && name != cluster)
     }
 

@@ -104,6 +104,7 @@ impl CachedKind for StatefulSet {
         let noted = noted.filter(|noted| !noted.awaits_certificates());
         entry.ca_rotation = noted.as_ref().and_then(|noted| Some(noted.rotation?.at?.as_second()));
         entry.trust = noted.as_ref().map(|noted| noted.trust.clone());
+        entry.issuers = noted.iter().flat_map(|noted| noted.issuers.clone()).collect();
         entry.certificate_expiry = noted.map(|noted| noted.end.at.as_second());
         entry.ordered = object
             .as_ref()

@@ -197,9 +197,22 @@ fn a_ca_is_shared_only_while_another_cluster_trusts_it() {
     let cache = Arc::new(Cache::default());
     let mut sets = Feed::new(&cache);
     list(&mut sets, vec![set("a", "one"), set("b", "two")]);
-    assert!(!cache.shares_trust("a/db", "one"));
+    assert!(!cache.shares_trust("a/db", "one", &[]));
     take(&mut sets, Event::Apply(set("b", "one")));
-    assert!(cache.shares_trust("a/db", "one"));
+    assert!(cache.shares_trust("a/db", "one", &[]));
     take(&mut sets, Event::Delete(set("b", "one")));
-    assert!(!cache.shares_trust("a/db", "one"));
+    assert!(!cache.shares_trust("a/db", "one", &[]));
+}
+
+#[test]
+fn a_cluster_that_trusts_a_ca_above_another_clusters_issuer_shares_it() {
+    let noted = "a own 2027-01-01T00:00:00Z 2027-01-01T00:00:00Z 2027-01-01T00:00:00Z by:intermediate by:root";
+    let metadata = json!({ "name": "db", "namespace": "moved", "labels": { "etcd.etcd.io/cluster": "db" },
+        "annotations": { "etcd.etcd.io/certificates": noted } });
+    let set: StatefulSet = serde_json::from_value(json!({ "metadata": metadata })).unwrap();
+    let cache = Arc::new(Cache::default());
+    list(&mut Feed::new(&cache), vec![set]);
+    assert!(cache.shares_trust("left/db", "other", &["root".into()]));
+    assert!(!cache.shares_trust("left/db", "other", &["sibling".into()]));
+    assert!(!cache.shares_trust("moved/db", "own", &["intermediate".into()]));
 }

@@ -91,6 +91,12 @@ pub(crate) struct Zone {
 }
 
 impl ObservedCluster {
+    /// The ID of the birth record's cluster, if that has its own key for login tokens.
+    pub(crate) fn own_token_key(&self) -> Option<muster_api::HexId> {
+        let record = muster_api::birth::BirthRecord::from_data(self.record.as_ref()?.data.as_ref()?).ok()?;
+        record.own_token_keys().find(|id| Some(*id) == record.cluster_id())
+    }
+
     /// The stored status, including the agents' fields; empty if there is none yet.
     pub(crate) fn published(&self) -> EtcdClusterStatus {
         self.cluster.status.clone().unwrap_or_default()

@@ -259,7 +259,10 @@ fn warnings(
     let findings = [
         expiring(valid, now),
         ca_rotation::finding(valid),
-        valid.certificates.as_ref().and_then(shared_trust::finding),
+        valid
+            .certificates
+            .as_ref()
+            .and_then(|state| shared_trust::gateway(state, input.status).or_else(|| shared_trust::finding(state))),
         sizes::quota(&valid.spec),
         sizes::suspect(&valid.spec),
         plain_text(&observed.cluster, valid),

@@ -456,3 +456,13 @@ fn short_names_are_given_up_only_if_the_issuer_has_never_granted_them() {
     assert!(!refused(&lacking, &without, false) && !refused(&lacking, &with, true));
     assert!(!refused(&granted, &without, true));
 }
+
+#[test]
+fn the_plan_shows_whose_anchors_admit_its_certificates_and_whether_the_server_has_a_name() {
+    let (ours, theirs, root) = company();
+    let [moved, sibling, left] = [ours, theirs, root].map(|ca| Cluster::new(&ca.sources()).plan);
+    let admits = |one: &SecretsPlan, other: &SecretsPlan| other.issuers.iter().any(|id| one.anchors.contains(id));
+    assert!(admits(&left, &moved));
+    assert!(!admits(&moved, &left) && !admits(&sibling, &moved));
+    assert!(moved.named_server);
+}

@@ -1,5 +1,6 @@
 //! The task against a real etcd, whose folder `MUSTER_ETCD` names. `make users` runs these tests with each minor version.
 
+mod revoked;
 mod world;
 
 use std::time::Instant;
@@ -201,7 +202,7 @@ async fn a_list_that_is_stale_missing_or_not_announced_changes_nothing() {
 
 #[tokio::test]
 #[ignore = "needs etcd: make users"]
-async fn a_restore_keeps_login_tokens_valid_and_is_brought_in_line() {
+async fn a_member_from_a_snapshot_accepts_login_tokens_and_its_users_are_brought_in_line() {
     let mut world = World::start().await;
     let mut agent = world.agent();
     let old = [

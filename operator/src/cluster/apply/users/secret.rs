@@ -177,7 +177,11 @@ impl Target<'_> {
         created.map(drop).map_err(failed)
     }
 
-    pub(super) async fn patch_secret(&self, name: &str, patch: &Value) -> Result<(), ReconcileError> {
+    pub(in crate::cluster::apply) async fn patch_secret(
+        &self,
+        name: &str,
+        patch: &Value,
+    ) -> Result<(), ReconcileError> {
         let failed = ReconcileError::writing(format!("write Secret {name}"));
         let patched = self.secrets().patch(name, &merging(), &Patch::Merge(patch)).await;
         patched.map(drop).map_err(failed)

@@ -106,7 +106,7 @@ impl World {
             client,
             cluster,
             state: UserState::default(),
-            certificates: Some(certificates.unwrap()),
+            certificates: Some(certificates.unwrap().0),
             now: Timestamp::now(),
         };
         world.declare(users).await;
@@ -399,4 +399,31 @@ async fn at_the_limit_a_change_reads_one_secret_and_ten_sweeps_read_all() {
         read.extend(swept);
     }
     assert_eq!(read.len(), MAX_USERS);
+}
+
+#[tokio::test]
+async fn a_cluster_from_volumes_gets_an_empty_list_that_removes_the_sources_users() {
+    let mut world = World::new(json!([])).await;
+    assert_eq!(world.state.digest, None);
+    world.cluster.spec.bootstrap = serde_json::from_value(json!({ "volumes": {} })).unwrap();
+    world.state = UserState::default();
+    world.after(0).await;
+    assert_eq!(world.state.digest, Some(DeclaredUsers::new(Vec::new()).digest()));
+}
+
+#[tokio::test]
+async fn the_token_key_gets_the_id_of_a_cluster_that_has_its_own_and_is_otherwise_left_alone() {
+    let world = World::new(json!([])).await;
+    let spec = validate(&world.cluster, &world.cluster.spec).unwrap();
+    let after = async |own: Option<u64>| {
+        let target = Target::new(&world.client, &world.cluster);
+        target.token_key(&spec, own.map(muster_api::HexId)).await.unwrap();
+        world.data("db-etcd-token-key")["key"].clone()
+    };
+    let key = after(None).await;
+    assert_eq!(after(None).await, key);
+    assert_eq!(after(Some(1)).await, format!("{key}/cluster-id/0000000000000001"));
+    let second = after(Some(2)).await;
+    assert_eq!(second, format!("{key}/cluster-id/0000000000000002"));
+    assert_eq!(after(None).await, second);
 }

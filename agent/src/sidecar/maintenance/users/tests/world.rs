@@ -9,19 +9,22 @@ use std::time::{Duration, Instant};
 use hyper::Response;
 use k8s_openapi::ByteString;
 use kube::client::Body;
+use muster_api::HexId;
 use muster_api::declared_users::{ANNOTATION, DeclaredUser, DeclaredUsers, SECRET_KEY};
 use muster_api::names::TOKEN_KEY;
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DistinguishedName, DnType, IsCa, KeyPair};
 use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use super::super::UsersReconciler;
 use crate::certificates::Certificates;
+use crate::client_auth;
 use crate::etcd::Etcd;
 use crate::etcd::auth_store::AuthStore;
 use crate::kubernetes::mock_api::{MockApi, config, pair};
 use crate::kubernetes::{Kubernetes, WorkloadReader};
-use crate::login_tokens;
 
 pub(super) const AGENTS: &str = "muster-member-test";
 pub(super) const ROOT_PASSWORD: &str = "root-password";
@@ -39,6 +42,8 @@ pub(super) struct World {
     peer_url: String,
     pub(super) certificates: Certificates,
     pub(super) objects: Arc<Mutex<Objects>>,
+    /// The cluster ID in the token key of the next etcd that starts.
+    pub(super) own_token_key: Option<HexId>,
     etcd: Option<Child>,
 }
 
@@ -54,6 +59,7 @@ impl World {
             url: format!("https://{client}"),
             peer_url: format!("http://{peer}"),
             objects: Arc::default(),
+            own_token_key: None,
             etcd: None,
         };
         world.write_credentials();
@@ -76,10 +82,19 @@ impl World {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let authority = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
-        for (folder, name) in [("agent", AGENTS), ("api", "api"), ("nobody", "nobody")] {
+        // As in a cluster that has one certificate as `server` and `peer`.
+        let members = [("agent", AGENTS), ("server", AGENTS)];
+        for (folder, name) in members
+            .into_iter()
+            .chain([("api", "api"), ("nobody", "nobody"), ("nameless", "")])
+        {
             let key = KeyPair::generate().unwrap();
             let mut params = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
-            params.distinguished_name.push(DnType::CommonName, name);
+            params.distinguished_name = DistinguishedName::new();
+            params.distinguished_name.push(DnType::OrganizationName, "test");
+            if !name.is_empty() {
+                params.distinguished_name.push(DnType::CommonName, name);
+            }
             write(
                 &format!("{folder}/tls.crt"),
                 params.signed_by(&key, &authority).unwrap().pem(),
@@ -109,11 +124,14 @@ impl World {
     async fn start_etcd(&mut self, data: &str) {
         let mut etcd = self.command("etcd");
         etcd.args(self.member(data))
-            .args(["--cert-file=agent/tls.crt", "--key-file=agent/tls.key"])
-            .args(["--trusted-ca-file=agent/ca.crt", "--client-cert-auth"])
+            .args([
+                "--cert-file=server/tls.crt",
+                "--key-file=server/tls.key",
+                "--client-cert-auth",
+            ])
             .args(["--listen-client-urls", &self.url, "--advertise-client-urls", &self.url])
             .args(["--listen-peer-urls", &self.peer_url])
-            .args(login_tokens::flag(&self.certificates, &[]));
+            .args(client_auth::prepare(&self.certificates, self.dir.path(), &[], self.own_token_key).unwrap());
         self.etcd = Some(etcd.stderr(Stdio::null()).spawn().unwrap());
         let (client, deadline) = (
             Etcd::new(self.certificates.clone()),
@@ -135,6 +153,7 @@ impl World {
     /// Replaces etcd with one that has only the data of a snapshot.
     pub(super) async fn restore(&mut self, snapshot: &str) {
         self.stop_etcd();
+        _ = std::fs::remove_dir_all(self.dir.path().join("restored"));
         let mut etcdutl = self.command("etcdutl");
         etcdutl
             .args(["snapshot", "restore", snapshot])
@@ -155,6 +174,29 @@ impl World {
             true => Ok(String::from_utf8_lossy(&output.stdout).into()),
             false => Err(String::from_utf8_lossy(&output.stderr).into()),
         }
+    }
+
+    /// Sends a request without an `Accept` header to the JSON gateway, as a user with a password. Returns the body.
+    pub(super) async fn post(&self, path: &str, token: Option<&str>, body: &serde_json::Value) -> String {
+        let config = muster_http::credentials::client_config(&self.dir.path().join("nameless")).unwrap();
+        let stream = TcpStream::connect(self.url.trim_start_matches("https://"))
+            .await
+            .unwrap();
+        let connector = tokio_rustls::TlsConnector::from(Arc::new(config));
+        let mut stream = connector
+            .connect("127.0.0.1".try_into().unwrap(), stream)
+            .await
+            .unwrap();
+        let token = token.map_or(String::new(), |token| format!("authorization: {token}\r\n"));
+        let body = body.to_string();
+        let head = format!("POST /v3/{path} HTTP/1.0\r\n{token}content-length: {}", body.len());
+        stream
+            .write_all(format!("{head}\r\n\r\n{body}").as_bytes())
+            .await
+            .unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        response.split_once("\r\n\r\n").unwrap().1.to_owned()
     }
 
     /// Runs etcdctl with the role root.

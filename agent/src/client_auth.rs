@@ -1,0 +1,126 @@
+//! The flags by which etcd identifies its clients, and the files that the agent makes for them in the pod's run directory.
+//!
+//! **The JSON gateway** connects to its own etcd as a client, by default with the server certificate. A request with neither
+//! a token nor an `Accept` header runs as that certificate's common name (`AuthInfoFromTLS` in etcd's `auth/store.go`). So the
+//! gateway gets a self-signed certificate without a common name, which only this pod's etcd trusts. It cannot sign others.
+//!
+//! **Login tokens** are signed, so that every member accepts them. etcd's default tokens are kept in memory, and a member
+//! that starts from a snapshot knows none of the earlier ones. See [`token_key`] for the key.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use muster_api::HexId;
+use muster_api::birth::token_key;
+use muster_api::names::Certificate;
+use rcgen::{CertificateParams, DistinguishedName, DnType, IsCa, KeyPair};
+
+use crate::certificates::Certificates;
+use crate::volume::identity::write_atomically;
+
+/// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
+/// without a client certificate.
+const TTL: &str = "8760h";
+const END_OF_CERTIFICATE: &str = "-----END CERTIFICATE-----\n";
+
+/// Writes the files to `dir` and returns the flags; none without TLS. `own_key` is the cluster's ID if the token key depends
+/// on it. The flags do not depend on whether authentication is enabled, so that enabling it restarts nothing.
+///
+/// # Errors
+/// The pod's certificates cannot be read, or `dir` cannot be written.
+pub(crate) fn prepare(
+    certificates: &Certificates,
+    dir: &Path,
+    options: &[String],
+    own_key: Option<HexId>,
+) -> anyhow::Result<Vec<String>> {
+    if !certificates.are_used() {
+        return Ok(Vec::new());
+    }
+    let mut flags = gateway_flags(certificates, dir)?.to_vec();
+    flags.extend(token_flag(certificates, dir, options, own_key)?);
+    Ok(flags)
+}
+
+fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[String; 3]> {
+    const PAIR: &str = "gateway.pem";
+    let pair = fs::read_to_string(dir.join(PAIR)).or_else(|_| nameless_pair())?;
+    let certificate = pair.split_inclusive(END_OF_CERTIFICATE).next().unwrap_or_default();
+    let mounted = certificates.path(Certificate::Server, "ca.crt");
+    let authorities = fs::read(&mounted).with_context(|| format!("cannot read {}", mounted.display()))?;
+    let trusted = [certificate.as_bytes(), &authorities].concat();
+    let (trusted, pair) = (keep(dir, "client-ca.crt", &trusted)?, keep(dir, PAIR, pair.as_bytes())?);
+    Ok([
+        format!("--trusted-ca-file={}", trusted.display()),
+        format!("--client-cert-file={}", pair.display()),
+        format!("--client-key-file={}", pair.display()),
+    ])
+}
+
+/// A certificate that never expires, followed by its key.
+fn nameless_pair() -> Result<String, rcgen::Error> {
+    let (mut params, key) = (CertificateParams::default(), KeyPair::generate()?);
+    params.distinguished_name = DistinguishedName::new();
+    params.distinguished_name.push(DnType::OrganizationName, "etcd gateway");
+    params.is_ca = IsCa::ExplicitNoCa;
+    Ok(params.self_signed(&key)?.pem() + &key.serialize_pem())
+}
+
+/// The flag, unless the pod has no key or `options` has `--auth-token` or `--auth-token-ttl`.
+fn token_flag(
+    certificates: &Certificates,
+    dir: &Path,
+    options: &[String],
+    own_key: Option<HexId>,
+) -> anyhow::Result<Option<String>> {
+    let mounted = certificates.token_key();
+    // etcd does not start with a missing or empty key.
+    let key = fs::read(&mounted).unwrap_or_default();
+    if key.is_empty() || options.iter().any(|option| option.starts_with("--auth-token")) {
+        return Ok(None);
+    }
+    let file = match own_key {
+        Some(cluster) => keep(dir, "token.key", &token_key::of_cluster(&key, cluster))?,
+        None => mounted,
+    };
+    let file = file.display();
+    Ok(Some(format!(
+        "--auth-token=jwt,sign-method=HS256,priv-key={file},ttl={TTL}"
+    )))
+}
+
+/// Writes a file only if its content differs, so that etcd can restart while the node's disk is full.
+fn keep(dir: &Path, name: &str, content: &[u8]) -> anyhow::Result<PathBuf> {
+    let path = dir.join(name);
+    if fs::read(&path).ok().as_deref() != Some(content) {
+        write_atomically(dir, &path, content)?;
+    }
+    Ok(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_are_signed_if_there_is_a_key_and_the_spec_chooses_nothing_else() {
+        let dir = tempfile::tempdir().unwrap();
+        let certificates = Certificates::of_folder("db.ns.svc", dir.path());
+        let flag = |options: &[String]| token_flag(&certificates, dir.path(), options, None).unwrap();
+        let key = certificates.token_key();
+        assert_eq!(flag(&[]), None);
+        fs::create_dir(key.parent().unwrap()).unwrap();
+        fs::write(&key, "").unwrap();
+        assert_eq!(flag(&[]), None);
+        fs::write(&key, "key").unwrap();
+        let expected = format!(
+            "--auth-token=jwt,sign-method=HS256,priv-key={},ttl=8760h",
+            key.display()
+        );
+        assert_eq!(flag(&["--bcrypt-cost=12".into()]), Some(expected));
+        for option in ["--auth-token=simple", "--auth-token-ttl=60"] {
+            assert_eq!(flag(&[option.into()]), None);
+        }
+    }
+}
