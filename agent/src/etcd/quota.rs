@@ -97,6 +97,33 @@ impl Etcd {
         Ok(answer.members().iter().map(listed).collect())
     }
 
+    /// Disarms the `CORRUPT` alarms of members that the cluster does not have, and returns their IDs. An alarm with the ID 0
+    /// stays: it says that etcd cannot tell which member is corrupt.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub(crate) async fn disarm_former_members(&self, url: &str) -> Result<Vec<MemberId>, Failure> {
+        let disarm = |mut client: Client| async move {
+            // The alarms first: their list goes through the log, so the member list is at least as new.
+            let raised = client.alarm(AlarmAction::Get, AlarmType::Corrupt, None).await?;
+            let list = client.member_list().await?;
+            let mut disarmed = Vec::new();
+            for alarm in raised.alarms().iter().filter(|it| it.alarm() == AlarmType::Corrupt) {
+                let id = alarm.member_id();
+                if id != 0 && list.members().iter().all(|member| member.id() != id) {
+                    let mut member = AlarmOptions::new();
+                    member.with_member(id);
+                    client
+                        .alarm(AlarmAction::Deactivate, AlarmType::Corrupt, Some(member))
+                        .await?;
+                    disarmed.push(MemberId(id));
+                }
+            }
+            Ok(disarmed)
+        };
+        self.ask(url, ALARMS_TIMEOUT, disarm).await
+    }
+
     /// Disarms the `NOSPACE` alarm of every member.
     ///
     /// # Errors

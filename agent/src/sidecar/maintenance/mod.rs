@@ -6,6 +6,7 @@
 mod auth;
 mod defrag;
 mod downgrade;
+mod former_alarms;
 mod hash_check;
 mod quota_alarm;
 mod task;
@@ -17,6 +18,7 @@ use muster_api::status_report::DataHash;
 use self::auth::Auth;
 use self::defrag::Defrag;
 use self::downgrade::Downgrade;
+use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
 use self::users::Users;
@@ -32,6 +34,7 @@ pub(crate) struct Maintenance {
     users: Users,
     downgrade: Downgrade,
     quota_alarm: QuotaAlarm,
+    former_alarms: FormerAlarms,
     defrag: Defrag,
     hash_check: HashCheck,
     wal_upgrade: WalUpgrade,
@@ -48,6 +51,7 @@ impl Maintenance {
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
             quota_alarm: QuotaAlarm::start(ctx)?,
+            former_alarms: FormerAlarms::start(ctx),
             defrag: Defrag::start(ctx)?,
             hash_check: HashCheck::start(ctx),
             wal_upgrade: WalUpgrade::start(ctx),
@@ -59,6 +63,7 @@ impl Maintenance {
         let marker = self.wal_upgrade.update(view);
         self.downgrade.update(view);
         self.quota_alarm.update(view);
+        self.former_alarms.update(view);
         self.defrag.update(view);
         self.auth.update(view);
         self.users.update(view);

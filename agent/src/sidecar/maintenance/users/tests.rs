@@ -1,5 +1,6 @@
 //! The task against a real etcd, whose folder `MUSTER_ETCD` names. `make users` runs these tests with each minor version.
 
+mod alarms;
 mod revoked;
 mod world;
 
