@@ -26,6 +26,15 @@ pub(crate) struct Lease {
     pub(crate) ttl: i64,
 }
 
+/// The TTL of a lease that had the `earlier` one. A client can grant an ID again, so the `later` one counts. But archivers
+/// before 0.2.0 stored [`UNKNOWN_TTL`] for a lease that was gone, so that value never shortens a lease.
+pub(crate) fn latest_ttl(earlier: Option<i64>, later: i64) -> i64 {
+    match earlier {
+        Some(known) if later == UNKNOWN_TTL => known.max(later),
+        _ => later,
+    }
+}
+
 /// Replaces the base's leases in `bucket` with those of the `live` records. Returns how many have an unknown TTL.
 pub(crate) fn fold(
     bucket: &mut Bucket,
@@ -48,8 +57,8 @@ pub(crate) fn fold(
         let key = id.to_be_bytes();
         let in_base = base.value(&key).map(Lease::decode).transpose();
         let in_base = in_base.map_err(|_| ReplayError::Corrupt(format!("lease {id:x} cannot be decoded")))?;
-        // A client can grant an ID again, so the later TTL counts.
-        let ttl = match ttls.get(&id).copied().or(in_base.map(|lease| lease.ttl)) {
+        let in_base = in_base.map(|lease| lease.ttl);
+        let ttl = match ttls.get(&id).map(|ttl| latest_ttl(in_base, *ttl)).or(in_base) {
             Some(ttl) => ttl,
             // The source lacks this lease too, and never expires its keys.
             None if last_use <= base_revision => continue,

@@ -148,11 +148,12 @@ impl Replay {
         Ok((pair, existed))
     }
 
-    /// Notes the granted TTL of a lease, in seconds. The last call for an ID counts. A TTL below 1, which is etcd's answer for
-    /// a lease that is gone, is ignored.
+    /// Notes the granted TTL of a lease, in seconds. The last call for an ID counts, except that 60, which may be a guess,
+    /// shortens no lease. A TTL below 1, which stands for a lease that is gone, is ignored.
     pub fn lease(&mut self, id: i64, ttl: i64) {
         if ttl > 0 {
-            self.ttls.insert(id, ttl);
+            self.ttls
+                .insert(id, leases::latest_ttl(self.ttls.get(&id).copied(), ttl));
         }
     }
 

@@ -8,8 +8,8 @@ use futures::{StreamExt as _, stream};
 use super::member::{EtcdFailure, Member};
 use crate::formats::segment::{Event, Lease};
 
-/// The TTL in seconds of a lease that is gone already.
-const GONE: i64 = 60;
+/// The TTL of a lease that is gone already. A restore then takes the TTL from the base or from an earlier segment.
+const GONE: i64 = 0;
 /// Requests at a time.
 const AT_A_TIME: usize = 32;
 /// How long a TTL is trusted. A client that chooses its IDs can grant the same one again with another TTL.

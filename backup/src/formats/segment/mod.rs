@@ -49,7 +49,7 @@ pub(crate) struct Revision {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Lease {
     pub(crate) id: i64,
-    /// The granted TTL in seconds.
+    /// The granted TTL in seconds; 0 if it is unknown.
     pub(crate) ttl: i64,
 }
 

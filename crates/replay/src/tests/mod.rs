@@ -184,6 +184,22 @@ fn leases_restart_with_their_latest_full_ttl() {
 }
 
 #[test]
+fn the_ttl_stored_for_a_lease_that_was_gone_does_not_shorten_a_known_one() {
+    let mut model = Model::default();
+    for (revision, lease) in (2..).zip(1..=4) {
+        model.put(revision, &lease.to_string(), 1, lease);
+    }
+    let mut base = model.buckets(3, 0);
+    base.insert(b"lease".to_vec(), leases([(1, 3600), (2, 3600)]));
+    let mut replay = replay(&base, &model, 5);
+    for (id, ttl) in [(1, 60), (2, 0), (3, 3600), (3, 60), (4, 3600), (4, 30)] {
+        replay.lease(id, ttl);
+    }
+    let expected = leases([(1, 3600), (2, 3600), (3, 3600), (4, 30)]);
+    assert_eq!(written(&replay.finish().unwrap())[&b"lease"[..]], expected);
+}
+
+#[test]
 fn the_last_record_has_the_target_revision_even_if_the_base_has_none() {
     let mut model = Model::default();
     model.put(2, "\0", 1, 0);
