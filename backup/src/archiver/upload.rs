@@ -19,6 +19,8 @@ const BUFFER_BESIDE_BASE: usize = 16 << 20;
 const OVERHEAD: usize = 1 << 10;
 /// The timeout of a request. A segment is small, and all later ones wait for it.
 const PATIENCE: Duration = Duration::from_secs(15);
+/// Bytes that may take that long. The timeout includes the time to send a request.
+const BYTES_IN_PATIENCE: usize = 256 << 10;
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
 /// A segment in the queue.
@@ -51,7 +53,13 @@ pub(super) fn has_room(progress: &Progress) -> bool {
 
 /// Opens the store for small requests.
 pub(super) fn open(ctx: &Context) -> Result<SnapshotStore, BackupError> {
-    SnapshotStore::open(&ctx.arguments.store, ctx.patience.min(PATIENCE))
+    SnapshotStore::open(&ctx.arguments.store, timeout(ctx.patience, 0))
+}
+
+/// The timeout of a request with a body of this size.
+fn timeout(patience: Duration, bytes: usize) -> Duration {
+    let times = u32::try_from(1 + bytes / BYTES_IN_PATIENCE).unwrap_or(u32::MAX);
+    patience.min(PATIENCE).saturating_mul(times)
 }
 
 /// Returns when the queue is closed and empty.
@@ -81,10 +89,37 @@ pub(super) async fn run(ctx: Rc<Context>, mut queue: UnboundedReceiver<Queued>) 
     }
 }
 
-/// Keeps the open store only if it works: its credentials may have been rotated.
-async fn write(ctx: &Context, kept: &mut Option<SnapshotStore>, segment: &EncodedSegment) -> Result<(), BackupError> {
-    let store = kept.take().map_or_else(|| open(ctx), Ok)?;
-    store.write_segment(&ctx.arguments.cluster, segment).await?;
-    *kept = Some(store);
+/// Keeps the open store only if it works, because its credentials may have been rotated, and while its timeout is long enough.
+/// A longer one is kept only for segments that are large too.
+async fn write(
+    ctx: &Context,
+    kept: &mut Option<(bool, Duration, SnapshotStore)>,
+    segment: &EncodedSegment,
+) -> Result<(), BackupError> {
+    let size = segment.data.len();
+    let (is_large, needed) = (size >= BYTES_IN_PATIENCE, timeout(ctx.patience, size));
+    let open = match kept
+        .take()
+        .filter(|(large, has, _)| *large == is_large && *has >= needed)
+    {
+        Some(open) => open,
+        None => (is_large, needed, SnapshotStore::open(&ctx.arguments.store, needed)?),
+    };
+    open.2.write_segment(&ctx.arguments.cluster, segment).await?;
+    *kept = Some(open);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_segment_of_any_size_passes_a_link_of_20_kb_a_second() {
+        let patience = Duration::from_secs(120);
+        assert_eq!(timeout(patience, 1000), PATIENCE);
+        for bytes in [BYTES_IN_PATIENCE - 1, 4 << 20, 24 << 20] {
+            assert!(timeout(patience, bytes).as_secs() * 20_000 >= bytes as u64, "{bytes}");
+        }
+    }
 }
