@@ -12,6 +12,7 @@ mod client;
 pub(crate) mod download;
 mod endpoint;
 mod entries;
+mod listing;
 mod missing;
 mod object;
 mod open;

@@ -11,7 +11,7 @@ use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _};
 
 use super::refusal::is_rejected;
-use super::{SEGMENTS, SnapshotStore, refusal, remains, volume};
+use super::{SEGMENTS, SnapshotStore, listing, refusal, remains, volume};
 use crate::catalog::{History, Pruner};
 use crate::error::BackupError;
 use crate::formats::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
@@ -111,6 +111,17 @@ impl SnapshotStore {
             promises: self.promises(cluster).await?,
             ..History::default()
         };
+        (history.segments, history.truncated) = self.list_segments(cluster).await?;
+        // A bucket lists in the order of the names, which is that of the writes.
+        if self.folder.is_some() && listing::has_hole(&history.segments) {
+            history.segments = listing::settled(&history.segments, self.list_segments(cluster).await?.0);
+        }
+        Ok(history)
+    }
+
+    /// The complete segments, sorted, and the truncated ones.
+    async fn list_segments(&self, cluster: &str) -> Result<(Vec<SegmentName>, Vec<SegmentName>), BackupError> {
+        let (mut segments, mut truncated) = (Vec::new(), Vec::new());
         let prefix = format!("{}/", folder(cluster));
         let mut objects = self.objects.list(Some(&folder(cluster)));
         while let Some(object) = objects.try_next().await.map_err(refusal("cannot list the segments"))? {
@@ -120,13 +131,13 @@ impl SnapshotStore {
             }
             let parts = below.split_once('/');
             match parts.and_then(|(timeline, file)| SegmentName::parse(timeline.parse().ok()?, file)) {
-                Some(name) if name.size == object.size => history.segments.push(name),
-                Some(name) => history.truncated.push(name),
+                Some(name) if name.size == object.size => segments.push(name),
+                Some(name) => truncated.push(name),
                 None => tracing::debug!("ignoring {}, which is not a segment", object.location),
             }
         }
-        history.segments.sort_unstable();
-        Ok(history)
+        segments.sort_unstable();
+        Ok((segments, truncated))
     }
 
     /// Deletes the segments and the archiver's own snapshots that the window no longer needs, and returns what is left. It may be
