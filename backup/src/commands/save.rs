@@ -92,7 +92,8 @@ pub(crate) async fn take(
     let taken = store.take_key(&arguments.cluster, revision).await?;
     tracing::info!("taking snapshot {} from {}", taken.key, source.url);
     let saved = async {
-        let (received, stored_size) = transfer(store, &taken.key, &source, trial, arguments, patience, told).await?;
+        let (received, stored_size, verified) =
+            transfer(store, &taken.key, &source, trial, arguments, patience, told).await?;
         let snapshot = SavedSnapshot {
             key: taken.key.clone(),
             taken_at: taken.at.to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
@@ -103,7 +104,7 @@ pub(crate) async fn take(
             stored_size,
             sha256: received.sha256,
             encrypted: !arguments.recipients.is_empty(),
-            verified: arguments.verify.is_some(),
+            verified,
             doubtful: !is_current || arguments.doubtful,
             instance: arguments.instance.clone(),
             schedule: arguments.schedule.clone(),
@@ -132,8 +133,8 @@ async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceC
     Ok(choice)
 }
 
-/// Brings the data into the store, and returns what they were and how many bytes they take there. The store is told to forget
-/// what broke off.
+/// Brings the data into the store, and returns what they were, how many bytes they take there, and whether they were verified.
+/// The store is told to forget what broke off.
 async fn transfer(
     store: &SnapshotStore,
     key: &str,
@@ -142,7 +143,7 @@ async fn transfer(
     arguments: &SaveArguments,
     patience: Duration,
     told: &CancellationToken,
-) -> Result<(Received, u64), BackupError> {
+) -> Result<(Received, u64, bool), BackupError> {
     let encrypted = !arguments.recipients.is_empty();
     let passage = Passage::encrypt(&arguments.recipients)?;
     let mut upload = store.upload(key, encrypted, arguments.verify.is_some()).await?;
@@ -153,17 +154,19 @@ async fn transfer(
     };
     let moved = unless(told, passage.run(fill, async |outlet| upload.send(outlet).await)).await;
     let good = match (moved, trial) {
-        (Ok((received, ())), Some(trial)) => unless(told, trial.run(source, patience)).await.map(|()| received),
-        (moved, _) => moved.map(|(received, ())| received),
+        (Ok((received, ())), Some(trial)) => unless(told, trial.run(source, patience))
+            .await
+            .map(|verified| (received, verified)),
+        (moved, _) => moved.map(|(received, ())| (received, false)),
     };
     match good {
-        Ok(received) => {
+        Ok((received, verified)) => {
             let sent = upload.finish().await?;
             store.check_size(key, encrypted, &sent).await?;
             if arguments.verify.is_some() {
                 unless(told, store.check_data(key, encrypted, &sent)).await?;
             }
-            Ok((received, sent.size))
+            Ok((received, sent.size, verified))
         }
         Err(error) => {
             upload.abort().await;

@@ -9,9 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
+use etcd_client::{Certificate, Identity, TlsOptions};
 use muster_api::Reason;
 use muster_api::environment::{is_etcd_flag, is_proxy, is_tool_flag};
 use muster_api::image::{self, ETCDUTL, GUIDE, PROGRAMS};
+use rcgen::{CertificateParams, DnType, KeyPair};
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
@@ -21,8 +23,9 @@ use crate::etcd::{self, LiveMember};
 
 /// Pause between two questions whether etcd serves.
 const PAUSE: Duration = Duration::from_millis(200);
-/// The answer of an etcd that serves users only (`ErrUserEmpty`). From 3.7 on that holds for its Status, too.
-const USERS_ONLY: &str = "user name is empty";
+/// The user that etcd always has while authentication is enabled, with the role of the same name.
+const ROOT: &str = "root";
+const HOST: &str = "127.0.0.1";
 
 /// A scratch folder with the snapshot, as far as it has come.
 pub(crate) struct Trial {
@@ -64,11 +67,11 @@ impl Trial {
     }
 
     /// Starts etcd with the snapshot, and compares its data with the member that gave it. Nobody knows how long etcd reads a large
-    /// snapshot, so there is no limit but that of the Job.
+    /// snapshot, so there is no limit but that of the Job. Returns whether the data could be compared.
     ///
     /// # Errors
     /// etcd does not start, or has other data.
-    pub(crate) async fn run(self, source: &LiveMember, patience: Duration) -> Result<(), BackupError> {
+    pub(crate) async fn run(self, source: &LiveMember, patience: Duration) -> Result<bool, BackupError> {
         let dropped = unwanted_variables().join(", ");
         if !dropped.is_empty() {
             tracing::info!("not passing these environment variables to etcd and etcdutl: {dropped}");
@@ -91,17 +94,36 @@ impl Trial {
         // The room is etcd's now.
         std::fs::remove_file(&snapshot).map_err(|error| unwritten(&error))?;
         let url = free_address().map_err(|error| failed(&format!("no free port for etcd: {error}")))?;
+        let tls = self.certify_root()?;
         let mut etcd = self.start(&data, &url)?;
-        let compared = match self.serving(&mut etcd, &url).await? {
-            Some(tried) => etcd::agree(&tried, source, patience).await,
-            None => Err("authentication is enabled".to_owned()),
-        };
-        match compared {
-            Ok(true) => tracing::info!("snapshot verified: etcd started, and its data matches {}", source.url),
-            Ok(false) => return Err(failed(&format!("its data differs from {}", source.url))),
-            Err(why) => tracing::info!("snapshot verified: etcd started, but its data was not compared: {why}"),
+        let tried = self.serving(&mut etcd, &url, tls).await?;
+        match etcd::agree(&tried, source, patience).await {
+            Ok(true) => {
+                tracing::info!("snapshot verified: etcd started, and its data matches {}", source.url);
+                Ok(true)
+            }
+            Ok(false) => Err(failed(&format!("its data differs from {}", source.url))),
+            Err(why) => {
+                tracing::warn!("snapshot not verified: etcd started, but its data was not compared: {why}");
+                Ok(false)
+            }
         }
-        Ok(())
+    }
+
+    /// Writes a self-signed certificate that etcd serves with and trusts. It makes this process `root`, because a snapshot
+    /// with authentication enabled shows its data to nobody else.
+    fn certify_root(&self) -> Result<TlsOptions, BackupError> {
+        let sign = || {
+            let (mut params, key) = (CertificateParams::new([HOST.to_owned()])?, KeyPair::generate()?);
+            params.distinguished_name.push(DnType::CommonName, ROOT);
+            Ok::<_, rcgen::Error>((params.self_signed(&key)?.pem(), key.serialize_pem()))
+        };
+        let (certificate, key) = sign().map_err(|error| failed(&format!("no certificate for etcd: {error}")))?;
+        for (name, text) in [("tls.crt", &certificate), ("tls.key", &key)] {
+            std::fs::write(self.path(name), text).map_err(|error| unwritten(&error))?;
+        }
+        let tls = TlsOptions::new().ca_certificate(Certificate::from_pem(&certificate));
+        Ok(tls.identity(Identity::from_pem(certificate, key)))
     }
 
     fn path(&self, name: &str) -> String {
@@ -115,9 +137,13 @@ impl Trial {
         command.args([
             format!("--listen-client-urls={url}"),
             format!("--advertise-client-urls={url}"),
+            format!("--cert-file={}", self.path("tls.crt")),
+            format!("--key-file={}", self.path("tls.key")),
+            format!("--trusted-ca-file={}", self.path("tls.crt")),
         ]);
         command.args([
             "--listen-peer-urls=http://127.0.0.1:0",
+            "--client-cert-auth",
             "--unsafe-no-fsync",
             "--log-level=warn",
         ]);
@@ -125,16 +151,14 @@ impl Trial {
         command.spawn().map_err(|error| missing("etcd", &error))
     }
 
-    /// Waits until etcd serves at this URL; returns nothing if it tells only users more.
+    /// Waits until etcd serves at this URL.
     ///
     /// # Errors
     /// It ended before.
-    async fn serving(&self, etcd: &mut Child, url: &str) -> Result<Option<LiveMember>, BackupError> {
+    async fn serving(&self, etcd: &mut Child, url: &str, tls: TlsOptions) -> Result<LiveMember, BackupError> {
         loop {
-            match etcd::ask(url, None).await {
-                Ok(member) => return Ok(Some(member)),
-                Err(why) if why.contains(USERS_ONLY) => return Ok(None),
-                Err(_) => {}
+            if let Ok(member) = etcd::ask(url, Some(tls.clone())).await {
+                return Ok(member);
             }
             if let Ok(Some(status)) = etcd.try_wait() {
                 let words = std::fs::read(self.path("log")).unwrap_or_default();
@@ -191,8 +215,8 @@ fn last_line(words: &[u8]) -> String {
 
 /// A URL of this host at which nobody listens.
 fn free_address() -> io::Result<String> {
-    let listener = TcpListener::bind("127.0.0.1:0")?;
-    Ok(format!("http://{}", listener.local_addr()?))
+    let listener = TcpListener::bind((HOST, 0))?;
+    Ok(format!("https://{}", listener.local_addr()?))
 }
 
 fn missing(program: &str, error: &io::Error) -> BackupError {

@@ -55,7 +55,7 @@ pub struct SavedSnapshot {
     /// True if it is encrypted with age.
     #[serde(default)]
     pub encrypted: bool,
-    /// True if etcd has started with it before it counted.
+    /// True if etcd started from it, and its data matched the source member's.
     #[serde(default)]
     pub verified: bool,
     /// True if there was no quorum that could tell whether it has all writes.

@@ -291,7 +291,7 @@ async fn the_loss_of_the_watched_member_needs_no_base_and_checkpoints_cost_no_ha
 }
 
 /// Writes a certificate with the common name root, for etcd and for its clients.
-fn issue(world: &World, folder: &str, authority: &TestAuthority) {
+pub(super) fn issue(world: &World, folder: &str, authority: &TestAuthority) {
     let signed = authority.sign("root", vec!["127.0.0.1".into(), "db".into()]).unwrap();
     std::fs::create_dir_all(world.path(folder)).unwrap();
     for (file, text) in [

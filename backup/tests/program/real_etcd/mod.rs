@@ -9,4 +9,5 @@ mod damage;
 mod members;
 mod sample;
 mod seeded;
+mod verify;
 mod workload;

@@ -178,7 +178,7 @@ pub struct BackupSnapshot {
     /// True if the snapshot is encrypted with age.
     #[serde(default)]
     pub encrypted: bool,
-    /// True if the snapshot was verified by starting etcd from it.
+    /// True if etcd started from the snapshot, and its data matched the source member's.
     #[serde(default)]
     pub verified: bool,
     /// True if no quorum confirmed the snapshot, so it may be missing writes.
