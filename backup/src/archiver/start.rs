@@ -66,6 +66,15 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
         }
         Err(error) => return Err(error),
     };
+    // Only the digest shows a change of the recipients, and a timeline has none until its first write.
+    let mut bases = history
+        .snapshots
+        .iter()
+        .filter(|it| TimelineId::of_base(it) == Some(timeline));
+    if digest.is_none() && (!ctx.arguments.recipients.is_empty() || bases.any(|base| base.encrypted)) {
+        tracing::info!("starting a new timeline: the last one has no write, so its recipients are unknown");
+        return Ok(start);
+    }
     if let Some(base) = history
         .snapshots
         .iter()

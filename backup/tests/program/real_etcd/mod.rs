@@ -7,6 +7,7 @@ mod bench;
 mod cases;
 mod damage;
 mod members;
+mod recipients;
 mod sample;
 mod seeded;
 mod verify;
