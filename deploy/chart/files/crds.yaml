@@ -7665,7 +7665,9 @@ spec:
                     type: string
                   verified:
                     default: false
-                    description: True if the snapshot was verified by starting etcd from it.
+                    description: >-
+                      True if etcd started from the snapshot, and its data matched the source
+                      member's.
                     type: boolean
                 required:
                 - clusterID
