@@ -5600,8 +5600,8 @@ spec:
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
-                  VersionAdvisory, VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
-                  deprecated alias of Reconciling.
+                  VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
+                  VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
                 items:
                   properties:
                     lastTransitionTime:

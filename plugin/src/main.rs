@@ -17,6 +17,7 @@ mod confirm;
 mod etcd;
 mod failure_modes;
 mod forward;
+mod gate;
 mod interrupt;
 mod kubectl;
 mod kubernetes;

@@ -2,6 +2,7 @@
 
 use muster_reasons::Reason;
 
+use crate::gate;
 use crate::repository::File;
 
 const LINES_OF_A_FILE: usize = 500;
@@ -68,8 +69,15 @@ const WALLS: &[Wall] = &[
 
 pub(crate) type Complaints = Vec<(usize, String)>;
 
-pub(crate) const RULES: &[fn(&File) -> Complaints] =
-    &[header, file_length, function_length, home_of_tests, reasons, walls];
+pub(crate) const RULES: &[fn(&File) -> Complaints] = &[
+    header,
+    file_length,
+    function_length,
+    home_of_tests,
+    reasons,
+    walls,
+    gate::permits,
+];
 
 pub(crate) fn header(file: &File) -> Complaints {
     match file.text.starts_with("//! ") {

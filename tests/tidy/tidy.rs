@@ -3,6 +3,7 @@
 //! CONTRIBUTING.md tells the rules with their reasons. `each_rule_can_fail` shows that they find what they are for.
 
 mod documents;
+mod gate;
 mod imports;
 mod layers;
 mod repository;

@@ -20,6 +20,7 @@ pub mod endpoints;
 pub mod environment;
 mod event_note;
 pub mod flags;
+pub mod gate;
 pub mod healing;
 pub mod id;
 pub mod image;

@@ -132,6 +132,9 @@ pub const CLAIM_CLUSTER: &str = "etcd.etcd.io/cluster-id";
 /// Annotation of a volume claim: a size that its volume is known to have.
 pub const CLAIM_SIZE: &str = "etcd.etcd.io/volume-size";
 
+/// Annotation of a PVC: the last pod that was scheduled with it, as `REVISION@NODE`.
+pub const CLAIM_POD: &str = "etcd.etcd.io/last-pod";
+
 /// Annotation of a hibernating EtcdCluster: the size that it had before, for who wakes it.
 pub const SIZE_BEFORE: &str = "etcd.etcd.io/size-before";
 

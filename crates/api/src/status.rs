@@ -47,8 +47,8 @@ pub struct EtcdClusterStatus {
     /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
     /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
     /// SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
-    /// VersionAdvisory, VersionMismatch, VolumesOutdated and VolumesTooSmall. Progressing is a
-    /// deprecated alias of Reconciling.
+    /// VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
+    /// VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,

@@ -193,6 +193,7 @@ reasons! {
     RollingBack: Seat Condition OperatorEvent, "The members are stopped for a rollback, and the cluster restarts from the staged snapshot.";
     RolloutHeld: Condition OperatorEvent, "The rolling update is on hold because evicting a pod would lose data or quorum.";
     RootCATrusted: Condition OperatorEvent, "etcd trusts a root CA, so it accepts client certificates from every issuer below that root.";
+    ScaleDownHeld: Condition OperatorEvent, "A scale-down or hibernation is on hold because a PVC is being deleted, so that it would lose data or quorum.";
     ScheduleBlocked: Condition OperatorEvent Backup, "A schedule cannot start backups; the message names the schedule and the cause.";
     SeatNotWanted: Seat, "The seat's ordinal is outside the desired size of the StatefulSet.";
     SeatRefused: Condition OperatorEvent, "An agent will not start etcd from the data on its volume until an administrator intervenes.";
@@ -233,6 +234,7 @@ reasons! {
     VolumeLockFailed: Seat, "The agent cannot lock the volume because it is not writable.";
     VolumeLocked: Seat, "Another pod of the same seat holds the lock on the volume.";
     VolumeLost: Seat, "The write-ahead log is missing from the volume, so the seat rejoins as a new member.";
+    VolumeTerminating: Condition OperatorEvent, "A member's PVC is being deleted, and its data is lost when the pod terminates.";
     VolumeUnreadable: Seat, "The volume cannot be read.";
     VolumesGrowing: Condition OperatorEvent, "Volumes are being expanded to spec.storage.size, one at a time.";
     VolumesOutdated: Condition OperatorEvent, "The spec asks for smaller volumes or a different StorageClass, which applies when a member is replaced.";

@@ -401,6 +401,20 @@ groups:
       failure_mode: A member is lost with its node
       runbook: docs/troubleshooting/failure-modes.md#a-member-is-lost-with-its-node
 
+  # Replacing a volume on purpose takes less than a minute.
+  - alert: MusterVolumeTerminating
+    expr: max by (namespace, cluster) (muster_operator_volume_terminating{job="muster-operator"}) > 0
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: The PVC of an etcd member is being deleted.
+      description: >-
+        A member of {{ $labels.namespace }}/{{ $labels.cluster }} loses its data when its pod terminates. Follow the message in
+        the VolumeTerminating condition before you delete a pod or drain a node.
+      failure_mode: A PVC is being deleted
+      runbook: docs/troubleshooting/failure-modes.md#a-pvc-is-being-deleted
+
   - alert: MusterDatabaseNearlyFull
     expr: |
       max by (namespace, cluster, pod) (last_over_time(etcd_mvcc_db_total_size_in_bytes{job="muster-etcd"}[5m]))

@@ -63,6 +63,8 @@ pub(crate) const SHARED_ZONE: &str = muster_api::zones::CONDITION;
 pub(crate) const VERSION_ADVISORY: &str = "VersionAdvisory";
 /// Warning: the running etcd version differs from the spec.
 pub(crate) const VERSION_MISMATCH: &str = "VersionMismatch";
+/// A member's PVC is being deleted.
+pub(crate) const VOLUME_TERMINATING: &str = muster_api::gate::CONDITION;
 /// Warning: new PVCs are larger than the spec requests, or have another storage class.
 pub(crate) const VOLUMES_OUTDATED: &str = "VolumesOutdated";
 /// Warning: volumes are smaller than the spec requests.
@@ -97,6 +99,7 @@ const TYPES: &[&str] = &[
     SHARED_ZONE,
     VERSION_ADVISORY,
     VERSION_MISMATCH,
+    VOLUME_TERMINATING,
     VOLUMES_OUTDATED,
     VOLUMES_TOO_SMALL,
 ];

@@ -32,6 +32,7 @@ pub(crate) struct Metrics {
     ca_rotations: Family<ClusterLabels, Gauge>,
     healing: Family<HealingLabels, Gauge>,
     orders: Family<ResultLabel, Counter>,
+    terminating: Family<ClusterLabels, Gauge>,
 }
 
 /// The per-cluster values that are collected from the caches at each scrape. Clusters are named `namespace/name`.
@@ -47,6 +48,8 @@ pub(crate) struct ClusterNumbers {
     pub(crate) backups: Vec<(String, i64)>,
     /// The reason of each `Healing` condition.
     pub(crate) healing: Vec<(String, &'static str)>,
+    /// 1 for each cluster with the `VolumeTerminating` condition.
+    pub(crate) terminating: Vec<(String, i64)>,
     /// The number of watched namespaces whose watches are failing.
     pub(crate) unwatched: i64,
 }
@@ -136,6 +139,7 @@ impl Default for Metrics {
         let (backups, last_backups) = backups(&mut registry);
         let (healing, orders) = healing(&mut registry);
         Self {
+            terminating: terminating(&mut registry),
             healing,
             orders,
             registry,
@@ -182,6 +186,14 @@ fn healing(registry: &mut Registry) -> (Family<HealingLabels, Gauge>, Family<Res
         orders.clone(),
     );
     (states, orders)
+}
+
+/// Registers the gauge of the clusters whose PVCs are being deleted.
+fn terminating(registry: &mut Registry) -> Family<ClusterLabels, Gauge> {
+    let clusters = Family::default();
+    let help = "1 for an EtcdCluster with the VolumeTerminating condition";
+    registry.register("volume_terminating", help, clusters.clone());
+    clusters
 }
 
 /// Registers the certificate expiry and CA rotation gauges.
@@ -271,6 +283,7 @@ impl Metrics {
         fill(&self.certificates, numbers.certificates);
         fill(&self.ca_rotations, numbers.ca_rotations);
         fill(&self.last_backups, numbers.backups);
+        fill(&self.terminating, numbers.terminating);
         self.unwatched.set(numbers.unwatched);
         self.healing.clear();
         for (name, reason) in numbers.healing {
@@ -298,7 +311,7 @@ impl Metrics {
     }
 }
 
-/// Replaces all series of the gauge with these clusters' timestamps.
+/// Replaces all series of the gauge with these clusters' values.
 fn fill(times: &Family<ClusterLabels, Gauge>, found: Vec<(String, i64)>) {
     times.clear();
     for (name, time) in found {
@@ -337,6 +350,7 @@ mod tests {
             unwatched: 0,
             healing: vec![("ns/db".into(), "HealingHeld")],
             ca_rotations: vec![("ns/db".into(), 1)],
+            terminating: vec![("ns/db".into(), 1)],
         });
         let samples = text.lines().filter(|line| !line.starts_with('#'));
         let names: BTreeSet<_> = samples.filter_map(|line| line.split(['{', ' ']).next()).collect();
@@ -393,6 +407,7 @@ mod tests {
             unwatched: 1,
             healing: vec![(name.into(), "HealingHeld")],
             ca_rotations: vec![],
+            terminating: vec![],
         };
         metrics.text(numbers(9, "ns/gone"));
         let text = metrics.text(numbers(7, "ns/db"));

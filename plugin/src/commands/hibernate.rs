@@ -52,6 +52,13 @@ pub(crate) async fn hibernate(kubernetes: &ApiAccess, arguments: &HibernateArgum
         kubernetes.kubectl.muster(&format!("snapshot {name} FILE"))
     );
     resize(kubernetes, &before, 0, json!(size.to_string())).await?;
+    let mut conditions = before.status.iter().flat_map(|status| &status.conditions);
+    if let Some(deletion) = conditions.find(|condition| condition.type_ == muster_api::gate::CONDITION) {
+        return print(&format!(
+            "Set the size of {name} to 0. The operator stops the pods only if a quorum of members keeps its data.\n{}\n",
+            deletion.message
+        ));
+    }
     print(&format!(
         "Stopping all pods of {name}; its data is kept. Start it again at size {size} with {wake}.\n"
     ))

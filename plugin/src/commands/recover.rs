@@ -5,18 +5,19 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use futures::future::join_all;
-use k8s_openapi::api::core::v1::{ConfigMap, Pod};
-use kube::api::{DeleteParams, Patch, PatchParams};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Patch, PatchParams};
 use muster_api::HexId;
 use muster_api::birth::{BirthRecord, Claim, Founding, key};
+use muster_api::gate::{Act, Holders};
 use muster_api::image::{ETCDUTL, GUIDE};
 use muster_api::status::SeatStatus;
 use serde_json::json;
 
-use super::replace::delete;
 use super::why::{ANSWER, seat_name};
 use crate::confirm::confirm;
 use crate::forward::{LogProgress, progress};
+use crate::gate;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::objects::cluster;
@@ -97,14 +98,24 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     let before = order(kubernetes, &look, &chosen, arguments.force).await?;
     tell(&format!("Requested recovery from {seat}; this takes about 15 seconds"));
     let successor = wait(kubernetes, &look, &chosen, before).await?;
-    for left in serving.iter().filter(|left| **left != seat) {
-        delete::<Pod>(&kubernetes.api(), left, DeleteParams::default()).await?;
-    }
+    end_abandoned(kubernetes, &look, &seat, &serving).await?;
     print(&format!(
         "Recovered {name} from the data of {seat}, with cluster ID {successor}. The other seats will rejoin.\n\
          Follow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
+}
+
+/// Deletes the pods that still serve the cluster which the recovery from `founder` has abandoned.
+async fn end_abandoned(kubernetes: &ApiAccess, look: &ClusterLook, founder: &str, serving: &[String]) -> Result<()> {
+    // The birth record has just confirmed the successor, and no other seat has its data yet.
+    let holders = Holders::Founder(look.names.seat_of_pod(founder).context("no such seat")?);
+    for seat in serving.iter().filter(|left| *left != founder) {
+        let seat = look.names.seat_of_pod(seat).context("no such seat")?;
+        let permits = gate::permit(look, holders, &Default::default(), Act::EndPod(seat))?;
+        gate::delete(kubernetes, permits.pod.as_ref()).await?;
+    }
+    Ok(())
 }
 
 /// Chooses the seat and checks that recovering from it is safe. `show` receives the comparison of the seats.

@@ -3,19 +3,19 @@
 mod claim_template;
 mod order;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use clap::Args;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
-use kube::api::{DeleteParams, Preconditions};
-use kube::{Api, ResourceExt};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
 use super::defrag::{ensure_whole, successor};
 use super::promote_leader::hand_on;
 use super::why::seat_name;
 use crate::confirm::confirm;
-use crate::kubernetes::{ApiAccess, ask, is_missing};
+use crate::gate;
+use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::output::{print, tell};
 
@@ -50,18 +50,24 @@ struct Plan {
     /// The StatefulSet, if it must be recreated first.
     outdated: Option<StatefulSet>,
     way: Way,
+    permits: Permits,
+}
+
+/// Checks that the cluster can spare the seat's data, and the seat's member for a while.
+async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) -> Result<Permits> {
+    ensure_whole(&look.detail, Some(seat))?;
+    let number = look.names.seat_of_pod(seat).context("no such seat")?;
+    let (api, name) = (kubernetes.api::<PersistentVolumeClaim>(), look.names.claim(number));
+    let pvcs = ask("read a PVC", api.get_opt(&name)).await?.map(|pvc| (number, pvc));
+    gate::permit(look, Holders::Any, &pvcs.into_iter().collect(), Act::Replace(number))
 }
 
 async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Plan> {
     let name = &arguments.name;
     let look = look(kubernetes, name).await?;
     let seat = seat_name(&look, &arguments.seat)?;
-    ensure!(
-        look.cluster.spec.size > 2,
-        "cannot replace {seat}: {name} has size {} and would lose its quorum. Scale it to 3 first",
-        look.cluster.spec.size
-    );
-    ensure_whole(&look.detail, Some(&seat)).with_context(|| format!("cannot replace {seat}"))?;
+    let permits = permit(kubernetes, &look, &seat).await;
+    let permits = permits.with_context(|| format!("cannot replace {seat}"))?;
     let number = look.names.seat_of_pod(&seat).context("no such seat")?;
     let claim = look.names.claim(number);
     let way = order::way(kubernetes, &look, number).await?;
@@ -80,6 +86,7 @@ async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Pl
         claim,
         outdated,
         way,
+        permits,
     })
 }
 
@@ -99,18 +106,19 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     let Plan {
         mut look,
         seat,
-        claim,
         outdated,
         way,
+        mut permits,
+        ..
     } = plan(kubernetes, arguments).await?;
     if let Some(set) = &outdated {
         let renewed = async {
             claim_template::renew(kubernetes, &look, set).await?;
             // Another member may have failed meanwhile.
             let now = crate::look::look(kubernetes, name).await?;
-            ensure_whole(&now.detail, Some(&seat)).map(|()| now)
+            permit(kubernetes, &now, &seat).await.map(|permits| (now, permits))
         };
-        look = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
+        (look, permits) = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
     }
     match way {
         Way::Order(order) => {
@@ -123,9 +131,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         }
         Way::DeleteBecause(why) => {
             tell(&format!("Deleting the PVC and the pod directly, because {why}"));
-            delete_seat(kubernetes, &look, &seat, &claim).await?;
+            delete_seat(kubernetes, &look, &seat, &permits).await?;
         }
-        Way::Delete => delete_seat(kubernetes, &look, &seat, &claim).await?,
+        Way::Delete => delete_seat(kubernetes, &look, &seat, &permits).await?,
     }
     if outdated.is_some() {
         tell("The other seats keep their old volumes until you replace them, one at a time");
@@ -137,7 +145,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
 }
 
 /// Deletes the seat's PVC and pod. The next pod replaces the member itself.
-async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, claim: &str) -> Result<()> {
+async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, permits: &Permits) -> Result<()> {
     let leads =
         |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
     if look.detail.seats.iter().any(|line| leads(&line))
@@ -147,8 +155,8 @@ async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, cla
         hand_on(kubernetes, look, &next).await?;
     }
     // A claim that is in use stays until its pod has ended.
-    delete::<PersistentVolumeClaim>(&kubernetes.api(), claim, DeleteParams::default()).await?;
-    delete::<Pod>(&kubernetes.api(), seat, DeleteParams::default()).await?;
+    gate::delete(kubernetes, permits.pvc.as_ref()).await?;
+    gate::delete(kubernetes, permits.pod.as_ref()).await?;
     let silent = look
         .detail
         .seats
@@ -161,29 +169,4 @@ async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, cla
         ));
     }
     Ok(())
-}
-
-/// Deletes the object that has the name now, and no other that takes it meanwhile.
-pub(super) async fn delete<K>(api: &Api<K>, name: &str, how: DeleteParams) -> Result<()>
-where
-    K: kube::Resource<DynamicType = ()> + Clone + std::fmt::Debug + serde::de::DeserializeOwned,
-{
-    let what = format!("delete {name}");
-    let Some(found) = ask(&what, api.get_metadata_opt(name)).await? else {
-        return Ok(());
-    };
-    let exactly = DeleteParams {
-        preconditions: Some(Preconditions {
-            uid: found.uid(),
-            resource_version: None,
-        }),
-        ..how
-    };
-    let deleted = async {
-        match api.delete(name, &exactly).await {
-            Err(error) if is_missing(&error) => Ok(()),
-            deleted => deleted.map(drop),
-        }
-    };
-    ask(&what, deleted).await
 }

@@ -280,6 +280,26 @@ tests:
     eval_time: 45m
     exp_alerts: []
 
+- name: a PVC is deleted under its running pod, and another is replaced on purpose
+  interval: 30s
+  input_series:
+  - series: muster_operator_volume_terminating{job="muster-operator", namespace="shop", cluster="db"}
+    values: 1x10
+  - series: muster_operator_volume_terminating{job="muster-operator", namespace="shop", cluster="replaced"}
+    values: _x3 1 stale
+  alert_rule_test:
+  - alertname: MusterVolumeTerminating
+    eval_time: 2m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, cluster: db}
+      exp_annotations:
+        summary: The PVC of an etcd member is being deleted.
+        description: >-
+          A member of shop/db loses its data when its pod terminates. Follow the message in the VolumeTerminating condition
+          before you delete a pod or drain a node.
+        failure_mode: A PVC is being deleted
+        runbook: docs/troubleshooting/failure-modes.md#a-pvc-is-being-deleted
+
 - name: a full disk, and an agent that does not answer
   interval: 1m
   input_series:

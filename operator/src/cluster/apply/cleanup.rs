@@ -1,9 +1,11 @@
 //! Removes the PVCs and status entries that seats leave behind after a scale-down.
 
 use futures::TryFutureExt;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::DynamicObject;
 use kube::{Resource, ResourceExt};
 use muster_api::cluster::EtcdCluster;
+use muster_api::gate::Permit;
 use muster_api::names::agent_manager;
 use muster_api::status::SeatStatus;
 use serde_json::json;
@@ -20,15 +22,8 @@ impl Target<'_> {
     /// # Errors
     /// A request failed. The remaining removals were not attempted.
     pub(crate) async fn clean_up(&self, observed: &EtcdCluster, plan: &CleanupPlan) -> Result<(), ReconcileError> {
-        let pvcs = self.pvcs();
-        for pvc in &plan.pvcs {
-            let what = format!("delete PVC {}", pvc.name);
-            pvcs.delete(
-                &pvc.name,
-                &delete_preconditions(&pvc.uid, pvc.resource_version.as_deref()),
-            )
-            .await
-            .map_err(ReconcileError::writing(what))?;
+        for (pvc, permit) in &plan.pvcs {
+            self.delete_pvc(permit, pvc.resource_version.as_deref()).await?;
             tracing::info!(
                 cluster = named(observed),
                 pvc = pvc.name,
@@ -47,6 +42,26 @@ impl Target<'_> {
             cluster = self.drop_seat(&cluster, seat).await?;
         }
         Ok(())
+    }
+
+    /// Deletes a PVC, with its UID and any resource `version` as preconditions.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn delete_pvc(
+        &self,
+        pvc: &Permit<PersistentVolumeClaim>,
+        version: Option<&str>,
+    ) -> Result<(), ReconcileError> {
+        let what = format!("delete PVC {}", pvc.name());
+        match self
+            .pvcs()
+            .delete(pvc.name(), &delete_preconditions(pvc.uid(), version))
+            .await
+        {
+            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
+            deleted => deleted.map(drop).map_err(ReconcileError::writing(what)),
+        }
     }
 
     /// Removes what the agent of a deleted pod has published, unless the EtcdCluster has changed since it was read.

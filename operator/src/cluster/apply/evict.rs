@@ -4,10 +4,10 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, PostParams};
 use kube::core::Status;
+use muster_api::gate::Permit;
 use serde_json::{Value, json};
 
 use super::Target;
-use crate::cluster::observe::PodView;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::patch::delete_preconditions;
 
@@ -33,21 +33,34 @@ impl Target<'_> {
     ///
     /// # Errors
     /// The request failed.
-    pub(crate) async fn evict(&self, pod: &PodView) -> Result<Eviction, ReconcileError> {
-        self.evict_with(pod, &delete_preconditions(&pod.uid, None)).await
+    pub(crate) async fn evict_gracefully(&self, pod: &Permit<Pod>) -> Result<Eviction, ReconcileError> {
+        self.evict_within(pod, None).await
+    }
+
+    /// Evicts a pod without waiting for its node. The API server does not consult the PodDisruptionBudget for a pod that
+    /// is terminating or pending.
+    ///
+    /// # Errors
+    /// The request failed.
+    pub(crate) async fn evict_at_once(&self, pod: &Permit<Pod>) -> Result<Eviction, ReconcileError> {
+        self.evict_within(pod, Some(0)).await
     }
 
     /// Sends the request itself: kube's `Api::evict` names the options `delete_options`, which the API server ignores.
-    pub(super) async fn evict_with(&self, pod: &PodView, options: &DeleteParams) -> Result<Eviction, ReconcileError> {
+    async fn evict_within(&self, pod: &Permit<Pod>, seconds: Option<u32>) -> Result<Eviction, ReconcileError> {
+        let options = DeleteParams {
+            grace_period_seconds: seconds,
+            ..delete_preconditions(pod.uid(), None)
+        };
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), self.namespace);
         let eviction = json!({
             "apiVersion": "policy/v1",
             "kind": "Eviction",
-            "metadata": { "name": pod.name },
+            "metadata": { "name": pod.name() },
             "deleteOptions": options,
         });
         let parameters = PostParams::default();
-        let sent = pods.create_subresource::<_, Value>("eviction", &pod.name, &parameters, &eviction);
+        let sent = pods.create_subresource::<_, Value>("eviction", pod.name(), &parameters, &eviction);
         let error = match sent.await {
             Ok(_) => return Ok(Eviction::Done),
             Err(error) => error,
@@ -56,7 +69,7 @@ impl Target<'_> {
             kube::Error::Api(status) => answer(status),
             _ => None,
         };
-        answer.ok_or_else(|| ReconcileError::writing(format!("evict {}", pod.name))(error))
+        answer.ok_or_else(|| ReconcileError::writing(format!("evict {}", pod.name()))(error))
     }
 }
 

@@ -15,6 +15,7 @@ use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::birth::key;
 use muster_api::cluster::EtcdCluster;
+use muster_api::gate::SizePermit;
 use muster_api::names::OPERATOR_MANAGER;
 use muster_api::workload::{DEPENDENTS, POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
 use serde::Serialize;
@@ -140,14 +141,14 @@ impl Target<'_> {
             }),
             SetWrite::Apply(wanted) => {
                 let read = wanted.resource_version();
-                let set = self.apply_set(&marked(wanted, fingerprint)).await?;
+                let set = self.apply_set(marked(wanted, fingerprint), prepared.size).await?;
                 let written = set.resource_version() != read;
                 Ok(Applied { set, written })
             }
             SetWrite::PutBack { owners, mut wanted } => {
                 wanted.metadata.resource_version = self.take_over(&wanted, owners).await?;
                 Ok(Applied {
-                    set: self.apply_set(&marked(wanted, fingerprint)).await?,
+                    set: self.apply_set(marked(wanted, fingerprint), prepared.size).await?,
                     written: true,
                 })
             }
@@ -174,8 +175,9 @@ impl Target<'_> {
     /// Applies the StatefulSet, records the digest of the resulting pod template, and withdraws an unwanted shrink. The
     /// shrink needs a separate patch: an apply removes only the operator's own fields, but seats leave no matter who
     /// announced the shrink.
-    async fn apply_set(&self, wanted: &StatefulSet) -> Result<StatefulSet, ReconcileError> {
-        let set = self.server_side_apply(wanted).await?;
+    async fn apply_set(&self, mut wanted: Box<StatefulSet>, size: SizePermit) -> Result<StatefulSet, ReconcileError> {
+        wanted.spec.get_or_insert_default().replicas = Some(size.replicas() as i32);
+        let set = self.server_side_apply(&*wanted).await?;
         let mut patch = json!({});
         if let Some(note) = template_digest::to_record(&set) {
             // Needs no precondition: the digest describes what was applied, whatever has changed since.

@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{PartialObjectMeta, Patch};
 use kube::{Api, ResourceExt};
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, CLUSTER_LABEL};
+use muster_api::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, CLUSTER_LABEL};
 use serde_json::{Value, json};
 
 use super::Target;
@@ -107,6 +107,9 @@ fn patch(update: &PvcUpdate) -> Value {
     if let Some(size) = &update.size {
         metadata["annotations"][CLAIM_SIZE] = json!(size);
     }
+    if let Some(pod) = &update.last_pod {
+        metadata["annotations"][CLAIM_POD] = json!(pod);
+    }
     json!({ "metadata": metadata })
 }
 
@@ -124,6 +127,7 @@ mod tests {
             owners: vec![],
             used_by: None,
             size: None,
+            last_pod: None,
             label: None,
         };
         let expected = json!({ "metadata": { "resourceVersion": "5", "ownerReferences": [] } });

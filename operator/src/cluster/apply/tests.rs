@@ -24,6 +24,7 @@ async fn sent_after_applying(wanted: Value, live: Value) -> Option<Value> {
         cluster: ClusterIdentity { name: "db", uid: "u" },
     };
     let wanted: StatefulSet = serde_json::from_value(wanted).unwrap();
+    let size = crate::cluster::plan::rollout::tests::permits(&Default::default()).size;
     let answering = async {
         let (_, send) = server.next_request().await.unwrap();
         send.send_response(Response::new(Body::from(live.to_string().into_bytes())));
@@ -35,7 +36,7 @@ async fn sent_after_applying(wanted: Value, live: Value) -> Option<Value> {
     };
     tokio::select! {
         sent = answering => sent,
-        applied = target.apply_set(&wanted) => applied.map(|_| None).unwrap(),
+        applied = target.apply_set(Box::new(wanted), size) => applied.map(|_| None).unwrap(),
     }
 }
 

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
 use muster_api::birth::{BirthRecord, key, transport_text};
+use muster_api::gate::SizePermit;
 use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
 
 use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
@@ -26,6 +27,7 @@ pub(crate) struct Prepared {
     /// The PVCs to create before the StatefulSet is scaled up.
     pub(crate) pvcs: Vec<PersistentVolumeClaim>,
     pub(crate) set: SetWrite,
+    pub(crate) size: SizePermit,
 }
 
 /// Changes to the keys of the birth record. `None` removes a key.
@@ -78,7 +80,7 @@ pub(crate) fn prepare(
     versions: Option<DependentVersions>,
 ) -> Prepared {
     let mut dependents = super::dependents(cluster);
-    if let Some(pod) = plan.rollout.evict.as_ref().filter(|pod| !pod.ready) {
+    if let Some((pod, _)) = plan.rollout.evict.as_ref().filter(|(pod, _)| !pod.ready) {
         disruption_budget::exempt(&mut dependents.budget, &pod.name);
     }
     let written = observed.set.as_ref().and_then(|set| set.annotations().get(DEPENDENTS));
@@ -89,6 +91,7 @@ pub(crate) fn prepare(
         record: record_write(cluster, observed, plan),
         pvcs: pvc::of_new_seats(cluster, observed, &plan.size),
         set: set_write(cluster, observed, plan),
+        size: plan.size_permit,
     }
 }
 
@@ -193,6 +196,7 @@ mod tests {
     use crate::cluster::plan::pod_template;
     use crate::cluster::plan::pvc_expansion::ExpansionPlan;
     use crate::cluster::plan::rollout::RolloutPlan;
+    use crate::cluster::plan::rollout::tests::permits;
     use crate::cluster::plan::size::{SizePlan, SizeStep};
 
     fn plan() -> Plan {
@@ -205,6 +209,8 @@ mod tests {
                 shrink: Shrink::new(5, 3),
                 why: String::new(),
             },
+            size_permit: permits(&PodView::default()).size,
+            size_hold: None,
             record: RecordStep::Keep,
             origin: vec![],
             template: None,
@@ -299,7 +305,7 @@ mod tests {
         };
         let guarded = |evict: Option<PodView>| {
             let mut plan = plan();
-            plan.rollout.evict = evict;
+            plan.rollout.evict = evict.map(|pod| (pod.clone(), permits(&pod).pod.unwrap()));
             let budget = prepare(&cluster, &observed, &plan, None).dependents.unwrap().budget;
             let spec = budget.spec.unwrap();
             assert_eq!(spec.unhealthy_pod_eviction_policy.unwrap(), "IfHealthyBudget");

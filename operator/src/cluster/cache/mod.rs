@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
-//! apply of the dependents, prioritize changed specs, warn of a shared CA or zone, hold back healing, and export metrics.
+//! apply of the dependents, prioritize changed specs, warn of a shared CA or zone, inform healing, and export metrics.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -25,7 +25,7 @@ use self::part::CachedKind;
 use self::zones::NodeZones;
 use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::observe::{PodView, PvcView};
-use crate::k8s::conditions::{ConditionKey, HEALING};
+use crate::k8s::conditions::{ConditionKey, HEALING, VOLUME_TERMINATING};
 use crate::k8s::watch_health::WatchHealth;
 use crate::runtime::http::ClusterSource;
 use crate::runtime::metrics::ClusterNumbers;
@@ -213,6 +213,9 @@ impl ClusterSource for Cache {
                 *numbers.conditions.entry(*condition).or_default() += 1;
                 if condition.condition == HEALING {
                     numbers.healing.push((name.clone(), condition.reason));
+                }
+                if condition.condition == VOLUME_TERMINATING {
+                    numbers.terminating.push((name.clone(), 1));
                 }
             }
             let named = |time: Option<i64>| time.map(|time| (name.clone(), time));

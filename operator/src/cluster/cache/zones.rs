@@ -11,12 +11,14 @@ use kube::runtime::watcher::Event;
 use muster_api::zones::{ENOUGH, LABEL};
 
 use super::{Cache, ClusterKey};
-use crate::cluster::observe::{PodView, Zone};
+use crate::cluster::observe::{PodView, PvcView, Zone};
 
-/// The nodes that have a zone label. Empty if the operator cannot read nodes.
+/// The nodes and their zones. Empty if the operator cannot read nodes.
 #[derive(Debug, Default)]
 pub(super) struct NodeZones {
     nodes: HashMap<Box<str>, Arc<str>>,
+    /// The names of all nodes, with or without a zone; `None` until they are listed.
+    names: Option<HashSet<Box<str>>>,
     /// The number of nodes in each zone.
     zones: HashMap<Arc<str>, usize>,
 }
@@ -56,6 +58,14 @@ impl Cache {
         }
     }
 
+    /// Fills in whether the nodes of the PVCs' last pods are deleted.
+    pub(crate) fn find_deleted_nodes(&self, pvcs: &mut [PvcView]) {
+        let known = self.zones();
+        for last in pvcs.iter_mut().filter_map(|pvc| pvc.last_pod.as_mut()) {
+            last.node_is_deleted = known.names.as_ref().is_some_and(|names| !names.contains(&*last.node));
+        }
+    }
+
     fn zones(&self) -> MutexGuard<'_, NodeZones> {
         self.zones.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -88,12 +98,23 @@ impl NodeFeed {
         }
     }
 
+    /// Keeps the names of the existing nodes up to date.
+    fn note_name(&self, event: &Event<PartialObjectMeta<Node>>) {
+        match (event, &mut self.cache.zones().names) {
+            (Event::InitDone, names) => *names = Some(self.listed.keys().map(|name| name.as_str().into()).collect()),
+            (Event::Apply(node), Some(names)) => _ = names.insert(node.name_any().into()),
+            (Event::Delete(node), Some(names)) => _ = names.remove(&*node.name_any()),
+            _ => {}
+        }
+    }
+
     /// Applies an event and returns the clusters whose warning it may change.
     pub(crate) fn take(&mut self, event: Event<PartialObjectMeta<Node>>) -> Vec<ObjectRef<ClusterKey>> {
         let placed = |node: PartialObjectMeta<Node>| {
             let zone = node.labels().get(LABEL).filter(|zone| !zone.is_empty());
             (node.name_any(), zone.cloned())
         };
+        self.note_name(&event);
         match event {
             Event::Init => self.listed.clear(),
             Event::InitApply(node) => self.listed.extend([placed(node)]),
@@ -173,6 +194,24 @@ mod tests {
         }];
         cache.locate(&mut pods);
         pods[0].zone.as_ref().map(|zone| (zone.name.to_string(), zone.among))
+    }
+
+    #[test]
+    fn a_node_counts_as_deleted_only_once_nodes_are_listed() {
+        let is_deleted = |cache: &Cache| {
+            let mut pvcs = [PvcView {
+                last_pod: crate::cluster::observe::pvcs::LastPod::parse("r@n1"),
+                ..PvcView::default()
+            }];
+            cache.find_deleted_nodes(&mut pvcs);
+            pvcs[0].last_pod.as_ref().unwrap().node_is_deleted
+        };
+        let (cache, mut feed) = listed();
+        assert!(!is_deleted(&Cache::default()) && !is_deleted(&cache));
+        feed.take(Event::Delete(node("n1", "x")));
+        assert!(is_deleted(&cache));
+        feed.take(Event::Apply(node("n1", "")));
+        assert!(!is_deleted(&cache));
     }
 
     #[test]

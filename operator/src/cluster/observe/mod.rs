@@ -44,7 +44,7 @@ pub(crate) struct ObservedCluster {
     pub(crate) record: Option<ConfigMap>,
     /// Sorted by seat.
     pub(crate) pods: Vec<PodView>,
-    /// The PVCs with the cluster label, and the unlabelled PVCs of ready pods. Those of all seats if the StatefulSet or
+    /// The PVCs with the cluster label, and the unlabelled PVCs of scheduled pods. Those of all seats if the StatefulSet or
     /// the birth record is missing, or the StatefulSet is of format version 1.
     pub(crate) pvcs: Vec<PvcView>,
     /// The ControllerRevision of pods that have outlived their StatefulSet, or that of the operator's pod template if

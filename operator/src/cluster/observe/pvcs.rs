@@ -9,7 +9,7 @@ use kube::api::{ListParams, PartialObjectMeta};
 use kube::{Api, Client, Resource};
 use muster_api::bounds::MAX_SIZE;
 use muster_api::id::HexId;
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_SIZE, Names};
+use muster_api::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, Names};
 use muster_api::quantity;
 
 use super::PodView;
@@ -47,8 +47,31 @@ pub(crate) struct PvcView {
     pub(crate) used_by: Option<HexId>,
     /// The known minimum size of the volume in bytes, from the operator's annotation.
     pub(crate) noted_size: Option<f64>,
+    /// The last pod that was scheduled with the PVC, from the operator's annotation.
+    pub(crate) last_pod: Option<Box<LastPod>>,
     /// Read only if the volume may be too small.
     pub(crate) volume: Option<Box<VolumeView>>,
+}
+
+/// The last pod that was scheduled with a PVC.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct LastPod {
+    pub(crate) revision: String,
+    pub(crate) node: String,
+    /// Whether the Node is known to be deleted. It is not read with the PVC: the cache fills it in.
+    pub(crate) node_is_deleted: bool,
+}
+
+impl LastPod {
+    /// Parses the value of [`CLAIM_POD`].
+    pub(crate) fn parse(text: &str) -> Option<Box<Self>> {
+        let (revision, node) = text.split_once('@')?;
+        Some(Box::new(Self {
+            revision: revision.to_owned(),
+            node: node.to_owned(),
+            node_is_deleted: false,
+        }))
+    }
 }
 
 impl PvcView {
@@ -69,6 +92,7 @@ impl PvcView {
             deleted: metadata.deletion_timestamp.is_some(),
             used_by: annotation(CLAIM_CLUSTER).and_then(|text| text.parse().ok()),
             noted_size: annotation(CLAIM_SIZE).and_then(|text| quantity(text)),
+            last_pod: annotation(CLAIM_POD).and_then(|text| LastPod::parse(text)),
             volume: None,
             name,
         })
@@ -89,7 +113,7 @@ impl PvcView {
     }
 }
 
-/// Lists the PVCs with the cluster label, and gets the other PVCs of ready pods by name; with `all`, those of every
+/// Lists the PVCs with the cluster label, and gets the other PVCs of scheduled pods by name; with `all`, those of every
 /// seat. PVCs of format version 1 lack the label.
 ///
 /// # Errors
@@ -122,9 +146,12 @@ pub(super) async fn read(
 
 /// The seats whose PVCs have to be read by name.
 fn unseen(pvcs: &[PvcView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
-    let ready = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.ready);
+    let runs = |seat: &u32| {
+        pods.iter()
+            .any(|pod| pod.seat == *seat && (pod.ready || pod.node.is_some()))
+    };
     let seen = |seat: &u32| pvcs.iter().any(|pvc| pvc.seat == *seat);
-    (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || ready(seat)))
+    (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || runs(seat)))
 }
 
 /// Whether the StatefulSet created the PVC, judged by their creation times: no other StatefulSet with this name can

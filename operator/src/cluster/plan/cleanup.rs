@@ -1,20 +1,25 @@
 //! Plans the deletion of the PVCs and status entries that a scale-down leaves behind.
 
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use muster_api::cluster::Retention;
+use muster_api::gate::{Act, Permit};
 use muster_api::names::Names;
 use muster_api::status::{EtcdClusterStatus, SeatStatus};
 use muster_api::workload;
 
+use super::copies;
 use super::size::{SizePlan, SizeStep};
-use super::size_input::member_seats;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+
+/// A PVC that may be deleted.
+pub(crate) type Leftover = (PvcView, Permit<PersistentVolumeClaim>);
 
 /// What to delete, and the confirmation to request first.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct CleanupPlan {
     /// The PVCs to delete.
-    pub(crate) pvcs: Vec<PvcView>,
+    pub(crate) pvcs: Vec<Leftover>,
     /// The value of [`workload::CONFIRM_MEMBERS`], which asks the leader's agent for a fresh member list.
     pub(crate) question: Option<String>,
     /// The entries to remove from `status.seats`.
@@ -56,7 +61,7 @@ impl Leftovers<'_> {
     /// The published members may be stale, because the agent that publishes them may be cut off from the API server. So
     /// once the seats' pods are gone, the operator requests a fresh list, and deletes nothing until
     /// `status.membersConfirmed` echoes the request. No clock or timeout is involved.
-    fn pvcs(&self) -> (Vec<PvcView>, Option<String>) {
+    fn pvcs(&self) -> (Vec<Leftover>, Option<String>) {
         let Some(set) = &self.observed.set else {
             return Default::default();
         };
@@ -71,15 +76,14 @@ impl Leftovers<'_> {
         (if answered { left } else { Vec::new() }, question)
     }
 
-    /// The PVCs of seats that were scaled away: the cluster used them, their members are not in the published list, and
+    /// The PVCs of seats that were scaled away: the cluster used them, the gate permits their deletion, and
     /// no pod beyond the replicas is left. Empty during hibernation.
-    fn leftover_pvcs(&self) -> Vec<PvcView> {
+    fn leftover_pvcs(&self) -> Vec<Leftover> {
         let (plan, pods) = (self.size, &self.observed.pods);
-        let members = member_seats(&self.cluster.spec.names, &self.published.members);
         let cluster_id = self.published.cluster_id;
         let settled = plan.step == SizeStep::Keep && plan.replicas > 0;
         let pods_left = pods.iter().any(|pod| pod.seat >= plan.replicas);
-        let known = cluster_id.is_some() && !members.is_empty() && self.cluster.spec.pvc.is_some();
+        let known = cluster_id.is_some() && self.cluster.spec.pvc.is_some();
         if self.cluster.spec.when_scaled == Retention::Retain || !settled || pods_left || !known {
             return Vec::new();
         }
@@ -89,9 +93,10 @@ impl Leftovers<'_> {
                 && pvc.used_by == cluster_id
                 && !pvc.deleted
                 && !pvc.is_owned_by_others(self.cluster.spec.owner_uid())
-                && !members.contains(&pvc.seat)
         };
-        self.observed.pvcs.iter().filter(left).cloned().collect()
+        let copies = copies::of(self.observed, self.published);
+        let permitted = |pvc: &PvcView| Some((pvc.clone(), copies.permit(Act::DeleteLeftover(pvc.seat)).ok()?.pvc?));
+        self.observed.pvcs.iter().filter(left).filter_map(permitted).collect()
     }
 }
 
@@ -135,7 +140,8 @@ mod tests {
         PodView {
             name: format!("db-{seat}"),
             seat,
-            terminating: true,
+            ready: seat == 0,
+            terminating: seat > 0,
             ..PodView::default()
         }
     }
@@ -207,6 +213,11 @@ mod tests {
                 cluster_id: ID,
                 members: self.members.iter().map(member).collect(),
                 members_confirmed: answer,
+                seats: vec![SeatStatus {
+                    name: "db-0".into(),
+                    quorum: muster_api::status::Quorum::Ok,
+                    ..SeatStatus::default()
+                }],
                 ..EtcdClusterStatus::default()
             };
             let size = SizePlan {
@@ -224,7 +235,7 @@ mod tests {
         fn goes(&self) -> (Vec<u32>, bool) {
             let plan = self.plan();
             let asks = plan.question == Some("set/4".into());
-            (plan.pvcs.iter().map(|pvc| pvc.seat).collect(), asks)
+            (plan.pvcs.iter().map(|(pvc, _)| pvc.seat).collect(), asks)
         }
     }
 
@@ -337,6 +348,10 @@ mod tests {
             },
             Case {
                 step: SizeStep::Wake,
+                ..answered()
+            },
+            Case {
+                pods: vec![],
                 ..answered()
             },
             Case {

@@ -9,9 +9,11 @@
 //! the pods and PVCs, so an operator that starts at any point continues. An administrator may write the order too.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
+use muster_api::gate::{Copies, Permit};
 use muster_api::healing::{DOWN_SINCE, HEALED, HealingMode};
 use muster_api::replacement::{self, Order, REPLACE};
 use muster_api::status::{EtcdClusterStatus, MemberStatus, SeatStatus};
@@ -52,8 +54,8 @@ pub(crate) enum HealingStep {
     Withdraw(String),
     /// Delete the PVC of the removed member, and evict its pod without a grace period.
     Replace {
-        pvc: Option<Box<PvcView>>,
-        pod: Option<Box<PodView>>,
+        pvc: Option<Permit<PersistentVolumeClaim>>,
+        pod: Option<Permit<Pod>>,
     },
     /// Remove an order that was carried out. `healed` is the new value of [`HEALED`], if the order was automatic.
     Complete { note: String, healed: Option<Timestamp> },
@@ -111,11 +113,15 @@ pub(crate) fn plan(
         published,
         size,
         set,
+        copies: super::copies::of(observed, published),
         now,
     };
     let mut down = scene.down_since();
     let mut plan = match replacement::order(set) {
-        None => scene.suspect(&down).map(|it| scene.begin(&it)).unwrap_or_default(),
+        None => match scene.suspect(&down) {
+            Some(suspect) => scene.begin(&suspect),
+            None => scene.hold_for_template().unwrap_or_default(),
+        },
         Some(Ok(order)) => {
             let plan = scene.continue_with(&order);
             if matches!(plan.step, Some(HealingStep::Complete { .. })) {
@@ -143,6 +149,7 @@ struct Scene<'a> {
     published: &'a EtcdClusterStatus,
     size: &'a SizePlan,
     set: &'a StatefulSet,
+    copies: Copies,
     now: Timestamp,
 }
 
@@ -178,6 +185,24 @@ impl Scene<'_> {
         }
         let (report, cause) = (self.started(&order, None), cause.clone());
         HealingPlan::reporting(report).with_step(HealingStep::Order { order, cause })
+    }
+
+    /// The plan for a pod that its new template may have stranded. Manual reports it when it would advise a replacement.
+    fn hold_for_template(&self) -> Option<HealingPlan> {
+        let (seat, since) = (0..self.size.size).find_map(|seat| Some((seat, self.stranded_by_template(seat)?)))?;
+        let settings = &self.cluster.spec.healing;
+        let due = later(since, settings.after * 2);
+        if settings.mode == HealingMode::Manual && self.now < due {
+            return Some(HealingPlan::default().until(due));
+        }
+        let obstacle = self.observed.obstacles.get(&seat);
+        let clause = obstacle.map_or("the pod cannot be scheduled", |obstacle| &obstacle.clause);
+        let why = "the pod's template has never run with this volume, so the cause may be the spec and not the node. \
+                   Correct or revert the last change of the spec";
+        Some(HealingPlan::reporting(held(
+            &format!("{}: {clause}.", self.name(seat)),
+            why,
+        )))
     }
 
     /// The plan in the mode Manual.

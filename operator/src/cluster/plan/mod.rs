@@ -5,6 +5,7 @@
 //!      ├─ takeover             whether the existing StatefulSet can be used
 //!      ├─ birth_record         whether to create, take over or keep the birth record
 //!      ├─ origin               the birth record's keys for a restore, a migration or adopted volumes
+//!      ├─ copies               the facts for the gate, which permits the size, evictions and PVC deletions
 //!      ├─ size_input ─▶ size   the next scaling step
 //!      ├─ pod_template         the pod template to keep or revert to, if any
 //!      ├─ rollout              the outdated pods, and the next one to evict
@@ -22,6 +23,7 @@
 //! writes, [`other_volumes`] gives a status message, and [`retain`] serves reconciliations that stop early.
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::gate::{Act, Copies, SizePermit};
 use muster_api::status::EtcdClusterStatus;
 
 use self::birth_record::{RecordInput, RecordStep};
@@ -40,6 +42,7 @@ use crate::k8s::ownership::Blocked;
 
 pub(crate) mod birth_record;
 pub(crate) mod cleanup;
+pub(crate) mod copies;
 pub(crate) mod healing;
 pub(crate) mod missing_pods;
 pub(crate) mod origin;
@@ -60,6 +63,9 @@ pub(crate) mod takeover;
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) size: SizePlan,
+    pub(crate) size_permit: SizePermit,
+    /// The message about a scale-down or hibernation that the gate holds.
+    pub(crate) size_hold: Option<String>,
     pub(crate) record: RecordStep,
     /// The changes to the birth record's keys that describe the origin of the data.
     pub(crate) origin: RecordNotes,
@@ -104,11 +110,12 @@ pub(crate) fn plan(
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
     let mut size_input = size_input::size_input(cluster, observed, published);
     rollback::hold_size(observed, &mut size_input);
-    let size = size::plan(&size_input);
+    let copies = copies::of(observed, published);
+    let (size, size_permit, size_hold) = permitted(size::plan(&size_input), &copies, cluster);
     let template = pod_template::kept(observed, cluster, &size);
-    let rollout_input = RolloutInput::new(observed, published, cluster, &size);
+    let rollout_input = RolloutInput::new(observed, published, cluster, &size, copies);
     let mut rollout = rollout::plan(&rollout_input, &size);
-    rollback::hold_rollout(observed, &rollout_input, &mut rollout);
+    rollout::hold_for_rollback(observed, &rollout_input, &mut rollout);
     let healing = healing::plan(cluster, observed, published, &size, Timestamp::now());
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);
@@ -118,6 +125,8 @@ pub(crate) fn plan(
 
     Ok(Plan {
         size,
+        size_permit,
+        size_hold,
         record,
         origin,
         template,
@@ -129,4 +138,18 @@ pub(crate) fn plan(
         expansion,
         cleanup,
     })
+}
+
+/// The scaling step if the gate permits it. Otherwise the step that keeps the replicas, and the message that says why.
+fn permitted(size: SizePlan, copies: &Copies, cluster: &DesiredCluster) -> (SizePlan, SizePermit, Option<String>) {
+    let (replicas, namespace) = (size.replicas, cluster.spec.namespace.as_deref());
+    let wanted = size.shrink.map_or(replicas, |shrink| shrink.to());
+    match copies.permit(Act::Resize { replicas, wanted }) {
+        Ok(permits) => (size, permits.size, None),
+        Err(hold) => {
+            let state = format!("The cluster is not being scaled to {}", size.size);
+            let (message, same) = (copies::held(&state, copies, &hold, namespace), copies.same_size());
+            (size.held_at(same.replicas()), same, Some(message))
+        }
+    }
 }

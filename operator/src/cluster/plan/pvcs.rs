@@ -33,6 +33,8 @@ pub(crate) struct PvcUpdate {
     pub(crate) used_by: Option<HexId>,
     /// The minimum capacity to record, if any.
     pub(crate) size: Option<String>,
+    /// The last pod to record, if any.
+    pub(crate) last_pod: Option<String>,
     /// The value of the cluster label to add to a PVC of format version 1.
     pub(crate) label: Option<String>,
 }
@@ -84,15 +86,25 @@ impl Marks<'_> {
         let mark = self.cluster_id.filter(|id| used && pvc.used_by != Some(*id));
         let size = self.grown(pvc).filter(|_| ours);
         let label = pvc.legacy.then(|| self.cluster.spec.names.to_string());
-        let changed = label.is_some() || owners != pvc.owners || mark.is_some() || size.is_some();
+        let last_pod = self.new_pod(pvc).filter(|_| used && self.cluster_id.is_some());
+        let changed = label.is_some() || owners != pvc.owners || mark.is_some() || size.is_some() || last_pod.is_some();
         changed.then(|| PvcUpdate {
             name: pvc.name.clone(),
             resource_version: pvc.resource_version.clone(),
             owners,
             used_by: mark,
             size,
+            last_pod,
             label,
         })
+    }
+
+    /// The revision and the node of the seat's pod, if it is scheduled and the PVC records others. Healing compares them.
+    fn new_pod(&self, pvc: &PvcView) -> Option<String> {
+        let pod = self.observed.pods.iter().find(|pod| pod.seat == pvc.seat)?;
+        let (revision, node) = (pod.revision.as_ref()?, pod.node.as_ref()?);
+        let recorded = pvc.last_pod.as_ref().map(|last| (&last.revision, &last.node));
+        (recorded != Some((revision, node))).then(|| format!("{revision}@{node}"))
     }
 
     /// The size in the spec, if the PVC's status shows that capacity and its metadata does not yet.

@@ -19,7 +19,7 @@ const SHORTEST: Duration = Duration::from_secs(3);
 const LONGEST: Duration = Duration::from_secs(30);
 /// The interval while certificates are awaited, and that of a cluster which has been unready for 30 s.
 const SLOW: Duration = Duration::from_secs(15);
-/// The interval while the root password or the backup before an upgrade is awaited.
+/// The interval while the root password or the backup before an upgrade is awaited, or a PVC is not watched.
 const UNWATCHED: Duration = Duration::from_secs(60);
 /// The interval while PVCs fail to expand.
 const STUCK: Duration = Duration::from_secs(300);
@@ -45,6 +45,9 @@ pub(crate) fn when_settled(
     // The Secret with the root password may have been deleted.
     let awaits_auth = plan.size.size > 0 && !spec.paused && spec.awaits_auth(&observed.published());
     let awaits_backup = matches!(desired.upgrade_backup, UpgradeBackup::Requested(_));
+    // No watch reports the deletion of a PVC that lacks the cluster label.
+    let has_pod = |seat| observed.pods.iter().any(|pod| pod.seat == seat);
+    let has_own_pvc = spec.pvc.is_some() && observed.pvcs.iter().any(|pvc| !pvc.labelled && has_pod(pvc.seat));
     let delays = [
         while_unready(observed, plan.size.size, now),
         renewal.map(|at| until(at, now)),
@@ -55,7 +58,7 @@ pub(crate) fn when_settled(
             .filter(|_| !spec.paused)
             .map(|at| until(at, now)),
         awaits_certificates.then_some(SLOW),
-        (awaits_auth || awaits_backup).then_some(UNWATCHED),
+        (awaits_auth || awaits_backup || has_own_pvc).then_some(UNWATCHED),
         (plan.expansion.small.is_some() && !spec.paused).then_some(STUCK),
     ];
     delays.into_iter().flatten().min()

@@ -38,6 +38,7 @@ impl RetainPlan {
                         owners: without(&pvc.owners, uid)?,
                         used_by: None,
                         size: None,
+                        last_pod: None,
                         label: None,
                     })
                 })

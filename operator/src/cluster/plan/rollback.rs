@@ -21,7 +21,6 @@ use muster_api::rollback::{Order, RollbackPhase, RollbackStatus, ordered};
 use muster_api::status::EtcdClusterStatus;
 use muster_api::{Reason, digest};
 
-use super::rollout::{RolloutInput, RolloutPlan};
 use super::size_input::SizeInput;
 use crate::backup::observe::JobView;
 use crate::backup::rollback_job::{JOB_REQUEST, RollbackJob};
@@ -97,12 +96,6 @@ pub(super) fn hold_size(observed: &ObservedCluster, input: &mut SizeInput) {
     if let Some(applied) = input.set.and_then(|set| set.applied).filter(|_| is_under_way(observed)) {
         input.size = applied.size;
     }
-}
-
-/// Evicts no pod during a rollback, unless it cannot run: the rollback may be waiting for that very pod.
-pub(super) fn hold_rollout(observed: &ObservedCluster, input: &RolloutInput<'_>, plan: &mut RolloutPlan) {
-    let is_stuck = |seat| input.failing.contains(&seat) || input.await_image.contains(&seat);
-    plan.evict.take_if(|pod| is_under_way(observed) && !is_stuck(pod.seat));
 }
 
 /// The reason and the message of the `Reconciling` condition during a rollback.

@@ -12,16 +12,16 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
+use muster_api::gate::{Act, Copies, Permit};
 use muster_api::image::ETCDUTL;
 use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase};
 
-use super::origin;
 use super::size::{SizePlan, SizeStep};
+use super::{copies, origin, rollback};
 use crate::cluster::desired::DesiredCluster;
-use crate::cluster::observe::birth_record::{founder, may_be_formed};
 use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
 
@@ -58,72 +58,31 @@ pub(crate) struct RolloutInput<'a> {
     pub(crate) old_members: usize,
     /// The lowest number of live old members that a ready seat reports.
     pub(crate) old_members_live: usize,
-    /// The pods whose eviction may lose data.
-    pub(crate) data: DataInPods,
+    pub(crate) copies: Copies,
+    /// The namespace, for the commands in messages.
+    pub(crate) namespace: Option<String>,
     /// Whether a new pod could not start, because it needs a certificate that cannot be issued now.
     pub(crate) without_certificates: bool,
     /// Whether a new pod could not read the data of the pod that it replaces.
     pub(crate) unreadable: bool,
 }
 
-/// The pods that may hold the only copy of a member's data.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DataInPods {
-    /// The data is on PVCs, or there is no etcd cluster: it was never bootstrapped, or was abandoned.
-    None,
-    /// Only the founder's, in this seat: no member joins before the cluster has served.
-    Founder(u32),
-    /// Any pod may hold data.
-    Any,
-}
-
-impl DataInPods {
-    fn of(record: Option<&ConfigMap>, published: &EtcdClusterStatus, cluster: &DesiredCluster) -> Self {
-        if cluster.spec.pvc.is_some() || !may_be_formed(record, published.cluster_id) {
-            return Self::None;
-        }
-        let given_up = crate::cluster::observe::birth_record::given_up(record);
-        if given_up.is_some() && published.cluster_id.is_none_or(|id| Some(id) == given_up) {
-            return Self::None;
-        }
-        let Some(founder) = founder(record, published.cluster_id) else {
-            return Self::Any;
-        };
-        // An etcd that never served has bootstrapped nothing. Its agent releases the bootstrap claim before it exits.
-        let pod = cluster.spec.names.pod(founder);
-        let mut seats = published.seats.iter().filter(|seat| seat.name == pod);
-        if seats.any(|seat| seat.reason == Reason::EtcdDoesNotStart.name()) {
-            Self::None
-        } else {
-            Self::Founder(founder)
-        }
-    }
-
-    fn may_hold(self, pod: &PodView) -> bool {
-        match self {
-            Self::None => false,
-            Self::Founder(seat) => pod.seat == seat,
-            Self::Any => true,
-        }
-    }
-}
-
 /// The state of the rollout, and its next step.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct RolloutPlan {
     generation: Option<i64>,
     outdated: usize,
     /// The pod to evict now, if the StatefulSet needs no write.
-    pub(crate) evict: Option<PodView>,
-    /// Why the outdated pods of a healthy cluster are not evicted.
+    pub(crate) evict: Option<(PodView, Permit<Pod>)>,
+    /// Why no outdated pod is evicted, although one is due.
     pub(crate) hold: Option<RolloutHold>,
 }
 
 /// A reason why an eviction would cost data or the quorum.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum RolloutHold {
-    /// The storage is ephemeral, and the other members are no quorum from which an evicted one could recover its data.
-    Ephemeral,
+    /// The gate permits none of the evictions that are due.
+    Copies { message: String, ends_by_itself: bool },
     /// This many old members of a migration are not known to be live.
     OldMembersDown(usize),
     /// The old cluster of a migration has no quorum without this seat.
@@ -153,14 +112,22 @@ impl RolloutPlan {
 /// for may need the new template to become ready.
 pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
     let may_evict = matches!(size.step, SizeStep::Keep | SizeStep::AwaitReady);
+    let is_due = input.all_healthy() && !input.outdated().is_empty();
+    let evict = input.next().filter(|_| may_evict);
+    let hold = input.migration_hold().filter(|_| is_due).or_else(|| input.gate_hold());
     RolloutPlan {
         generation: input.generation,
         outdated: input.outdated().len(),
-        evict: input.next().filter(|_| may_evict).cloned(),
-        hold: input
-            .hold()
-            .filter(|_| may_evict && input.all_healthy() && !input.outdated().is_empty()),
+        hold: hold.filter(|_| may_evict && evict.is_none()),
+        evict: evict.map(|(pod, permit)| (pod.clone(), permit)),
     }
+}
+
+/// Evicts no pod during a rollback, unless it cannot run: the rollback may be waiting for that very pod.
+pub(super) fn hold_for_rollback(observed: &ObservedCluster, input: &RolloutInput<'_>, plan: &mut RolloutPlan) {
+    let is_stuck = |seat| input.failing.contains(&seat) || input.await_image.contains(&seat);
+    plan.evict
+        .take_if(|(pod, _)| rollback::is_under_way(observed) && !is_stuck(pod.seat));
 }
 
 impl<'a> RolloutInput<'a> {
@@ -169,6 +136,7 @@ impl<'a> RolloutInput<'a> {
         published: &'a EtcdClusterStatus,
         cluster: &DesiredCluster,
         size: &SizePlan,
+        copies: Copies,
     ) -> Self {
         let set = observed.set.as_ref();
         let of_seat = |name: &str| cluster.spec.names.seat_of_pod(name);
@@ -210,7 +178,8 @@ impl<'a> RolloutInput<'a> {
                     .and_then(|live| live.try_into().ok())
                     .unwrap_or(0)
             },
-            data: DataInPods::of(observed.record.as_ref(), published, cluster),
+            copies,
+            namespace: cluster.spec.namespace.clone(),
             without_certificates: cluster.lacks_certificates(),
             unreadable: cluster.versions.unreadable,
         }
@@ -232,56 +201,65 @@ impl<'a> RolloutInput<'a> {
         self.wanted_pods().filter(|pod| self.is_outdated(pod)).collect()
     }
 
-    /// The pod to evict now: unready pods first, then from the highest seat down, and the leader last.
-    fn next(&self) -> Option<&'a PodView> {
+    /// The pod to evict now: the first that is due and that the gate permits.
+    fn next(&self) -> Option<(&'a PodView, Permit<Pod>)> {
+        let permit = |pod: &PodView| self.copies.permit(Act::EndPod(pod.seat)).ok()?.pod;
+        self.due().into_iter().find_map(|pod| Some((pod, permit(pod)?)))
+    }
+
+    /// What the gate has against the first pod that is due.
+    fn gate_hold(&self) -> Option<RolloutHold> {
+        let pod = *self.due().first()?;
+        let hold = self.copies.permit(Act::EndPod(pod.seat)).err()?;
+        let state = format!(
+            "Outdated pod {} is not being replaced, because its data would end with it",
+            pod.name
+        );
+        Some(RolloutHold::Copies {
+            message: copies::held(&state, &self.copies, &hold, self.namespace.as_deref()),
+            ends_by_itself: self.copies.ends_by_itself(&hold),
+        })
+    }
+
+    /// The pods that are due for eviction: unready pods first, then from the highest seat down, and the leader last.
+    fn due(&self) -> Vec<&'a PodView> {
         if self.without_certificates {
-            return None;
+            return Vec::new();
         }
-        let outdated = self.outdated();
+        let mut outdated = self.outdated();
+        outdated.reverse();
         if outdated.iter().any(|pod| !pod.ready) {
-            return self.next_broken(&outdated);
+            return self.broken(outdated);
         }
         if !self.all_healthy()
-            || self.hold().is_some()
+            || self.migration_hold().is_some()
             || self.unreadable
             || self.wanted_pods().any(|pod| pod.terminating)
         {
-            return None;
+            return Vec::new();
         }
-        let led = |pod: &&&PodView| Some(pod.name.as_str()) == self.leader;
+        outdated.sort_by_key(|pod| Some(pod.name.as_str()) == self.leader);
         outdated
-            .iter()
-            .rev()
-            .find(|pod| !led(pod))
-            .or(outdated.first())
-            .copied()
     }
 
-    /// Why no ready pod may be evicted, even if all are ready. With PVCs, a cluster of one or two members is only
-    /// unavailable during the restart, and loses nothing.
-    fn hold(&self) -> Option<RolloutHold> {
-        let tolerates_one = self.wanted as usize + self.old_members >= 3;
+    /// Why the old cluster of a migration could not serve during the restart of a ready pod.
+    fn migration_hold(&self) -> Option<RolloutHold> {
         if self.old_members_live < self.old_members {
-            Some(RolloutHold::OldMembersDown(self.old_members - self.old_members_live))
-        } else if tolerates_one {
-            None
-        } else if self.data != DataInPods::None {
-            Some(RolloutHold::Ephemeral)
-        } else {
-            (self.old_members > 0).then_some(RolloutHold::TooFewVoters)
+            return Some(RolloutHold::OldMembersDown(self.old_members - self.old_members_live));
         }
+        (self.old_members > 0 && self.wanted as usize + self.old_members < 3).then_some(RolloutHold::TooFewVoters)
     }
 
-    /// The unready pod to evict. While the cluster has a quorum, each replacement must be ready before the next
+    /// The unready pods that are due. While the cluster has a quorum, each replacement must be ready before the next
     /// eviction, because Kubernetes may mark several healthy pods as unready.
-    fn next_broken(&self, outdated: &[&'a PodView]) -> Option<&'a PodView> {
+    fn broken(&self, mut outdated: Vec<&'a PodView>) -> Vec<&'a PodView> {
         let is_replaced = |seat: &u32| {
             let pod = self.pods.iter().find(|pod| pod.seat == *seat);
             pod.is_none_or(|pod| pod.terminating || !pod.ready && !self.is_outdated(pod))
         };
         let replaced: Vec<u32> = (0..self.wanted).filter(is_replaced).collect();
         if self.serves && !replaced.is_empty() {
-            return None;
+            return Vec::new();
         }
         let fails = |seat: u32| self.failing.contains(&seat);
         // The new template may be the cause, but it cannot harm old pods that fail too.
@@ -292,18 +270,8 @@ impl<'a> RolloutInput<'a> {
             let waits_in_vain = self.memberless.contains(&pod.seat) || self.await_image.contains(&pod.seat);
             fails(pod.seat) || !new_ones_fail && (has_had_time || waits_in_vain)
         };
-        // With ephemeral storage, a member that only seems to be down would be lost.
-        let may_go = |pod: &&&PodView| !pod.ready && !pod.terminating && is_gone(pod) && !self.may_hold_data(pod);
-        outdated.iter().rev().find(may_go).copied()
-    }
-
-    /// Whether evicting the pod may lose a member's data. If the members are known, one must have the pod's name, or be
-    /// a voter without a name; a seat whose etcd never started has neither. A learner with the pod's name counts, since
-    /// it may have been promoted after the list was published.
-    fn may_hold_data(&self, pod: &PodView) -> bool {
-        let nameless = |member: &MemberStatus| member.name.is_empty() && member.role != Role::Learner;
-        let of_pod = |member: &MemberStatus| member.name == pod.name || nameless(member);
-        self.data.may_hold(pod) && (self.members.is_empty() || self.members.iter().any(of_pod))
+        outdated.retain(|pod| !pod.ready && !pod.terminating && is_gone(pod));
+        outdated
     }
 
     /// Whether all wanted seats are ready voters, and no member is joining or leaving.

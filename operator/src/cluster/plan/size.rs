@@ -76,6 +76,23 @@ pub(crate) struct SizePlan {
     pub(crate) why: String,
 }
 
+impl SizePlan {
+    /// The plan that keeps the present `replicas` instead. It withdraws an announced shrink, so seats that have left rejoin.
+    pub(super) fn held_at(self, replicas: u32) -> Self {
+        Self {
+            step: match self.step {
+                SizeStep::Create => SizeStep::Create,
+                _ => SizeStep::Keep,
+            },
+            size: replicas.min(MAX_SIZE as u32),
+            replicas,
+            shrink: None,
+            why: format!("The cluster keeps its {}.", pods(replicas)),
+            ..self
+        }
+    }
+}
+
 /// A step and its values, decided for a size in effect.
 struct SizeDecision {
     step: SizeStep,

@@ -26,7 +26,12 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(
             Err(Blocked::Unfit { name, problem })
         });
     }
-    match observed.pvcs.iter().find(|pvc| pvc.will_be_deleted(cluster.identity())) {
+    // An orphaned pod would keep its PVC for ever, and only a StatefulSet can add the members that save its data.
+    let mut pvcs = observed.pvcs.iter().filter(|pvc| {
+        let mut pods = observed.pods.iter();
+        !(pvc.deleted && pods.any(|pod| pod.seat == pvc.seat && pod.orphaned && !pod.terminating))
+    });
+    match pvcs.find(|pvc| pvc.will_be_deleted(cluster.identity())) {
         Some(pvc) => Err(Blocked::Predecessor {
             kind: "PersistentVolumeClaim",
             name: pvc.name.clone(),

@@ -37,10 +37,10 @@ pub(super) async fn advance(
         // The PVC goes first: the StatefulSet creates no pod while it is terminating.
         Some(HealingStep::Replace { pvc, pod }) => {
             if let Some(pvc) = pvc {
-                target.delete_pvc(pvc).await?;
+                target.delete_pvc(pvc, None).await?;
                 tracing::info!(
                     cluster = named(cluster),
-                    pvc = pvc.name,
+                    pvc = pvc.name(),
                     "deleted the PVC of a removed member"
                 );
             }
@@ -48,7 +48,7 @@ pub(super) async fn advance(
             return Ok(match target.evict_at_once(pod).await? {
                 Eviction::Done | Eviction::Again => None,
                 Eviction::NotNow(why) | Eviction::Refused(why) => {
-                    Some(format!("{} cannot be evicted for healing: {why}", pod.name))
+                    Some(format!("{} cannot be evicted for healing: {why}", pod.name()))
                 }
             });
         }

@@ -144,7 +144,7 @@ impl<'a> Writes<'a> {
 
     /// Evicts the next outdated pod, unless the StatefulSet was just written and has yet to settle.
     async fn evict_pod(&self, applied: &Applied) -> Result<Replacement, ReconcileError> {
-        let Some(pod) = &self.plan.rollout.evict else {
+        let Some((pod, permit)) = &self.plan.rollout.evict else {
             self.state.timers(self.cluster, Timers::eviction_ended);
             return Ok(Replacement::Done);
         };
@@ -152,7 +152,7 @@ impl<'a> Writes<'a> {
         if applied.written() || self.plan.healing.step.is_some() {
             return Ok(Replacement::Done);
         }
-        let answer = self.target.evict(pod).await?;
+        let answer = self.target.evict_gracefully(permit).await?;
         if let Eviction::NotNow(why) | Eviction::Refused(why) = &answer {
             let persists = self
                 .state

@@ -11,7 +11,7 @@ use crate::k8s::conditions::{
     NOT_RESTORED, PAUSED, QUORUM_LOST, READY, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::events::{event, named_event};
 
 /// The conditions that cause an Event when they become true.
@@ -36,6 +36,7 @@ const NOTED: &[(&str, EventType)] = &[
     (SHARED_ZONE, EventType::Warning),
     (VERSION_ADVISORY, EventType::Warning),
     (VERSION_MISMATCH, EventType::Warning),
+    (VOLUME_TERMINATING, EventType::Warning),
     (VOLUMES_OUTDATED, EventType::Warning),
     (VOLUMES_TOO_SMALL, EventType::Normal),
 ];

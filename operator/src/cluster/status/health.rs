@@ -58,7 +58,9 @@ pub(crate) struct HealthInput<'a> {
     /// The message about pods that run another etcd version than the template specifies.
     pub(crate) mismatch: Option<String>,
     /// Why outdated pods are not evicted.
-    pub(crate) hold: Option<RolloutHold>,
+    pub(crate) hold: Option<&'a RolloutHold>,
+    /// The message about a scale-down or hibernation that would cost data.
+    pub(crate) size_hold: Option<&'a str>,
     /// The reason and the message of the `Healing` condition.
     pub(crate) healing: Option<&'a (Reason, String)>,
     /// The namespace from which the cluster's objects were copied.
@@ -198,7 +200,8 @@ impl<'a> HealthInput<'a> {
             small_volumes: plan.expansion.small.clone(),
             other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: version::mismatch(observed, published),
-            hold: plan.rollout.hold,
+            hold: plan.rollout.hold.as_ref(),
+            size_hold: plan.size_hold.as_deref(),
             healing: plan.healing.report.as_ref(),
             copied_from: origin::copied_from(cluster, observed.record.as_ref()),
             unrecorded: super::origin::is_unrecorded(observed.record.as_ref()),

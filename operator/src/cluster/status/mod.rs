@@ -16,6 +16,7 @@ pub(crate) use self::report::{report, report_released, report_unreadable, report
 use crate::cluster::apply::Applied;
 use crate::cluster::desired::{DesiredCluster, existing};
 use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::plan::copies;
 use crate::cluster::plan::origin::endpoints;
 use crate::cluster::spec::Invalid;
 use crate::k8s::conditions::{
@@ -24,7 +25,7 @@ use crate::k8s::conditions::{
     QUORUM_LOST, READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
@@ -214,7 +215,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         }
         Outcome::Waiting(_) | Outcome::Stalled(_) => published.volume_size,
     };
-    findings.extend(paused(cluster));
+    findings.extend(paused(cluster).into_iter().chain(deleted_pvcs(observed)));
     let mut bootstrapped = published.bootstrapped;
     if let Outcome::Applied(_, input) | Outcome::Paused(input) = outcome {
         findings.extend(warnings(observed, input, now.0));
@@ -240,6 +241,17 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         users: users::render(observed, outcome),
         ..EtcdClusterStatus::default()
     }
+}
+
+/// The condition about PVCs that are being deleted. It does not depend on the outcome, because it cannot wait.
+fn deleted_pvcs(observed: &ObservedCluster) -> Option<Finding> {
+    let message = copies::deletions(observed, &observed.published())?;
+    Some(Finding::new(
+        VOLUME_TERMINATING,
+        true,
+        Reason::VolumeTerminating,
+        message,
+    ))
 }
 
 /// The conditions about certificates, sizes and the origin of the data.

@@ -19,6 +19,7 @@ use super::*;
 use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::build::{birth_record, dependents};
 use crate::cluster::desired::tests::{defaults, of_new, of_observed};
+use crate::cluster::observe::pvcs::LastPod;
 use crate::cluster::observe::{PodView, PvcView};
 use crate::k8s::template_digest;
 use crate::pki::CertificateState;
@@ -122,6 +123,7 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
             labelled: true,
             bound: true,
             used_by: Some(ID),
+            last_pod: LastPod::parse("r1@node"),
             ..PvcView::default()
         }],
         dependents: versions(),
@@ -279,5 +281,17 @@ fn what_healing_has_left_on_the_stateful_set_is_cleared() {
             ),
             "{key}"
         );
+    }
+}
+
+#[test]
+fn a_pvc_that_is_being_deleted_ends_the_steady_state() {
+    for paused in [false, true] {
+        let mut seen = settled(|cluster| cluster.spec.paused = paused);
+        let steady =
+            |seen: &CachedCluster| is_steady(seen.clone(), Arc::default(), defaults("agent:1"), Timestamp::now());
+        assert!(steady(&seen));
+        seen.pvcs[0].deleted = true;
+        assert!(!steady(&seen));
     }
 }

@@ -1,4 +1,4 @@
-//! The watch of the nodes' metadata, for their zones. Its failures do not make the operator unready.
+//! The watch of the nodes' metadata, for their names and zones. Its failures do not make the operator unready.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,6 @@ use kube::api::PartialObjectMeta;
 use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher;
 use kube::{Api, Client};
-use muster_api::zones;
 use tokio::task::yield_now;
 
 use crate::cluster::cache::zones::NodeFeed;
@@ -30,7 +29,8 @@ pub(super) fn run(
     let api: Api<Lenient<PartialObjectMeta<Node>>> = Api::all(client);
     let mut feed = NodeFeed::new(cache);
     async move {
-        let mut events = std::pin::pin!(events(api, watcher::Config::default().labels(zones::LABEL)));
+        // No selector: healing takes a node that is not listed for deleted.
+        let mut events = std::pin::pin!(events(api, watcher::Config::default()));
         while let Some(event) = events.next().await {
             match event {
                 Ok(event) => {

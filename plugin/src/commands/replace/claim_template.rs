@@ -8,13 +8,13 @@ use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
-use kube::api::DeleteParams;
+use kube::api::{DeleteParams, PropagationPolicy};
 use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::quantity;
 use muster_api::version::Version;
 use muster_api::workload::VERSION;
 
-use super::delete;
+use crate::gate::exactly;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::objects::{ClusterObject, stateful_set};
@@ -118,7 +118,7 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
         let name = claim.name_any();
         ensure!(
             claim.metadata.deletion_timestamp.is_none(),
-            "PVC {name} is being deleted. Delete its pod first"
+            "PVC {name} is being deleted. Follow the VolumeTerminating condition first"
         );
     }
     Ok(())
@@ -133,7 +133,12 @@ pub(super) async fn renew(kubernetes: &ApiAccess, look: &ClusterLook, old: &Stat
     tell(&format!(
         "Recreating StatefulSet {name} to apply spec.storage; its pods keep running"
     ));
-    delete::<StatefulSet>(&kubernetes.api(), name, DeleteParams::orphan()).await?;
+    let orphaning = DeleteParams {
+        propagation_policy: Some(PropagationPolicy::Orphan),
+        ..exactly(old.uid())
+    };
+    let sets = kubernetes.api::<StatefulSet>();
+    ask(&format!("delete {name}"), sets.delete(name, &orphaning)).await?;
     let renewed = async {
         loop {
             let new = stateful_set(kubernetes, &look.names)

@@ -5,6 +5,8 @@ use kube::client::Body;
 use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 
 use super::*;
+use crate::cluster::observe::PodView;
+use crate::cluster::plan::rollout::tests::permits;
 
 fn answer_to(status: serde_json::Value) -> Option<Eviction> {
     answer(&serde_json::from_value(status).unwrap())
@@ -57,6 +59,7 @@ async fn the_uid_is_sent_in_the_field_that_the_api_server_reads() {
         uid: "u".into(),
         ..PodView::default()
     };
+    let pod = permits(&pod).pod.unwrap();
     let answering = async {
         let (request, send) = server.next_request().await.unwrap();
         assert_eq!(request.uri().path(), "/api/v1/namespaces/ns/pods/db-0/eviction");
@@ -65,7 +68,7 @@ async fn the_uid_is_sent_in_the_field_that_the_api_server_reads() {
         serde_json::from_slice::<Value>(&body).unwrap()
     };
     let target = Target::new(&client, &cluster);
-    let (sent, answer) = tokio::join!(answering, target.evict(&pod));
+    let (sent, answer) = tokio::join!(answering, target.evict_gracefully(&pod));
     assert_eq!(answer.unwrap(), Eviction::Done);
     assert_eq!(sent["deleteOptions"], json!({ "preconditions": { "uid": "u" } }));
 }

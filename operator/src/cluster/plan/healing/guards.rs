@@ -1,27 +1,19 @@
 //! The states of a cluster in which the operator orders no replacement. Each guard returns a clause for the status.
 
-use muster_api::birth::key;
+use muster_api::gate::Act;
 use muster_api::status::{MemberStatus, Quorum, Role};
 use muster_api::transport::PeerListener;
 use muster_api::workload::peer_listener;
 
 use super::Scene;
 use crate::cluster::plan::pvcs::is_known;
-use crate::cluster::plan::rollback;
 use crate::cluster::plan::size::SizeStep;
 
 impl Scene<'_> {
-    /// Why replacing the seat's member could cost data or the quorum, whoever orders it.
+    /// Why replacing the seat's member could cost data or the quorum, whoever orders it. The agents demand more than the
+    /// gate: all other voters must be live.
     pub(super) fn risk(&self, seat: u32) -> Option<String> {
         let size = self.size.size;
-        if size < 3 {
-            return Some(format!(
-                "a member can be replaced only in a cluster of 3 or more, and the size is {size}"
-            ));
-        }
-        if rollback::is_under_way(self.observed) {
-            return Some("a rollback is in progress".into());
-        }
         let votes = |member: &MemberStatus| member.role == Role::Voter && member.started;
         let serves = |seat: u32| self.has_quorum(seat) && self.member(seat).is_some_and(votes);
         let others = (0..size).filter(|other| *other != seat && !serves(*other));
@@ -36,20 +28,13 @@ impl Scene<'_> {
         if entries.any(|entry| entry.differs_at.is_some() || entry.alarms.iter().any(|alarm| alarm == "CORRUPT")) {
             return Some("members have different data, and this one may have the correct copy".into());
         }
-        self.recovers().then(|| "a recovery was requested".into())
+        let hold = self.copies.permit(Act::Replace(seat)).err()?;
+        Some(self.copies.cause(&hold))
     }
 
     /// Whether the seat's pod is ready, and its agent reports a quorum.
-    pub(super) fn has_quorum(&self, seat: u32) -> bool {
+    fn has_quorum(&self, seat: u32) -> bool {
         self.is_ready(seat) && self.entry(seat).is_some_and(|entry| entry.quorum == Quorum::Ok)
-    }
-
-    /// Whether the birth record requests a recovery from the outage that a seat reports.
-    fn recovers(&self) -> bool {
-        let record = self.observed.record.as_ref();
-        let requested = record.and_then(|record| record.data.as_ref()?.get(key::RECOVER));
-        let mut entries = (0..self.size.size).filter_map(|seat| self.entry(seat));
-        requested.is_some() && entries.any(|entry| entry.outage.as_ref() == requested)
     }
 
     /// The operation that has to end first. A rollout is none: it waits for the lost seat.

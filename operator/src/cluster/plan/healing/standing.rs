@@ -2,6 +2,7 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::gate::Act;
 use muster_api::healing::HealingMode;
 use muster_api::replacement::{Order, State};
 
@@ -101,18 +102,21 @@ impl Scene<'_> {
             return HealingPlan::default().with_step(step);
         }
         let cause = format!("{name}: member {} was removed.", order.member);
-        let has_quorum = (0..self.size.replicas).any(|other| other != seat && self.has_quorum(other));
-        if !has_quorum || listed.is_some() {
-            let why = "its volume is kept until the other members serve without it, because it may hold the last copy";
-            return HealingPlan::reporting(held(&cause, why));
-        }
+        let permits = match self.copies.permit(Act::DeleteLeftover(seat)) {
+            Ok(permits) => permits,
+            Err(hold) => {
+                let why = self.copies.cause(&hold);
+                let why = format!("its volume is kept until the other members serve without it, because {why}");
+                return HealingPlan::reporting(held(&cause, &why));
+            }
+        };
         let next = match pvc {
             Some(pvc) => format!("Waiting for the pod and PVC {} to be deleted.", pvc.name),
             None => "Waiting for the pod to be deleted.".to_owned(),
         };
         let step = HealingStep::Replace {
-            pvc: pvc.filter(|pvc| !pvc.deleted).cloned().map(Box::new),
-            pod: pod.cloned().map(Box::new),
+            pvc: permits.pvc.filter(|_| pvc.is_some_and(|pvc| !pvc.deleted)),
+            pod: permits.pod.filter(|_| pod.is_some()),
         };
         HealingPlan::reporting((Reason::ReplacingVolume, format!("{cause} {next}"))).with_step(step)
     }

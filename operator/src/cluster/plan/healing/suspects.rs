@@ -42,8 +42,23 @@ fn parse(text: &str) -> DownSince {
 }
 
 impl Scene<'_> {
-    /// The sign that a seat has lost its node. Only a bound PVC ties a pod to a node.
+    /// The sign that a seat has lost its node.
     pub(super) fn absence(&self, seat: u32) -> Option<Absence> {
+        self.sign(seat).filter(|_| self.stranded_by_template(seat).is_none())
+    }
+
+    /// Since when the seat's pod is stranded, if nothing but that points to its node, and its template has never run with
+    /// the volume. The scheduler blames the volume on all other nodes, whatever is wrong on the volume's own.
+    pub(super) fn stranded_by_template(&self, seat: u32) -> Option<Timestamp> {
+        let absence = self.sign(seat).filter(|absence| absence.sign == Sign::Stranded)?;
+        let last = self.pvc(seat)?.last_pod.as_ref()?;
+        let is_new = self.pod(seat)?.revision.as_ref() != Some(&last.revision);
+        let was_down = parse(self.annotation(DOWN_SINCE)).contains_key(&seat);
+        (is_new && !was_down && !last.node_is_deleted).then_some(absence.since)
+    }
+
+    /// The sign that the seat's pod shows. Only a bound PVC ties a pod to a node.
+    fn sign(&self, seat: u32) -> Option<Absence> {
         let absence = self.pod(seat)?.absence.filter(|absence| absence.counts(self.now))?;
         let is_tied = self.cluster.spec.pvc.is_some() && self.pvc(seat).is_none_or(|pvc| pvc.bound);
         (absence.sign != Sign::Stranded || is_tied).then_some(absence)

@@ -1,15 +1,16 @@
 //! Tests of the suspicion and the guards. Times are seconds after node `n1`, which runs `db-1`, stopped responding.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use muster_api::HexId;
 use muster_api::cluster::EtcdCluster;
 use muster_api::status::Quorum;
 use muster_api::transport::PeerListener;
 use muster_api::workload::PEER_LISTENER;
+use muster_api::{HexId, Names};
 use serde_json::json;
 
 use super::*;
 use crate::cluster::desired::tests::desired;
+use crate::cluster::observe::pvcs::LastPod;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::conditions::{Finding, READY};
 use crate::k8s::diagnose::absence::{Absence, Sign};
@@ -63,7 +64,7 @@ fn lost() -> Case {
         let (name, id) = (names.pod(seat), format!("a{seat}"));
         json!({ "name": name, "phase": "Voter", "quorum": "Ok", "memberID": id, "followsOrders": true })
     };
-    let status = json!({ "members": ([0, 1, 2].map(member)), "seats": ([0, 1, 2].map(entry)) });
+    let status = json!({ "clusterID": HexId(7), "members": ([0, 1, 2].map(member)), "seats": ([0, 1, 2].map(entry)) });
     let observed = ObservedCluster {
         set: Some(StatefulSet::default()),
         pods: (0..3).map(pod).collect(),
@@ -189,6 +190,37 @@ fn a_pod_that_cannot_reach_its_volume_waits_twice_as_long() {
 }
 
 #[test]
+fn a_pod_of_an_untried_template_is_healed_only_with_another_sign_of_a_lost_node() {
+    let stranded = |before: Change| {
+        let mut case = lost();
+        case.observed.pvcs[1].last_pod = LastPod::parse("old@n1");
+        case.observed.pods[1].revision = Some("new".into());
+        before(&mut case);
+        case.show(1, Sign::Stranded, 0, None);
+        case.record(20);
+        case
+    };
+    assert!(
+        stranded(|_| ())
+            .waits(9 * AFTER, Reason::HealingHeld)
+            .contains("revert")
+    );
+    let manual = stranded(|case| case.cluster.spec.healing.mode = HealingMode::Manual);
+    assert_eq!(manual.plan(AFTER).report, None);
+    assert!(!manual.waits(2 * AFTER, Reason::HealingHeld).contains("kubectl"));
+    let signs: [Change; 3] = [
+        // The node was silent under the previous pod.
+        |case| case.record(10),
+        |case| case.observed.pvcs[1].last_pod.as_mut().unwrap().node_is_deleted = true,
+        // The rollout had replaced the pod, or was reverted.
+        |case| case.observed.pvcs[1].last_pod = LastPod::parse("new@n1"),
+    ];
+    for sign in signs {
+        assert!(stranded(sign).order(2 * AFTER).is_some());
+    }
+}
+
+#[test]
 fn the_waiting_time_continues_when_the_pod_is_recreated() {
     let mut case = lost();
     case.record(10);
@@ -217,7 +249,13 @@ fn the_waiting_time_starts_again_after_a_node_has_run_the_pod() {
 
 /// The states in which no member may be replaced, and words of their messages.
 const RISKS: [(Change, &str); 9] = [
-    (|case| case.size.size = 2, "3 or more"),
+    (
+        |case| {
+            case.size.size = 2;
+            case.status.members.pop();
+        },
+        "only 1 of the 2 members",
+    ),
     (|case| case.show(2, Sign::Silent, 5, Some(335)), "not ready: db-2"),
     (|case| case.observed.pods[0].terminating = true, "not ready: db-0"),
     (|case| case.status.seats[0].quorum = Quorum::Lost, "not ready: db-0"),
@@ -247,7 +285,8 @@ const HOLDS: [(Change, &str); 11] = [
     (
         |case| {
             let mut other = case.status.members[0].clone();
-            other.peer_url = "https://elsewhere:2380".into();
+            (other.role, other.started) = (muster_api::status::Role::Learner, false);
+            other.peer_url = Names::new("db").peer_url(PeerListener::Tls, 3, "ns", "cluster.local");
             case.status.members.push(other);
         },
         "beyond its size",

@@ -1,11 +1,13 @@
 //! Tests of which pod is evicted next, and when.
 
+use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
-use muster_api::cluster::EtcdClusterSpec;
+use muster_api::gate::{Facts, Holders, Permits, PodFacts};
 use muster_api::id::HexId;
+use muster_api::names::Names;
+use muster_api::transport::PeerListener;
 
 use super::*;
-use crate::cluster::desired::tests::desired;
 
 fn pods(revisions: &[&str]) -> Vec<PodView> {
     let pod = |(seat, revision): (usize, &&str)| PodView {
@@ -30,11 +32,41 @@ pub(crate) fn voters(n: u64) -> Vec<MemberStatus> {
     let voter = |id| MemberStatus {
         id: HexId(id),
         name: format!("db-{id}"),
-        peer_url: String::new(),
+        peer_url: Names::new("db").peer_url(PeerListener::Plain, id as u32, "ns", "cluster.local"),
         role: Role::Voter,
         started: true,
     };
     (0..n).map(voter).collect()
+}
+
+/// The copies of a cluster with ephemeral storage, whose ready pods have a leader.
+fn ephemeral(pods: &[PodView], members: &[MemberStatus], holders: Holders) -> Copies {
+    let facts = |pod: &PodView| PodFacts {
+        uid: pod.uid.clone(),
+        scheduled: true,
+        ready: pod.ready,
+        terminating: pod.terminating,
+        has_leader: true,
+    };
+    Copies::new(&Facts {
+        names: &Names::new("db"),
+        status: &EtcdClusterStatus {
+            members: members.to_vec(),
+            ..EtcdClusterStatus::default()
+        },
+        ephemeral: true,
+        replicas: pods.len() as u32,
+        holders,
+        superseded: false,
+        pods: pods.iter().map(|pod| (pod.seat, facts(pod))).collect(),
+        pvcs: Default::default(),
+    })
+}
+
+/// The permits to end a pod that has no data.
+pub(crate) fn permits(pod: &PodView) -> Permits {
+    let copies = ephemeral(std::slice::from_ref(pod), &[], Holders::None);
+    copies.permit(Act::EndPod(pod.seat)).unwrap()
 }
 
 fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput<'a> {
@@ -51,7 +83,8 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         members,
         leader: Some("db-2"),
         old_members: 0,
-        data: DataInPods::None,
+        copies: ephemeral(pods, members, Holders::None),
+        namespace: None,
         without_certificates: false,
         unreadable: false,
         old_members_live: 0,
@@ -59,7 +92,7 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
 }
 
 fn next(rollout: &RolloutInput<'_>) -> Option<u32> {
-    rollout.next().map(|pod| pod.seat)
+    rollout.next().map(|(pod, _)| pod.seat)
 }
 
 #[test]
@@ -226,48 +259,46 @@ fn a_pod_that_is_not_wanted_and_does_not_end_holds_nothing_up() {
 }
 
 #[test]
-fn a_broken_pod_with_the_only_copy_of_its_data_is_left_alone() {
-    let mut pods = pods(&["old", "old", "new"]);
-    down(&mut pods[0]);
-    let members = voters(3);
-    let next_with = |pods: &[PodView], data| {
+fn a_broken_pod_keeps_its_ephemeral_data_unless_a_quorum_of_others_serves() {
+    let (mut pods, members) = (pods(&["old", "old", "new"]), voters(3));
+    let next_with = |pods: &[PodView], holders| {
         next(&RolloutInput {
-            data,
+            copies: ephemeral(pods, &members, holders),
             ..rollout(pods, &members)
         })
     };
-    assert_eq!(next_with(&pods, DataInPods::Any), None);
-    assert_eq!(next_with(&pods, DataInPods::Founder(0)), None);
-    assert_eq!(next_with(&pods, DataInPods::None), Some(0));
+    down(&mut pods[0]);
+    assert_eq!(next_with(&pods, Holders::Any), Some(0));
     down(&mut pods[1]);
-    assert_eq!(next_with(&pods, DataInPods::Founder(1)), Some(0));
+    assert_eq!(next_with(&pods, Holders::Any), None);
+    assert_eq!(next_with(&pods, Holders::None), Some(1));
+    assert_eq!(next_with(&pods, Holders::Founder(1)), Some(0));
 }
 
 /// Invalid etcd options with ephemeral storage: the seat that is replaced first never serves.
 #[test]
 fn a_broken_pod_whose_etcd_never_started_gets_the_corrected_template() {
-    let mut pods = pods(&["new", "new", "old"]);
-    down(&mut pods[2]);
+    let mut pods = pods(&["new", "old"]);
+    down(&mut pods[1]);
     let next_with = |members: &[MemberStatus]| {
         next(&RolloutInput {
-            data: DataInPods::Any,
+            wanted: 2,
+            copies: ephemeral(&pods, members, Holders::Any),
             ..rollout(&pods, members)
         })
     };
-    let mut joins = voters(3);
-    (joins[2].role, joins[2].started, joins[2].name) = (Role::Learner, false, String::new());
-    assert_eq!(next_with(&joins), Some(2));
-    assert_eq!(next_with(&voters(2)), Some(2));
-    assert_eq!(next_with(&voters(3)), None);
-    joins[2].name = "db-2".into();
+    let mut joins = voters(2);
+    (joins[1].role, joins[1].started, joins[1].name) = (Role::Learner, false, String::new());
+    assert_eq!(next_with(&joins), Some(1));
+    assert_eq!(next_with(&voters(1)), Some(1));
+    assert_eq!(next_with(&voters(2)), None);
+    joins[1].name = "db-1".into();
     assert_eq!(next_with(&joins), None, "it may vote by now");
     assert_eq!(next_with(&[]), None, "nothing is known");
 }
 
-/// The pods that may hold data, by the cluster's storage, the phase of its record, and the founder's reason.
-fn data_in_pods(ephemeral: bool, phase: Founding, reason: &str) -> DataInPods {
-    let mut spec = EtcdClusterSpec::of_size(3);
-    spec.storage.ephemeral = ephemeral.then(Default::default);
+/// The seats that can have data, by the phase of the birth record and the founder's reason.
+fn holders(phase: Founding, reason: &str) -> Holders {
     let record = BirthRecord {
         phase,
         ..BirthRecord::unclaimed("", true)
@@ -281,8 +312,7 @@ fn data_in_pods(ephemeral: bool, phase: Founding, reason: &str) -> DataInPods {
         seats: vec![serde_json::from_value(seat).unwrap()],
         ..EtcdClusterStatus::default()
     };
-    let cluster = desired("db", &spec).unwrap();
-    DataInPods::of(Some(&record), &published, &cluster)
+    copies::holders(&Names::new("db"), Some(&record), &published)
 }
 
 #[test]
@@ -299,11 +329,10 @@ fn a_cluster_that_was_only_claimed_has_data_in_its_founder_at_most() {
         claim: Some(claim.clone()),
     });
     let fails = "EtcdDoesNotStart";
-    assert_eq!(data_in_pods(true, Founding::Unclaimed, ""), DataInPods::None);
-    assert_eq!(data_in_pods(true, claimed(), "EtcdStarting"), DataInPods::Founder(0));
-    assert_eq!(data_in_pods(true, claimed(), fails), DataInPods::None);
-    assert_eq!(data_in_pods(true, formed.clone(), fails), DataInPods::Any);
-    assert_eq!(data_in_pods(false, formed, ""), DataInPods::None);
+    assert_eq!(holders(Founding::Unclaimed, ""), Holders::None);
+    assert_eq!(holders(claimed(), "EtcdStarting"), Holders::Founder(0));
+    assert_eq!(holders(claimed(), fails), Holders::None);
+    assert_eq!(holders(formed, fails), Holders::Any);
 }
 
 #[test]
@@ -341,7 +370,7 @@ fn nothing_is_evicted_while_the_size_changes() {
     let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
     let evicted = |pods: &[PodView], step| {
         let plan = plan(&rollout(pods, &members), &size_plan(step));
-        plan.evict.map(|pod| pod.seat)
+        plan.evict.map(|(pod, _)| pod.seat)
     };
     assert_eq!(evicted(&pods, SizeStep::Keep), Some(1));
     assert_eq!(evicted(&pods, SizeStep::Grow), None);
@@ -387,19 +416,19 @@ fn pods_that_were_read_before_the_template_was_written_say_nothing() {
 #[test]
 fn a_pod_with_ephemeral_data_is_evicted_only_if_the_others_are_a_quorum() {
     for (size, data, evicts) in [
-        (1, DataInPods::Any, false),
-        (2, DataInPods::Any, false),
-        (3, DataInPods::Any, true),
-        (1, DataInPods::None, true),
+        (1, Holders::Any, false),
+        (2, Holders::Any, false),
+        (3, Holders::Any, true),
+        (1, Holders::None, true),
     ] {
         let (pods, members) = (pods(&["old"; 3][..size]), voters(size as u64));
         let input = RolloutInput {
             wanted: size as u32,
-            data,
+            copies: ephemeral(&pods, &members, data),
             ..rollout(&pods, &members)
         };
-        let hold = (!evicts).then_some(RolloutHold::Ephemeral);
-        assert_eq!((next(&input).is_some(), input.hold()), (evicts, hold), "{size}");
+        let plan = plan(&input, &size_plan(SizeStep::Keep));
+        assert_eq!((plan.evict.is_some(), plan.hold.is_none()), (evicts, evicts), "{size}");
     }
 }
 
@@ -425,11 +454,11 @@ fn a_survivor_without_etcdutl_gets_the_new_image_at_once_unless_its_data_would_b
             serves: false,
             now: Timestamp::UNIX_EPOCH,
             await_image: await_image.iter().copied().collect(),
-            data,
+            copies: ephemeral(&pods, &members, data),
             ..rollout(&pods, &members)
         })
     };
-    assert_eq!(without_quorum(&[], DataInPods::None), None);
-    assert_eq!(without_quorum(&[0], DataInPods::None), Some(0));
-    assert_eq!(without_quorum(&[0], DataInPods::Any), None);
+    assert_eq!(without_quorum(&[], Holders::None), None);
+    assert_eq!(without_quorum(&[0], Holders::None), Some(0));
+    assert_eq!(without_quorum(&[0], Holders::Any), None);
 }

@@ -10,6 +10,7 @@ use muster_api::transport::PeerListener;
 use super::*;
 use crate::k8s::tests::{ApiServer, Golden, TIME};
 
+mod copies;
 mod healing;
 
 const DB: &str = "etcdclusters/db";
@@ -56,7 +57,7 @@ impl World {
         self.reconciled().await
     }
 
-    /// Gives the StatefulSet a current status, and ready pods for its replicas. Existing pods keep their revision.
+    /// Gives the StatefulSet a current status, and ready pods with PVCs for its replicas. Existing pods keep their revision.
     fn run_pods(&self) {
         let mut objects = self.0.objects();
         let set = objects.get(SET);
@@ -71,12 +72,15 @@ impl World {
             "metadata": { "labels": { "controller-revision-hash": revision }, "ownerReferences": [owner] },
             "status": { "conditions": [{ "type": "Ready", "status": "True" }] },
         });
+        let bound = json!({ "pv.kubernetes.io/bind-completed": "yes" });
+        let pvc = json!({ "metadata": { "labels": Names::new("db").labels(), "annotations": bound } });
         for seat in 0..5 {
             let key = format!("pods/db-{seat}");
             if seat >= replicas {
                 objects.delete(&key);
             } else if objects.get(&key).is_null() {
                 objects.patch(&key, &pod);
+                objects.patch(&format!("persistentvolumeclaims/data-db-{seat}"), &pvc);
             }
         }
     }

@@ -105,6 +105,7 @@ impl Case {
             mismatch: None,
             copied_from: None,
             hold: None,
+            size_hold: None,
             healing: None,
             unrecorded: false,
         }

@@ -19,7 +19,11 @@ impl Trouble {
     pub(super) fn waits_for_user(&self) -> bool {
         matches!(
             self.reason,
-            Reason::SeatRefused | Reason::BirthRecordDamaged | Reason::CertificatesLost | Reason::RolloutHeld
+            Reason::SeatRefused
+                | Reason::BirthRecordDamaged
+                | Reason::CertificatesLost
+                | Reason::RolloutHeld
+                | Reason::ScaleDownHeld
         )
     }
 }
@@ -68,8 +72,8 @@ impl HealthInput<'_> {
         if self.refusal.is_some() {
             return trouble(Reason::EvictionRefused, self.hindrances().join(" "));
         }
-        if let Some(hold) = self.hold {
-            return trouble(Reason::RolloutHeld, self.held_rollout(hold));
+        if let Some(held) = self.held() {
+            return Some(held);
         }
         if let Some(message) = self.awaited_snapshot {
             return trouble(Reason::RestoreHeldUp, message.to_owned());
@@ -125,13 +129,31 @@ impl HealthInput<'_> {
         ))
     }
 
-    fn held_rollout(&self, hold: RolloutHold) -> String {
+    /// The act that waits for a user, because it would cost data or the quorum.
+    fn held(&self) -> Option<Trouble> {
+        let passes = |hold: &RolloutHold| {
+            matches!(
+                hold,
+                RolloutHold::Copies {
+                    ends_by_itself: true,
+                    ..
+                }
+            )
+        };
+        let (reason, message) = match self.size_hold {
+            Some(message) => (Reason::ScaleDownHeld, message.to_owned()),
+            None => (
+                Reason::RolloutHeld,
+                self.held_rollout(self.hold.filter(|hold| !passes(hold))?),
+            ),
+        };
+        Some(Trouble { reason, message })
+    }
+
+    fn held_rollout(&self, hold: &RolloutHold) -> String {
         let scale = format!("{} scale etcdcluster {} --replicas=3", self.kubectl(), self.names());
         match hold {
-            RolloutHold::Ephemeral => format!(
-                "Outdated pods are not being replaced: with ephemeral storage and fewer than 3 members, an eviction \
-                 would lose data or quorum. Scale up, then back down once the cluster is ready: {scale}."
-            ),
+            RolloutHold::Copies { message, .. } => message.clone(),
             RolloutHold::OldMembersDown(count) => format!(
                 "Outdated pods are not being replaced: {count} of the old members at spec.bootstrap.join.endpoints \
                  may be down, so an eviction could cause quorum loss. Start them, or set spec.bootstrap.join.retire."
@@ -195,13 +217,15 @@ impl HealthInput<'_> {
         unready.filter_map(|seat| Some((seat, self.obstacles.get(&seat)?)))
     }
 
-    /// The messages about pods that Kubernetes cannot run or refuses to evict.
+    /// The messages about pods that Kubernetes cannot run or refuses to evict, and about acts that wait for the data's sake.
     pub(super) fn hindrances(&self) -> Vec<String> {
         let obstacles = self.obstructed().filter_map(|(seat, _)| self.seat_sentence(seat));
         let refusal = self
             .refusal
             .map(|refusal| format!("{}.", refusal.trim_end_matches('.')));
-        obstacles.chain(refusal).collect()
+        let held = self.hold.map(|hold| self.held_rollout(hold));
+        let held = held.into_iter().chain(self.size_hold.map(str::to_owned));
+        obstacles.chain(refusal).chain(held).collect()
     }
 
     /// The messages of the unready seats.

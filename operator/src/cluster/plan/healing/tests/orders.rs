@@ -42,7 +42,9 @@ impl Case {
     #[track_caller]
     fn deletions(&self) -> [Option<String>; 2] {
         match self.plan(NOW).step {
-            Some(HealingStep::Replace { pvc, pod }) => [pvc.map(|pvc| pvc.uid), pod.map(|pod| pod.uid)],
+            Some(HealingStep::Replace { pvc, pod }) => {
+                [pvc.map(|pvc| pvc.uid().into()), pod.map(|pod| pod.uid().into())]
+            }
             step => panic!("{step:?}"),
         }
     }

@@ -8,6 +8,7 @@ use muster_api::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
 use super::*;
 use crate::backup::observe::JobEnd;
 use crate::cluster::desired::tests::desired;
+use crate::cluster::plan::rollout::{RolloutInput, hold_for_rollback};
 
 /// The number of kinds of writes in a plan.
 const WRITES: usize = 5;
@@ -239,13 +240,20 @@ fn scaling_and_the_rollout_wait_for_the_rollback() {
         set.status = Some(decoded(
             json!({ "replicas": 3, "observedGeneration": 1, "updateRevision": "next" }),
         ));
+        let pvc = |seat| crate::cluster::observe::PvcView {
+            seat,
+            bound: true,
+            ..Default::default()
+        };
+        case.observed.pvcs = (0..3).map(pvc).collect();
         let (observed, published) = (&case.observed, case.observed.published());
         let mut input = crate::cluster::plan::size_input::size_input(&cluster, observed, &published);
         hold_size(observed, &mut input);
         let size = crate::cluster::plan::size::plan(&input);
-        let input = RolloutInput::new(observed, &published, &cluster, &size);
+        let copies = crate::cluster::plan::copies::of(observed, &published);
+        let input = RolloutInput::new(observed, &published, &cluster, &size, copies);
         let mut rollout = crate::cluster::plan::rollout::plan(&input, &size);
-        hold_rollout(observed, &input, &mut rollout);
+        hold_for_rollback(observed, &input, &mut rollout);
         (size.size, rollout.evict.is_some())
     };
     assert_eq!(
