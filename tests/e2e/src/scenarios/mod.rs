@@ -167,6 +167,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
     wrong_data::HARD,
     disaster::restoring::SCENARIOS,
     disaster::harmless::SCENARIOS,
+    disaster::gate::SCENARIOS,
     disaster::migration::SCENARIOS,
     disaster::backup_health::SCENARIOS,
     disaster::velero::SCENARIOS,

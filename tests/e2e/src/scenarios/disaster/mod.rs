@@ -2,6 +2,7 @@
 
 pub(super) mod backup_health;
 pub(super) mod drill;
+pub(super) mod gate;
 pub(super) mod harmless;
 pub(super) mod migration;
 pub(super) mod other_tools;
