@@ -55,7 +55,7 @@ pub(crate) enum Suite {
 
 /// The choice of `make test`: each kind of change and of loss once, and the versions of etcd in turn. A quarter of an hour on 2
 /// cores; the suites have the rest.
-const CI: [&str; 30] = [
+const CI: [&str; 31] = [
     "self-check",
     "create-3@newest-3.7",
     "create-3@plain",
@@ -86,6 +86,7 @@ const CI: [&str; 30] = [
     "unreadable-object",
     "unnoticed-3-5-3",
     "deleted-objects",
+    "pvc-deleted",
 ];
 
 impl Suite {
