@@ -5,7 +5,7 @@
 # ETCD=version           e2e: pinned, newest-3.5, newest-3.6, newest-3.7, or a version; faults: also mixed, mixed-3.7, all
 # CASE=name[,name]       faults: only these cases, or all of a step (join-added) or story (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's gets TLS at the end
-# JOBS=n                 e2e: scenarios at a time, where they do not disturb each other; faults: cases
+# JOBS=n                 e2e: scenarios at a time, where they do not disturb each other; faults: cases; drill: seeds
 # MINUTES=n SEED=n[,n]   churn: how long, and which schedules (each on a cluster of its own)
 # STEPS=n SEED=n[,n]     drill: how many moves, and which
 # ROUNDS=n SEED=n[,n]    archive: how many rounds of writes with a fault, and which
@@ -39,6 +39,7 @@ CASE ?=
 TLS ?=
 JOBS ?= 1
 FAULT_JOBS := $(if $(filter-out file,$(origin JOBS)),$(JOBS),4)
+DRILL_JOBS := $(if $(filter-out file,$(origin JOBS)),$(JOBS),5)
 MINUTES ?= 5
 SEED ?= 1
 ROUNDS ?= 5
@@ -293,8 +294,8 @@ churn: ## random scaling and faults; the clients' history is checked afterwards 
 	@hack/on-bed.sh $(e2e) churn --minutes $(MINUTES) --seed $(SEED) $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: drill
-drill: ## random disasters; the data is checked against the status and the acknowledged writes (SEED= STEPS= ETCD=)
-	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) $(MAKE) e2e SCENARIO=drill
+drill: ## random disasters and mistakes; the data is checked against the status and the acknowledged writes (SEED= STEPS= JOBS= ETCD=)
+	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) MUSTER_DRILL_JOBS=$(DRILL_JOBS) $(MAKE) e2e SCENARIO=drill JOBS=$(DRILL_JOBS)
 
 .PHONY: release-test
 release-test: ## deploy, undeploy and release, with a password-protected registry that a new test cluster pulls from (Linux, root)

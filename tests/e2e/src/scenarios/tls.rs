@@ -212,17 +212,7 @@ async fn secrets_lost(cx: &Ctx) -> Result<()> {
         Ok(stalled["message"].as_str().unwrap_or_default().to_owned())
     })
     .await?;
-    // The commands of the sentence, as a person would copy them.
-    let commands = message.split("kubectl ").skip(1);
-    let commands: Vec<&str> = commands.filter_map(|rest| rest.split([',', '.']).next()).collect();
-    ensure!(commands.len() == 2, "{message}");
-    cx.kubectl.run_line(commands[0]).await?;
-    until("the pods to be gone", secs(120), async || {
-        ensure!(cluster.pods().await?.is_empty(), "there are pods");
-        Ok(())
-    })
-    .await?;
-    cx.kubectl.run_line(commands[1]).await?;
+    super::disaster::steps::reissue_certificates(&cluster, &message).await?;
     let again = cluster.converged(3, secs(180)).await?;
     ensure!(again == settled, "{settled:?} became {again:?}");
     cluster.check_data("first").await

@@ -18,7 +18,7 @@ use crate::wait::{secs, until, until_every};
 
 /// The archiver's HTTP port.
 const PORT: u16 = 2387;
-/// The PVC of the store. It is not that of one-off backups, whose `latestOf` would find the archiver's snapshots.
+/// The PVC of the store.
 const CLAIM: &str = "archive";
 
 /// The schedule `CLUSTER-continuous`.
@@ -49,11 +49,12 @@ impl<'a> Archive<'a> {
     }
 
     /// The name of the schedule, and of its Secret.
-    pub(super) fn name(&self) -> String {
+    pub(in crate::scenarios) fn name(&self) -> String {
         format!("{}-continuous", self.cluster.name())
     }
 
-    fn store(&self) -> Value {
+    /// The store, with the Secret that has the age identity.
+    pub(in crate::scenarios) fn store(&self) -> Value {
         json!({ "claimName": CLAIM, "secretName": self.name() })
     }
 
@@ -107,11 +108,16 @@ impl<'a> Archive<'a> {
         agent::get(&ip, PORT, path).await
     }
 
+    /// What the archiver finds in the store.
+    pub(in crate::scenarios) async fn catalog(&self) -> Result<Value> {
+        Ok(serde_json::from_str(&self.get("/catalog").await?)?)
+    }
+
     /// Waits until a revision of the cluster with this ID can be restored; returns its timeline, as the catalog has it.
     pub(in crate::scenarios) async fn reaches(&self, cluster_id: &str, revision: i64) -> Result<Value> {
         let what = format!("revision {revision} of cluster {cluster_id} in the store");
         until_every(&what, secs(120), Duration::from_millis(200), async || {
-            let catalog: Value = serde_json::from_str(&self.get("/catalog").await?)?;
+            let catalog = self.catalog().await?;
             let covers = |range: &Value| {
                 let end = |end: &str| range[end]["revision"].as_i64();
                 (end("first")..=end("last")).contains(&Some(revision))

@@ -70,11 +70,31 @@ pub(super) async fn discard(cluster: &Cluster<'_>) -> Result<()> {
 
 /// Runs the kubectl command at the end of a message.
 pub(super) async fn run_offered(cx: &Ctx, message: &str) -> Result<()> {
-    let (_, command) = message.rsplit_once("kubectl ").context("the message has no command")?;
+    let command = offered(message)?;
     cx.step(format!("kubectl {command}"));
+    cx.kubectl.run_line(&command).await.map(drop)
+}
+
+/// The arguments of the kubectl command at the end of a message, without the shell's quotes.
+pub(super) fn offered(message: &str) -> Result<String> {
+    let (_, command) = message.rsplit_once("kubectl ").context("the message has no command")?;
     let words = command.trim_end_matches('.').split_whitespace();
     let words: Vec<_> = words.map(|word| word.trim_matches('\'')).collect();
-    cx.kubectl.run(&words).await.map(drop)
+    Ok(words.join(" "))
+}
+
+/// Runs the two commands that the reason `CertificatesLost` offers, as an administrator would copy them.
+pub(in crate::scenarios) async fn reissue_certificates(cluster: &Cluster<'_>, message: &str) -> Result<()> {
+    let commands = message.split("kubectl ").skip(1);
+    let commands: Vec<&str> = commands.filter_map(|rest| rest.split([',', '.']).next()).collect();
+    ensure!(commands.len() == 2, "{message}");
+    cluster.cx.kubectl.run_line(commands[0]).await?;
+    until("the pods to be gone", secs(120), async || {
+        ensure!(cluster.pods().await?.is_empty(), "there are pods");
+        Ok(())
+    })
+    .await?;
+    cluster.cx.kubectl.run_line(commands[1]).await.map(drop)
 }
 
 /// The status of the EtcdCluster.

@@ -13,21 +13,21 @@ use crate::scenarios::tls::{Files, ask, connector, secret};
 use crate::wait::secs;
 
 /// A client of the first member.
-pub(super) struct Application<'a> {
+pub(in crate::scenarios) struct Application<'a> {
     cluster: Cluster<'a>,
     pub(super) files: Files,
 }
 
 impl<'a> Application<'a> {
     /// Reads the Secret once.
-    pub(super) async fn of(cluster: &Cluster<'a>, name: &str) -> Result<Self> {
+    pub(in crate::scenarios) async fn of(cluster: &Cluster<'a>, name: &str) -> Result<Self> {
         Ok(Self {
             cluster: *cluster,
             files: secret(cluster.cx, name).await?,
         })
     }
 
-    pub(super) fn text(&self, key: &str) -> Result<&str> {
+    pub(in crate::scenarios) fn text(&self, key: &str) -> Result<&str> {
         let bytes = self.files.get(key).with_context(|| format!("no {key} in the Secret"))?;
         Ok(std::str::from_utf8(bytes)?)
     }
@@ -57,18 +57,29 @@ impl<'a> Application<'a> {
         Ok(())
     }
 
-    pub(super) async fn get(&self, key: &str) -> Result<()> {
+    pub(in crate::scenarios) async fn get(&self, key: &str) -> Result<()> {
         self.connect().await?.get(key, None).await?;
         Ok(())
     }
 
     /// Logs in at the JSON gateway, and writes there.
     pub(super) async fn put_as_json(&self, key: &str) -> Result<()> {
-        let login = json!({ "name": self.text("username")?, "password": self.text("password")? });
-        let answer = self.post("/v3/auth/authenticate", "", &login).await?;
-        let header = format!("authorization: {}\r\n", answer["token"].as_str().context("no token")?);
+        let header = authorization(&self.log_in().await?);
         let put = json!({ "key": ByteString(key.into()), "value": ByteString("value".into()) });
         self.post("/v3/kv/put", &header, &put).await.map(drop)
+    }
+
+    /// Logs in at the JSON gateway; returns the token.
+    pub(in crate::scenarios) async fn log_in(&self) -> Result<String> {
+        let login = json!({ "name": self.text("username")?, "password": self.text("password")? });
+        let answer = self.post("/v3/auth/authenticate", "", &login).await?;
+        Ok(answer["token"].as_str().context("no token")?.to_owned())
+    }
+
+    /// Reads a key at the JSON gateway, with the token of an earlier login.
+    pub(in crate::scenarios) async fn get_with(&self, token: &str, key: &str) -> Result<()> {
+        let range = json!({ "key": ByteString(key.into()) });
+        self.post("/v3/kv/range", &authorization(token), &range).await.map(drop)
     }
 
     async fn post(&self, path: &str, header: &str, body: &Value) -> Result<Value> {
@@ -100,8 +111,12 @@ impl<'a> Application<'a> {
     }
 }
 
+fn authorization(token: &str) -> String {
+    format!("authorization: {token}\r\n")
+}
+
 /// Checks that a request failed with this message, and not for another cause.
-pub(super) fn refused(result: Result<()>, message: &str) -> Result<()> {
+pub(in crate::scenarios) fn refused(result: Result<()>, message: &str) -> Result<()> {
     let error = result
         .err()
         .with_context(|| format!("expected {message:?}, but it worked"))?;

@@ -12,7 +12,7 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until, until_every};
 
-mod application;
+pub(super) mod application;
 mod certificates;
 pub(super) mod rollback;
 
@@ -55,12 +55,13 @@ const WRONG_PASSWORD: &str = "invalid user ID or password";
 const ODD: &str = "Zoë, \"null\"";
 
 /// A user that may read and write below `/NAME/`.
-fn user(name: &str, authentication: &str) -> Value {
+pub(super) fn user(name: &str, authentication: &str) -> Value {
     let permissions = json!([{ "prefix": format!("/{name}/"), "access": "ReadWrite" }]);
     json!({ "name": name, "authentication": authentication, "permissions": permissions })
 }
 
-fn manifest(cluster: &Cluster<'_>, size: u32, users: &[Value]) -> Value {
+/// The EtcdCluster with authentication and these users.
+pub(super) fn manifest(cluster: &Cluster<'_>, size: u32, users: &[Value]) -> Value {
     let mut manifest = cluster.manifest(size);
     manifest["spec"]["auth"] = json!({ "enabled": true });
     if !users.is_empty() {
@@ -70,7 +71,7 @@ fn manifest(cluster: &Cluster<'_>, size: u32, users: &[Value]) -> Value {
 }
 
 /// Waits until the status of the present spec lists exactly so many users, all ready.
-async fn in_force(cluster: &Cluster<'_>, count: usize, seconds: u64) -> Result<()> {
+pub(super) async fn in_force(cluster: &Cluster<'_>, count: usize, seconds: u64) -> Result<()> {
     until_every("the users to be ready", secs(seconds), secs(1), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
         let status = &object["status"];

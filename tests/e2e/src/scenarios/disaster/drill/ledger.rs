@@ -5,10 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
+/// The first revision that Lua's cjson cannot write.
+const REVISION_LIMIT: i64 = 100_000_000_000_000;
+
 /// The keys of each cluster by its ID, with the revision from which it has them.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     clusters: BTreeMap<String, BTreeMap<String, i64>>,
+    /// The cluster from whose data each one started, unless it started empty.
+    parents: BTreeMap<String, String>,
     /// The highest revision that a client has seen of any of them.
     seen: i64,
 }
@@ -33,13 +38,16 @@ impl Ledger {
             } else {
                 self.keys_of(source)?
             };
-            let is_later = self.seen < revision && revision < 10_i64.pow(14);
+            let is_later = self.seen < revision && revision < REVISION_LIMIT;
             ensure!(
                 source.is_null() || is_later,
                 "it starts at revision {revision}, and clients saw {}",
                 self.seen
             );
             self.clusters.insert(id.to_owned(), first);
+            if let Some(parent) = source["clusterID"].as_str() {
+                self.parents.insert(id.to_owned(), parent.to_owned());
+            }
         }
         let expected: BTreeSet<String> = self.clusters[id].keys().cloned().collect();
         ensure!(
@@ -50,6 +58,17 @@ impl Ledger {
         );
         self.seen = self.seen.max(revision);
         Ok(())
+    }
+
+    /// True if `ancestor` is this cluster, or one that its data comes from.
+    pub(super) fn descends(&self, cluster: &str, ancestor: &str) -> bool {
+        let parent = |id: &&str| self.parents.get(*id).map(String::as_str);
+        std::iter::successors(Some(cluster), parent).any(|id| id == ancestor)
+    }
+
+    /// True if no cluster but the first has started empty.
+    pub(super) fn has_one_origin(&self) -> bool {
+        self.clusters.len() == self.parents.len() + 1
     }
 
     /// The keys that `status.restoredFrom` stands for. A cluster that starts from them has them at any revision.
@@ -81,6 +100,22 @@ mod tests {
         };
         assert!(check(&["a"], 4));
         assert!(!check(&[], 4) && !check(&["a", "b"], 4));
-        assert!(!check(&["a"], 3) && !check(&["a"], 1 << 53));
+        assert!(!check(&["a"], 3) && !check(&["a"], REVISION_LIMIT));
+    }
+
+    #[test]
+    fn a_cluster_descends_from_its_sources_and_not_from_one_that_only_had_its_name() {
+        let mut ledger = Ledger::default();
+        let mut start = |id: &str, source: Value, revision| {
+            let status = json!({ "clusterID": id, "restoredFrom": source });
+            ledger.check(&status, &BTreeSet::new(), revision).unwrap();
+            ledger.has_one_origin()
+        };
+        assert!(start("a", Value::Null, 1));
+        assert!(start("b", json!({ "clusterID": "a", "revision": 1 }), 10));
+        assert!(start("c", json!({ "clusterID": "b", "revision": 10 }), 20));
+        assert!(!start("empty", Value::Null, 1));
+        assert!(ledger.descends("c", "c") && ledger.descends("c", "a"));
+        assert!(!ledger.descends("a", "c") && !ledger.descends("empty", "a"));
     }
 }

@@ -12,6 +12,8 @@ pub(super) enum Origin {
     Backup(usize),
     /// `latestOf`.
     Latest,
+    /// `latestOf` with `until: {end: true}`, which the manual recommends after a disaster.
+    End,
     /// `until`, with the point that this number chooses.
     Until(usize, Form),
 }
@@ -50,6 +52,20 @@ pub(super) enum Move {
     RollBack(usize, Form),
     /// A rollback in place to the present cluster's oldest EtcdBackup.
     RollBackToBackup,
+    /// The user with a password gets a new one, which revokes its tokens.
+    ChangePassword,
+    /// The object that this number chooses among all of the cluster and its schedules is deleted.
+    DeleteObject(usize),
+    /// The spec gets a spread rule that no node satisfies.
+    BreakScheduling,
+    /// That rule is removed.
+    FixScheduling,
+    /// The earlier command that this number chooses is run again.
+    Repeat(usize),
+    /// A rollback to the point that this number chooses among those of all clusters, even deleted ones.
+    Misaim(usize, Form),
+    /// The commands that must be refused in the present situation are aimed at this seat.
+    Untimely(u32),
 }
 
 /// The state that decides which moves are possible.
@@ -58,6 +74,7 @@ enum Situation {
     Whole,
     Cut(u32),
     Survivor(u32),
+    Unschedulable,
 }
 
 /// The moves of a seed.
@@ -69,7 +86,8 @@ pub(super) fn draw(seed: u64, steps: usize) -> Vec<Move> {
         let chosen = choices[random.random_range(0..choices.len())];
         backups += usize::from(chosen == Move::BackUp);
         situation = match chosen {
-            Move::BackUp | Move::RecreateBackups => situation,
+            Move::BackUp | Move::RecreateBackups | Move::Untimely(_) => situation,
+            Move::BreakScheduling => Situation::Unschedulable,
             Move::Cut(seat) => Situation::Cut(seat),
             Move::LoseAllBut(seat) => Situation::Survivor(seat),
             _ => Situation::Whole,
@@ -83,19 +101,18 @@ pub(super) fn draw(seed: u64, steps: usize) -> Vec<Move> {
 fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Move> {
     let (point, form) = (random.random_range(0..1000), random.random_range(0..3));
     let origin = match random.random_range(0..8) {
-        5.. => Origin::Until(point, [Form::Revision, Form::Time, Form::End][form]),
-        _ if backups == 0 => Origin::Nothing,
-        0 => Origin::Nothing,
-        1 | 2 => Origin::Latest,
-        _ => Origin::Backup(random.random_range(0..backups)),
+        0 | 1 => Origin::Until(point, [Form::Revision, Form::Time, Form::End][form]),
+        2 => Origin::Latest,
+        3 => Origin::End,
+        4 | 5 if backups > 0 => Origin::Backup(random.random_range(0..backups)),
+        _ => Origin::Nothing,
     };
     let (seat, keeps_record) = (random.random_range(0..3), random.random());
     let start_over = Move::StartOver { keeps_record, origin };
-    let mut moves = vec![Move::BackUp, Move::BackUp, start_over];
+    let mut moves = vec![Move::BackUp, Move::Untimely(seat), start_over];
     moves.extend(match situation {
         Situation::Whole => vec![
             start_over,
-            Move::Cut(seat),
             Move::Cut(seat),
             Move::LoseOne(seat),
             Move::LoseAllBut(seat),
@@ -105,7 +122,19 @@ fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Mo
             Move::RollBack(point, Form::Revision),
             Move::RollBack(point, Form::Time),
             Move::RollBackToBackup,
+            Move::ChangePassword,
+            Move::DeleteObject(point),
+            Move::DeleteObject(point),
+            Move::DeleteObject(point),
+            Move::DeleteObject(point),
+            Move::DeleteObject(point),
+            Move::BreakScheduling,
+            Move::Repeat(point),
+            Move::Repeat(point),
+            Move::Misaim(point, Form::Revision),
+            Move::Misaim(point, Form::Time),
         ],
+        Situation::Unschedulable => vec![Move::FixScheduling, Move::FixScheduling],
         Situation::Cut(seat) => vec![Move::Heal, Move::LoseAllBut(seat), Move::LoseAllBut(seat)],
         Situation::Survivor(seat) => vec![Move::Recover(seat), Move::Recover(seat)],
     });
@@ -124,6 +153,6 @@ mod tests {
         assert_ne!(draw(1, 30), draw(2, 30));
         let moves = (1..=10).flat_map(|seed| draw(seed, 30));
         let kinds: HashSet<_> = moves.map(|one| std::mem::discriminant(&one)).collect();
-        assert_eq!(kinds.len(), 12);
+        assert_eq!(kinds.len(), 19);
     }
 }

@@ -29,10 +29,10 @@ pub(super) struct Target {
     pub(super) until: Value,
     /// The value of `--to`.
     pub(super) text: String,
-    /// A time needs none, because one cluster serves at a time. Revisions repeat after a cluster has started empty.
+    /// For a restore. A time needs none, because one cluster serves at a time. Revisions repeat after a cluster has started empty.
     pub(super) timeline: Option<String>,
-    cluster_id: String,
-    revision: i64,
+    pub(super) cluster_id: String,
+    pub(super) revision: i64,
 }
 
 impl Points {
@@ -44,6 +44,11 @@ impl Points {
     pub(super) fn end_of(&self, cluster_id: &str) -> Option<i64> {
         let last = self.0.iter().rfind(|point| point.cluster_id == cluster_id);
         last.map(|point| point.end)
+    }
+
+    /// The number that chooses the newest point of all.
+    pub(super) fn newest(&self) -> usize {
+        self.0.len().saturating_sub(1)
     }
 
     /// Chooses among the points of one cluster, or of all, by any number.
