@@ -4,7 +4,8 @@
 #   hack/skew.sh [--plain] [COMMIT...]     default: each released commit, which are the folders of tests/compatibility/releases
 #
 # Each is upgraded from, with clusters that it made. Operator and agents are also mixed, and the operator is rolled back, with
-# each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS.
+# each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS. A commit with
+# continuous backup also has its timelines, login tokens and revisions upgraded.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -17,10 +18,12 @@ fi
 commits=("$@")
 ((${#commits[@]})) || mapfile -t commits < <(basename --multiple tests/compatibility/releases/*)
 
+cargo build --locked -q --workspace --bin kubectl-muster
 for commit in "${commits[@]}"; do
 	built=$(hack/earlier-images.sh "$commit")
 	scenarios=(skew-upgrade)
 	if grep -q etcd.etcd.io/cluster "$built/deploy/no-operator.yaml"; then scenarios+=(skew skew-mixed); fi
+	if grep -q 'continuous:' "$built/deploy/crd.yaml"; then scenarios+=(skew-data); fi
 	say "$commit: ${scenarios[*]}"
 	export MUSTER_EARLIER_RELEASE=0.0.1 MUSTER_EARLIER_DEPLOY=$built/deploy
 	hack/on-bed.sh bash -c "'$TESTBED' load '$built'/*.tar && target/debug/muster-e2e run ${plain[*]} ${scenarios[*]}"

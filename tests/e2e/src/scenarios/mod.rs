@@ -179,6 +179,7 @@ pub(crate) const HARD: &[&[Scenario]] = &[
 pub(crate) const APART: &[&[Scenario]] = &[
     skew::SCENARIOS,
     upgrade_from::SCENARIOS,
+    continuous::SKEW,
     recovery_times::SCENARIOS,
     nodes::APART,
     backup_times::SCENARIOS,

@@ -191,7 +191,7 @@ async fn operate(system: &Kubectl, images: &str, tag: &str) -> Result<()> {
 }
 
 /// Checks that the agent of every seat says this release.
-async fn agents(cluster: &Cluster<'_>, release: &str) -> Result<()> {
+pub(super) async fn agents(cluster: &Cluster<'_>, release: &str) -> Result<()> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let seats = object["status"]["seats"].as_array().cloned().unwrap_or_default();
     let releases: Vec<&Value> = seats.iter().map(|seat| &seat["agentVersion"]).collect();

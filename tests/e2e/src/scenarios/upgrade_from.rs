@@ -45,12 +45,8 @@ fn manifest(cluster: &Cluster<'_>, size: u32, crd: &str) -> Value {
 }
 
 async fn upgrade(cx: &Ctx) -> Result<()> {
-    let deploy = setting(EARLIER_DEPLOY)?;
-    let crd = std::fs::read_to_string(format!("{deploy}/crd.yaml"))?;
-    let root = cx.world.bed.root().to_owned();
-    cx.at_end("the present release again", async move { install_present(&root).await });
-    cx.watch.status_may_be_stale(true);
-    install_earlier(cx, &deploy).await?;
+    let crd = std::fs::read_to_string(format!("{}/crd.yaml", setting(EARLIER_DEPLOY)?))?;
+    start_with_earlier(cx).await?;
     let clusters = [(cx.cluster("one"), 1), (cx.cluster("three"), 3)];
     for (cluster, size) in &clusters {
         cx.kubectl.apply(&manifest(cluster, *size, &crd)).await?;
@@ -146,8 +142,11 @@ async fn etcdctl(cluster: &Cluster<'_>, seat: u32, line: &str) -> Result<String>
     cluster.cx.kubectl.run_line(&line).await
 }
 
-/// Replaces the installation with that of the earlier release.
-async fn install_earlier(cx: &Ctx, deploy: &str) -> Result<()> {
+/// Replaces the installation with that of the earlier release, at most until the scenario ends.
+pub(super) async fn start_with_earlier(cx: &Ctx) -> Result<()> {
+    let (deploy, root) = (setting(EARLIER_DEPLOY)?, cx.world.bed.root().to_owned());
+    cx.at_end("the present release again", async move { install_present(&root).await });
+    cx.watch.status_may_be_stale(true);
     cx.step("the earlier release is installed");
     let (system, root) = (Kubectl::new(SYSTEM), cx.world.bed.root().display());
     system
@@ -179,7 +178,7 @@ async fn install_earlier(cx: &Ctx, deploy: &str) -> Result<()> {
 }
 
 /// Upgrades as docs/getting-started/install.md says.
-async fn install_present(root: &Path) -> Result<()> {
+pub(super) async fn install_present(root: &Path) -> Result<()> {
     let (system, root) = (Kubectl::new(SYSTEM), root.display());
     system
         .run_line(&format!(

@@ -8,6 +8,7 @@ mod recover;
 mod restores;
 mod rollback;
 mod rollback_times;
+mod upgrade;
 mod writers;
 
 use crate::scenario::{Scenario, scenario};
@@ -45,6 +46,15 @@ pub(super) const HARD: &[Scenario] = &[
         recover::archive_has_more
     ),
 ];
+
+/// The one that needs the images of an earlier release: `make skew`.
+pub(super) const SKEW: &[Scenario] = &[scenario!(
+    "skew-data",
+    "an earlier release's timelines, login tokens, rollback order and revisions stay valid through the upgrade",
+    upgrade::from_format_3
+)
+.alone()
+.within(1_500)];
 
 /// The benchmarks.
 pub(super) const APART: &[Scenario] = &[
