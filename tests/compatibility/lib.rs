@@ -1,7 +1,7 @@
 //! The fixtures of released commits in `releases/COMMIT/`, for the tests of each program: see `docs/reference/compatibility.md`.
 //!
 //! Lists of names (`*.txt`) may only grow. `RELEASE=COMMIT cargo test --workspace released` writes those of a new release. Its
-//! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made.
+//! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made, and `version.txt` has its version.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]
 

@@ -8,7 +8,8 @@ use kube::core::cel::Validator;
 use muster_api::backup::EtcdBackup;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::birth::BirthRecord;
-use muster_api::{EtcdCluster, Reason};
+use muster_api::version::Version;
+use muster_api::{EtcdCluster, Reason, replacement, rollback};
 use muster_test_compatibility::{assert_kept, paths, read};
 use serde_json::{Value, json};
 
@@ -136,12 +137,38 @@ fn released_birth_records_are_read_and_written_back_whole() {
 }
 
 #[test]
+fn released_orders_are_read_and_written_back_whole() {
+    for path in paths("stored/replacement-order.txt") {
+        let text = read(&path);
+        assert_eq!(
+            text.trim().parse::<replacement::Order>().unwrap().to_string(),
+            text.trim()
+        );
+        let cluster: Value = serde_json::from_str(&read(&path.with_file_name("etcdcluster.json"))).unwrap();
+        let text = cluster["metadata"]["annotations"]["etcd.etcd.io/rollback"]
+            .as_str()
+            .unwrap();
+        assert_eq!(text.parse::<rollback::Order>().unwrap().to_string(), text);
+    }
+}
+
+#[test]
 fn released_fields_keep_their_types_and_values() {
     let mut present = BTreeSet::new();
     for (kind, schema) in schemas() {
         list_fields(&kind, &schema, &mut present);
     }
     assert_kept("fields.txt", &present);
+}
+
+/// The operator tells outdated agents by their version alone.
+#[test]
+fn the_version_is_above_that_of_every_released_commit() {
+    let own: Version = env!("CARGO_PKG_VERSION").parse().unwrap();
+    for path in paths("version.txt") {
+        let released: Version = read(&path).trim().parse().unwrap();
+        assert!(released < own, "{} has {released}: raise the version", path.display());
+    }
 }
 
 #[test]
@@ -152,8 +179,8 @@ fn released_reasons_stay() {
 /// Each program's own tests hold these files to what it exports.
 #[test]
 fn released_metrics_stay() {
-    let exported =
-        ["agent", "operator"].map(|program| in_tree(&format!("tests/monitoring/exported/muster-{program}.txt")));
+    let exported = ["agent", "archiver", "operator"]
+        .map(|program| in_tree(&format!("tests/monitoring/exported/muster-{program}.txt")));
     assert_kept(
         "metrics.txt",
         &exported

@@ -26,3 +26,30 @@ async fn the_newest_snapshot_of_a_released_store_is_listed_and_restored() {
         assert_eq!(seat.talk.lock().unwrap().whole[0].len(), saved["size"]);
     }
 }
+
+/// The store has two timelines: the cluster was rolled back to revision 2, and then wrote with 16-digit revisions.
+#[tokio::test]
+async fn each_point_of_a_released_continuous_backup_has_its_keys() {
+    for path in muster_test_compatibility::paths("stored/points.json") {
+        let points: Vec<serde_json::Value> = serde_json::from_str(&muster_test_compatibility::read(&path)).unwrap();
+        let keys = |point: &serde_json::Value| serde_json::from_value::<Vec<String>>(point["keys"].clone()).unwrap();
+        let store = format!("file://{}", path.with_file_name("store").display());
+        for point in &points {
+            let world = World::with_store(&store);
+            let (file, until) = (world.path("fetched.db"), point["until"].as_str().unwrap());
+            let fetch = [
+                "fetch",
+                "--latest-of",
+                "prod/db",
+                "--until",
+                until,
+                file.to_str().unwrap(),
+            ];
+            world.run(&fetch).await.unwrap();
+            let database = String::from_utf8_lossy(&std::fs::read(file).unwrap()).into_owned();
+            for key in points.iter().flat_map(keys) {
+                assert_eq!(database.contains(&key), keys(point).contains(&key), "{key} at {until}");
+            }
+        }
+    }
+}
