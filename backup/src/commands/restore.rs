@@ -113,13 +113,7 @@ async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64
     // A restore by key works with credentials that cannot list.
     let warn = |error: &BackupError| tracing::warn!("cannot check the store for higher revisions: {error}");
     let history = store.history(cluster).await.inspect_err(warn).ok()?;
-    let segments = history.segments.iter().chain(&history.truncated).map(|name| name.last);
-    history
-        .snapshots
-        .iter()
-        .map(|saved| saved.revision)
-        .chain(segments)
-        .max()
+    history.catalog().highest_revision()
 }
 
 /// Waits until the seat wants a snapshot.

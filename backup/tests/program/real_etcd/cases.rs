@@ -263,7 +263,9 @@ async fn a_seat_gets_the_resolved_point_or_nothing() {
         (1, 1),
         "{log}"
     );
-    let source = seat.talk.lock().unwrap().source.clone();
+    let mut source = seat.talk.lock().unwrap().source.clone();
+    // Only the seat is told that the store has the later write too.
+    assert_eq!(source.highest_stored_revision.take(), Some(target + 1));
     assert_eq!(world.result(), BackupResult::Replayed(source.clone()));
     assert_eq!(
         (source.revision, source.timeline, source.taken_at),
