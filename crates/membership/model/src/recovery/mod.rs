@@ -355,7 +355,8 @@ impl World {
             .record
             .recover
             .is_some_and(|(seat, outage)| world.seats[usize::from(seat)].outage == outage);
-        if !world.is_worth_resuming() && ((served && !lost) || waits) {
+        // A request is ignored until the lost successor is abandoned, which the manual says to do next.
+        if !world.is_worth_resuming() && !lost && (served || waits) {
             return world;
         }
         world.orders().into_iter().next().unwrap_or(world)
