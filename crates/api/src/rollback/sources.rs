@@ -5,7 +5,8 @@ use kube::ResourceExt;
 use crate::backup::schedule::EtcdBackupSchedule;
 use crate::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBackupStatus};
 
-/// The cluster's continuous schedule. Among several, it is the only one that is not suspended.
+/// The continuous schedule whose store a rollback reads. Suspended ones count only if all are. Schedules that share a store
+/// share its history, so any of them will do.
 ///
 /// # Errors
 /// A message that says why there is no such schedule, and what to do.
@@ -16,16 +17,19 @@ pub fn continuous_schedule<'a>(
     let archives = |it: &&EtcdBackupSchedule| it.spec.template.cluster_name == cluster && it.spec.continuous.is_some();
     let all: Vec<_> = schedules.iter().filter(archives).collect();
     let running: Vec<_> = all.iter().copied().filter(|it| !it.spec.suspend).collect();
-    match (all.as_slice(), running.as_slice()) {
-        ([only], _) | (_, [only]) => Ok(only),
-        ([], _) => Err(format!(
+    let candidates = if running.is_empty() { &all } else { &running };
+    let store = |it: &'a EtcdBackupSchedule| &it.spec.template.store;
+    match candidates.iter().copied().min_by_key(|it| it.name_any()) {
+        Some(first) if candidates.iter().all(|it| store(it) == store(first)) => Ok(first),
+        None => Err(format!(
             "No EtcdBackupSchedule of {cluster} has spec.continuous, so no time or revision can be restored. Roll \
              back to an EtcdBackup instead."
         )),
-        _ => {
+        Some(_) => {
             let names: Vec<_> = all.iter().map(|it| it.name_any()).collect();
             Err(format!(
-                "{cluster} has several continuous schedules: {}. Suspend all but the one whose store you want to use.",
+                "{cluster} has several continuous schedules with different stores: {}. Suspend all but the one whose \
+                 store you want to use.",
                 names.join(", ")
             ))
         }
@@ -57,5 +61,29 @@ pub fn snapshot_of(cluster: &str, name: &str, backup: Option<&EtcdBackup>) -> Re
         (Some(snapshot), _) => Ok(snapshot),
         (None, Some(BackupPhase::Failed | BackupPhase::Completed)) => refuse("has no snapshot. Choose another backup"),
         (None, _) => refuse("has not completed yet. Wait for it, or choose another backup"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn several_schedules_need_a_choice_only_if_their_stores_differ() {
+        let choose = |schedules: &[(&str, &str, bool)]| {
+            let schedule = |(name, claim, suspend): &(&str, &str, bool)| {
+                let template = json!({ "clusterName": "db", "store": { "claimName": claim } });
+                let spec = json!({ "schedule": "@daily", "continuous": {}, "suspend": suspend, "template": template });
+                EtcdBackupSchedule::new(name, serde_json::from_value(spec).unwrap())
+            };
+            let schedules: Vec<_> = schedules.iter().map(schedule).collect();
+            continuous_schedule("db", &schedules).map(ResourceExt::name_any)
+        };
+        assert_eq!(choose(&[("b", "one", false), ("a", "one", false)]).unwrap(), "a");
+        assert_eq!(choose(&[("a", "one", true), ("b", "two", false)]).unwrap(), "b");
+        let refusal = choose(&[("a", "one", false), ("b", "two", false)]).unwrap_err();
+        assert!(refusal.contains("different stores: a, b"), "{refusal}");
     }
 }

@@ -248,7 +248,10 @@ const REFUSALS: &[(Change, &str)] = &[
         "has spec.continuous",
     ),
     (
-        |case| case.sources.schedules.extend_from_within(..),
+        |case| {
+            case.sources.schedules.extend_from_within(..);
+            case.sources.schedules[1].spec.template.store.claim_name = Some("another".into());
+        },
         "several continuous schedules",
     ),
     (|case| case.backup().status = None, "has not completed"),
