@@ -114,6 +114,7 @@ fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Mo
         Situation::Whole => vec![
             start_over,
             Move::Cut(seat),
+            Move::Cut(seat),
             Move::LoseOne(seat),
             Move::LoseAllBut(seat),
             Move::Reapply(origin),
@@ -135,7 +136,7 @@ fn possible(situation: Situation, backups: usize, random: &mut StdRng) -> Vec<Mo
             Move::Misaim(point, Form::Time),
         ],
         Situation::Unschedulable => vec![Move::FixScheduling, Move::FixScheduling],
-        Situation::Cut(seat) => vec![Move::Heal, Move::LoseAllBut(seat), Move::LoseAllBut(seat)],
+        Situation::Cut(seat) => vec![Move::Heal, Move::Heal, Move::LoseAllBut(seat), Move::LoseAllBut(seat)],
         Situation::Survivor(seat) => vec![Move::Recover(seat), Move::Recover(seat)],
     });
     moves
