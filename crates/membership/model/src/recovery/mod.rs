@@ -281,8 +281,8 @@ impl World {
             .collect()
     }
 
-    /// A person gives up a successor that has lost its volumes, or that nobody needs any more, and orders to go on from a seat
-    /// without a leader, if there is one.
+    /// An administrator abandons a successor that has lost its volumes or is no longer needed, and requests a recovery from a
+    /// seat without a leader, if there is one.
     fn recovery_orders(&self, mut after: Self) -> Vec<Self> {
         if self.is_back() && self.record.abandoned != self.record.cluster {
             after.record.abandoned = self.record.cluster;
