@@ -15,6 +15,8 @@ mod run;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use chrono::{DateTime, SecondsFormat, Utc};
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Catalog, Point, Span, Timeline};
@@ -58,13 +60,14 @@ impl History {
 
     /// What can be restored.
     pub(crate) fn catalog(&self) -> Catalog {
+        let windows: BTreeSet<_> = self.promises.iter().map(Into::into).collect();
         Catalog {
             cluster: self.cluster.clone(),
             snapshots: self.snapshots.clone(),
             timelines: by_timeline(&self.runs())
                 .map(|runs| timeline(runs, &self.truncated))
                 .collect(),
-            windows: self.promises.iter().map(Into::into).collect(),
+            windows: windows.into_iter().collect(),
         }
     }
 

@@ -287,6 +287,35 @@ fn a_revision_never_means_a_deleted_cluster_unless_its_timeline_is_named() {
 }
 
 #[test]
+fn timelines_that_two_archivers_wrote_at_once_are_one_history() {
+    let mut history = history(10, 100);
+    add(&mut history, timeline(1), (12, 52), 10, 0);
+    let (long, short) = (timeline(0).to_string(), timeline(1).to_string());
+    for target in [RestoreTarget::Revision(30), RestoreTarget::Time(at(30))] {
+        assert_eq!(history.found(target, None).unwrap().0, long);
+        assert_eq!(history.found(target, Some(&short)).unwrap().0, short);
+    }
+    // A gap in the one that ends last is no reason to refuse a time that the other has.
+    let mut holed = history.clone();
+    holed.segments.remove(2);
+    assert_eq!(holed.found(RestoreTarget::Time(at(35)), None).unwrap().0, short);
+    // A copy of the volumes has the cluster ID too, but another EtcdCluster.
+    let copy = TimelineId::new(at(2), timeline(0).cluster_id, Some("copy"));
+    add(&mut history, copy, (12, 52), 10, 0);
+    assert_refused(history.plan_revision(30, None), &["several timelines"]);
+}
+
+#[test]
+fn a_schedule_of_a_recreated_cluster_is_listed_once() {
+    let promise = |instance| Promise::new(instance, Some("nightly"), std::time::Duration::from_secs(60));
+    let history = History {
+        promises: vec![promise(INSTANCE), promise(Some("new"))],
+        ..History::default()
+    };
+    assert_eq!(history.catalog().windows.len(), 1);
+}
+
+#[test]
 fn a_time_prefers_the_users_from_before_it() {
     let mut history = history(10, 100);
     history

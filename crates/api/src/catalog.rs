@@ -38,7 +38,7 @@ pub struct Catalog {
 }
 
 /// How far back a continuous schedule promises that any revision can be restored.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Window {
     /// The name of the schedule, which may be suspended or deleted by now.
     pub schedule: String,
@@ -95,6 +95,11 @@ impl Timeline {
     #[must_use]
     pub fn end(&self) -> Option<&Point> {
         self.ranges.last().map(|range| &range.last)
+    }
+
+    /// The hash of the UID of the `EtcdCluster` that wrote it.
+    fn writer(&self) -> Option<&str> {
+        Some(self.id.rsplit_once('-')?.1)
     }
 }
 

@@ -8,7 +8,7 @@ use muster_api::catalog::{Catalog, Found, Lineage, Scope};
 use rand::RngExt as _;
 
 use crate::formats::segment::samples::at;
-use world::World;
+use world::{Promised, World};
 
 const SEEDS: u64 = 2000;
 
@@ -59,6 +59,22 @@ fn what_a_schedule_promises_stays_restorable_with_its_key_and_version() {
         checked > 2 * SEEDS && deleted > SEEDS,
         "{checked} points, {deleted} deletions"
     );
+}
+
+/// Schedules with different keys write a timeline each, at the same time.
+#[test]
+fn a_rollback_finds_every_promised_time_without_the_name_of_a_timeline() {
+    let mut checked = 0;
+    for (seed, world) in worlds() {
+        let (catalog, own) = (world.store.catalog(), Lineage(world.present().lineage.clone()));
+        let is_due = |it: &&Promised| it.expires >= world.now && own.has(it.timeline.cluster_id);
+        for point in world.promised.iter().filter(is_due) {
+            let found = catalog.find(RestoreTarget::Time(at(point.time)), Scope::Cluster(&own), at(world.now));
+            assert_eq!(found.map(owner), Ok(point.timeline.cluster_id), "seed {seed}");
+            checked += 1;
+        }
+    }
+    assert!(checked > 2 * SEEDS, "{checked}");
 }
 
 /// The clusters of which the store has anything, the oldest first, with the highest revision that it shows of each.

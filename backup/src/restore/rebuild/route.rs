@@ -243,6 +243,13 @@ impl<'a> Route<'a> {
                 self.damage = Some(error);
                 Ok(None)
             }
+            Err(error) if error.reason == Reason::BackupUnreadable => Err(BackupError::new(
+                error.reason,
+                format!(
+                    "{error}. This is timeline {}; if a schedule with other age recipients wrote another, name that one",
+                    name.timeline
+                ),
+            )),
             read => read.map(Some),
         }
     }

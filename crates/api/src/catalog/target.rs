@@ -67,6 +67,17 @@ impl Timeline {
         let mut spans = self.ranges.iter().chain(&self.gaps);
         has_begun && spans.any(|it| it.last.compare(target).is_ge())
     }
+
+    /// True if the target means the same data in both. Two archivers may each write a timeline of one etcd cluster. At any time
+    /// it has one history, but it uses a revision again if its volumes are set back, so for a revision they must have run at once.
+    fn is_twin_of(&self, other: &Self, target: RestoreTarget) -> bool {
+        let overlaps = |one: &Span| {
+            let mut ranges = other.ranges.iter();
+            ranges.any(|two| one.first.at() <= two.last.at() && two.first.at() <= one.last.at())
+        };
+        (self.cluster_id, self.writer()) == (other.cluster_id, other.writer())
+            && (matches!(target, RestoreTarget::Time(_)) || self.ranges.iter().any(overlaps))
+    }
 }
 
 impl Catalog {
@@ -87,7 +98,10 @@ impl Catalog {
             return Err(self.without_timelines(target, scope));
         }
         let what = target.describe();
-        let spanning: Vec<_> = timelines.iter().copied().filter(|it| it.spans(target)).collect();
+        let spanning = without_twins(
+            timelines.iter().copied().filter(|it| it.spans(target)).collect(),
+            target,
+        );
         let place = match spanning[..] {
             [timeline] => match timeline.range_with(target) {
                 Some(range) => {
@@ -168,6 +182,18 @@ impl Catalog {
             ),
         }
     }
+}
+
+/// Keeps one of the timelines of a history: of those that can restore the target, the one that ends last.
+fn without_twins(mut timelines: Vec<&Timeline>, target: RestoreTarget) -> Vec<&Timeline> {
+    let best = timelines.iter().copied().max_by_key(|it| {
+        let end = Trace::of_timeline(it).map(|trace| trace.time);
+        (it.range_with(target).is_some(), end)
+    });
+    if let Some(best) = best {
+        timelines.retain(|it| it.id == best.id || !it.is_twin_of(best, target));
+    }
+    timelines
 }
 
 fn end<'a>(newest: &Trace<'a>) -> Result<Found<'a>, Refusal> {

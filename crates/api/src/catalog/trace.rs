@@ -103,7 +103,7 @@ impl<'a> Trace<'a> {
     pub(super) fn writer(&self) -> Option<&'a str> {
         match self.stored {
             Stored::Snapshot(snapshot) => snapshot.instance.as_deref(),
-            Stored::Timeline(timeline) => Some(timeline.id.rsplit_once('-')?.1),
+            Stored::Timeline(timeline) => timeline.writer(),
         }
     }
 

@@ -129,17 +129,22 @@ impl Player<'_> {
         Ok(())
     }
 
-    /// A point of this cluster's history is restored exactly. Any other is refused, unless this history has its revision too.
+    /// A point of this cluster is restored exactly, and so is an ancestor's unless it is refused. Any other is refused, unless
+    /// this history has its revision too.
     pub(super) async fn misaim(&mut self, number: usize, form: Form) -> Result<()> {
         let target = self.backups.points.choose(None, number, form)?;
         let is_own = self.clients.ledger.descends(&self.clients.id, &target.cluster_id);
+        let is_present = self.clients.id == target.cluster_id;
         match self.try_rollback(&target.text).await? {
             Some(source) if is_own || form == Form::Time => target.is_reached(&source),
             Some(source) => {
                 ensure!(source["revision"] == target.revision, "{target:?} gave {source}");
                 Ok(())
             }
-            None => Ok(()),
+            None => {
+                ensure!(!is_present, "{target:?} was refused");
+                Ok(())
+            }
         }
     }
 
