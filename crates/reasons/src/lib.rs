@@ -95,11 +95,11 @@ reasons! {
     ClusterNotRunning: Condition Backup, "The EtcdCluster does not exist, or has no pods yet.";
     ContainerNotReady: Condition OperatorEvent, "An added or injected container, or a readiness gate, keeps a pod from starting or from becoming ready.";
     CorruptData: Seat, "etcd cannot open the data on the volume.";
-    CorruptDataSetAside: AgentEvent, "Data that etcd could not open was archived.";
+    CorruptDataSetAside: AgentEvent, "Data that etcd could not open was set aside.";
     CrashLoopBackOff: Condition OperatorEvent Backup, "A container keeps exiting and being restarted.";
     CreateContainerError: Condition OperatorEvent Backup, "A container cannot be created or started.";
     Creating: Condition OperatorEvent, "The StatefulSet is being created, or the cluster has not finished bootstrapping.";
-    DataSetAside: AgentEvent, "Data that etcd must not start from again was archived.";
+    DataSetAside: AgentEvent, "Data that etcd must not start from again was set aside.";
     DatabaseFull: Condition OperatorEvent, "The database has reached its space quota, and etcd rejects writes.";
     DatabaseNearlyFull: Condition OperatorEvent, "Less than 20% of the database's space quota is left.";
     Downgrading: Seat, "An etcd downgrade is in progress; no member can join until it finishes.";
@@ -189,7 +189,7 @@ reasons! {
     RollbackFailed: Seat Condition OperatorEvent, "A rollback failed or was canceled before it replaced the cluster, which keeps its data.";
     RollbackRefused: Condition OperatorEvent, "The order for a rollback is invalid, or the cluster cannot be rolled back now; the message gives the cause.";
     RollbackStaging: Condition OperatorEvent, "The data for a rollback is being fetched and verified while the cluster serves.";
-    RolledBack: Condition OperatorEvent, "The cluster was rolled back, and its previous data is archived on the volumes.";
+    RolledBack: Condition OperatorEvent, "The cluster was rolled back, and its previous data is set aside on the volumes.";
     RollingBack: Seat Condition OperatorEvent, "The members are stopped for a rollback, and the cluster restarts from the staged snapshot.";
     RolloutHeld: Condition OperatorEvent, "The rolling update is on hold because evicting a pod would lose data or quorum.";
     RootCATrusted: Condition OperatorEvent, "etcd trusts a root CA, so it accepts client certificates from every issuer below that root.";
