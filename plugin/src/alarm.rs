@@ -1,4 +1,4 @@
-//! etcd's alarms. Each member tells all of them among its errors, also without a quorum.
+//! Parses etcd's alarms. Every member lists all alarms among its status errors, even without a quorum.
 
 use std::collections::BTreeSet;
 
@@ -6,21 +6,21 @@ use muster_api::HexId;
 
 use crate::etcd::Figures;
 
-/// The alarm of a database that has reached its quota.
+/// Raised when a database has reached its quota.
 pub(crate) const NOSPACE: &str = "NOSPACE";
-/// The alarm of members whose data differ.
+/// Raised when the members' data differs.
 pub(crate) const CORRUPT: &str = "CORRUPT";
 
-/// An alarm, and the member that it is about.
+/// An alarm and the member that it concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RaisedAlarm {
     pub(crate) kind: String,
-    /// The member's ID; 0 if etcd does not know which one it is.
+    /// The member's ID, or 0 if etcd cannot identify the member.
     pub(crate) member: HexId,
 }
 
 impl RaisedAlarm {
-    /// Reads etcd's text, such as `memberID:1 alarm:NOSPACE`. An ID of 0 is left out there.
+    /// Parses text such as `memberID:1 alarm:NOSPACE`. etcd omits an ID of 0.
     fn parse(text: &str) -> Option<Self> {
         let field = |name: &str| text.split_whitespace().find_map(|word| word.strip_prefix(name));
         let member = field("memberID:").and_then(|id| id.parse().ok());
@@ -31,14 +31,14 @@ impl RaisedAlarm {
     }
 }
 
-/// The alarms that members tell, each one once.
+/// The distinct alarms that the members report.
 pub(crate) fn raised(members: &[&Figures]) -> BTreeSet<RaisedAlarm> {
     let errors = members.iter().flat_map(|figures| &figures.errors);
     errors.filter_map(|error| RaisedAlarm::parse(error)).collect()
 }
 
-/// The members whose data is corrupt, by the word of those that answer. None if it is not clear whose data is right: etcd names
-/// no member, or not fewer than there are other voters.
+/// The members that the responding members report as corrupt. Returns `None` if it is unclear whose data is correct: an
+/// alarm names no member, or the named members are not outnumbered by the other voters.
 pub(crate) fn corrupt(members: &[&Figures]) -> Option<BTreeSet<HexId>> {
     let alarms = raised(members).into_iter().filter(|alarm| alarm.kind == CORRUPT);
     let named: BTreeSet<_> = alarms.map(|alarm| alarm.member).collect();
@@ -54,7 +54,7 @@ mod tests {
     use crate::view::tests::figures;
 
     #[test]
-    fn a_minority_is_corrupt_and_everything_else_is_unclear() {
+    fn corruption_is_attributed_only_to_a_named_minority() {
         let corrupt = |errors: &[&str]| {
             let mut members = [0, 1, 2].map(|seat| figures(seat, 1));
             members[1].errors = errors.iter().map(|&error| error.to_owned()).collect();

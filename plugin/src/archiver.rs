@@ -1,4 +1,4 @@
-//! The catalogs of a cluster's archivers. They read the store, so the plugin needs no credentials for it.
+//! Fetches the catalogs from a cluster's archivers. The archivers read the store, so the plugin needs no credentials.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,12 +15,12 @@ use crate::forward::get;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::is_ready;
 
-/// Time in which an archiver lists its store.
+/// Timeout for an archiver to list its store.
 pub(crate) const LISTING: Duration = Duration::from_secs(60);
-/// Bytes of a catalog at most.
+/// Maximum size of a catalog, in bytes.
 const LONGEST: usize = 32 << 20;
 
-/// Asks each running archiver of a cluster, ready or not. The keys are the names of their schedules.
+/// Fetches the catalog from each running archiver of a cluster, ready or not. The keys are schedule names.
 ///
 /// # Errors
 /// The pods cannot be listed.
@@ -42,7 +42,7 @@ pub(crate) async fn catalogs(
     Ok(answers.into_iter().collect())
 }
 
-/// The name of the best running pod of each schedule. There are two while one replaces the other.
+/// Picks one running pod per schedule, preferably a ready one. A schedule has two pods during a rollout.
 fn by_schedule(mut pods: Vec<Pod>) -> BTreeMap<String, String> {
     pods.retain(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running"));
     pods.sort_by_key(|pod| (is_ready(pod), pod.metadata.deletion_timestamp.is_none()));

@@ -1,4 +1,4 @@
-//! The command line. Flags that kubectl has are called as there.
+//! The command line. Flags shared with kubectl have kubectl's names.
 
 use std::ffi::OsString;
 
@@ -13,7 +13,7 @@ use crate::commands::{
 use crate::kubernetes::ConnectFlags;
 use crate::output::print;
 
-/// The plugin's name, as people type it.
+/// The command that users type.
 const NAME: &str = "kubectl muster";
 
 const EXAMPLES: &str = "\
@@ -101,10 +101,10 @@ fn parse(arguments: Vec<OsString>) -> Result<CommandLine, clap::Error> {
     })
 }
 
-/// Carries out the command line, and gives the exit code.
+/// Runs the command and returns the exit code.
 ///
 /// # Errors
-/// The command could not do its work; the error is a sentence for people.
+/// The command failed. The error's message is meant for the user.
 pub(crate) async fn run() -> Result<i32> {
     let CommandLine { place, command } =
         parse(std::env::args_os().skip(1).collect()).unwrap_or_else(|error| error.exit());
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_is_sound_and_each_command_has_an_example() {
+    fn the_command_line_is_valid_and_each_command_has_an_example() {
         let mut command = command();
         command.clone().debug_assert();
         for task in command.get_subcommands_mut().filter(|task| !task.is_hide_set()) {

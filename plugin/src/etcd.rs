@@ -1,4 +1,4 @@
-//! The members in their own words, by etcdctl in each pod.
+//! Queries the members by running etcdctl in their pods.
 
 use std::time::Duration;
 
@@ -10,38 +10,38 @@ use serde::{Deserialize, Serialize};
 use crate::kubernetes::ApiAccess;
 use crate::pod::etcdctl;
 
-/// Time in which a member answers a question about itself; one that does not is shown as unknown.
+/// Timeout for a member's response. A member that misses it is shown as unknown.
 const ANSWER: Duration = Duration::from_secs(6);
-/// etcdctl's own timeout, a little before [`ANSWER`], so that it can say why.
+/// etcdctl's own timeout. It is shorter than [`ANSWER`], so that etcdctl can report the cause.
 const TIMEOUT: &str = "--command-timeout=4s";
 
-/// A member's answer to `etcdctl endpoint status`.
+/// A member's response to `etcdctl endpoint status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Figures {
     #[serde(rename = "memberID")]
     pub(crate) member_id: HexId,
-    /// The member that this one follows, or 0.
+    /// The leader that this member knows, or 0.
     pub(crate) leader: HexId,
     pub(crate) learner: bool,
     pub(crate) version: String,
-    /// Bytes of the database file.
+    /// Size of the database file, in bytes.
     pub(crate) database_bytes: u64,
-    /// Bytes of it that hold data; a defragmentation frees the rest.
+    /// Bytes in use. A defragmentation frees the rest.
     pub(crate) database_bytes_in_use: u64,
-    /// The most bytes that the database may have, if etcd says it (from 3.6 on).
+    /// The database quota in bytes, which etcd reports since 3.6.
     pub(crate) database_quota_bytes: Option<u64>,
-    /// The last entry of the log that the member has.
+    /// The member's Raft index.
     pub(crate) raft_index: u64,
-    /// The last entry that the member has applied.
+    /// The index of the last entry that the member has applied.
     pub(crate) raft_applied_index: u64,
     pub(crate) raft_term: u64,
-    /// etcd's own complaints, for example an alarm.
+    /// Errors that etcd reports, such as alarms.
     pub(crate) errors: Vec<String>,
 }
 
 impl Figures {
-    /// True if the member leads.
+    /// Whether the member is the leader.
     pub(crate) fn leads(&self) -> bool {
         self.leader == self.member_id
     }
@@ -53,7 +53,7 @@ struct EndpointAnswer {
     status: EndpointStatus,
 }
 
-/// etcdctl leaves out what is zero.
+/// etcdctl omits fields with zero values.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct EndpointStatus {
@@ -94,16 +94,16 @@ fn figures_of(answer: &[u8]) -> Result<Figures> {
     })
 }
 
-/// Asks the member in a pod about itself.
+/// Reads the status of the member in a pod.
 ///
 /// # Errors
-/// It does not answer in time, or not in a way that can be read.
+/// The member does not respond in time, or its response cannot be parsed.
 pub(crate) async fn figures(kubernetes: &ApiAccess, pod: &str) -> Result<Figures> {
     let question = ["endpoint", "status", "--write-out=json", TIMEOUT];
     figures_of(&etcdctl(kubernetes, pod, &question, ANSWER).await?)
 }
 
-/// Asks the members in several pods at once. A member that does not answer is an error with the reason.
+/// Reads the status of the members in several pods concurrently. Each member has its own result.
 pub(crate) async fn all_figures<'a>(
     kubernetes: &ApiAccess,
     pods: impl IntoIterator<Item = &'a str>,
@@ -117,7 +117,7 @@ pub(crate) async fn all_figures<'a>(
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ListedMember {
     pub(crate) id: HexId,
-    /// The name, which is that of its pod; empty until the member has started.
+    /// The name of the member's pod. Empty until the member has started.
     pub(crate) name: String,
     pub(crate) learner: bool,
     #[serde(rename = "peerURLs")]
@@ -163,7 +163,7 @@ fn members_of(answer: &[u8]) -> Result<Vec<ListedMember>> {
 /// Reads the member list through a pod. The read is linearizable, so it needs a quorum.
 ///
 /// # Errors
-/// The member does not answer in time, or has no quorum.
+/// The member does not respond in time, or has no quorum.
 pub(crate) async fn members(kubernetes: &ApiAccess, pod: &str) -> Result<Vec<ListedMember>> {
     let question = ["member", "list", "--write-out=json", TIMEOUT];
     members_of(&etcdctl(kubernetes, pod, &question, ANSWER).await?)
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_of_etcdctl_is_read_also_where_it_leaves_zeros_out() {
+    fn etcdctl_output_that_omits_zero_values_is_parsed() {
         let answer = br#"[{"Endpoint":"https://localhost:2379","Status":{"header":{"cluster_id":1,"member_id":17,
             "revision":3,"raft_term":2},"version":"3.6.16","dbSize":20480,"leader":17,"raftIndex":9,"raftTerm":2,
             "raftAppliedIndex":9,"dbSizeInUse":16384,"storageVersion":"3.6.0","dbSizeQuota":2147483648}}]"#;
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn members_are_in_the_order_of_their_names() {
+    fn members_are_sorted_by_name() {
         let answer = br#"{"header":{},"members":[{"ID":2,"name":"db-1","peerURLs":["http://b:2380"]},
             {"ID":1,"name":"db-0","isLearner":true}]}"#;
         let members = members_of(answer).unwrap();

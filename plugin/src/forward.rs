@@ -1,5 +1,5 @@
-//! Connections to a pod's ports through the API server: an agent's own view, and etcd's client for what etcdctl cannot do.
-//! No port of this machine is opened.
+//! Connects to pod ports through the API server's port-forward: for an agent's status, and for etcd calls that etcdctl
+//! cannot make. No local port is opened.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,13 +23,13 @@ use tonic::transport::Endpoint;
 use crate::kubernetes::{ApiAccess, ask, said};
 use crate::objects::has_tls;
 
-/// Bytes of an agent's answer at most.
+/// Maximum size of an agent's response, in bytes.
 const LONGEST: usize = 64 * 1024;
-/// Bytes of a member's metrics at most.
+/// Maximum size of a member's metrics, in bytes.
 const LONGEST_METRICS: usize = 4 << 20;
-/// Time in which etcd takes a connection.
+/// Timeout for connecting to etcd.
 const CONNECT: Duration = Duration::from_secs(20);
-/// Bytes that etcd may send before it hears from here: the way is long, and a snapshot is large.
+/// The HTTP/2 flow-control window, in bytes. It is large because latency is high and snapshots are large.
 const WINDOW: u32 = 4 << 20;
 
 /// A connection to a pod.
@@ -44,28 +44,28 @@ async fn connect(kubernetes: &ApiAccess, pod: &str, port: u16) -> Result<DuplexS
     forwarder.take_stream(port).context("the port-forward has no stream")
 }
 
-/// Asks the agent of a pod for its view of its own seat, which is newer than the EtcdCluster's status.
+/// Fetches an agent's report on its own seat, which is more recent than the EtcdCluster's status.
 ///
 /// # Errors
-/// No answer within `limit`, or one that cannot be read.
+/// There is no response within `limit`, or it cannot be parsed.
 pub(crate) async fn report(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<StatusReport> {
     let body = get(kubernetes, pod, AGENT_PORT, "/status", LONGEST, limit).await?;
     serde_json::from_slice(&body).with_context(|| format!("cannot parse the response from {pod}"))
 }
 
-/// The part of the cluster's log that a member has.
+/// A member's position in the Raft log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct LogProgress {
-    /// The last entry of the log that it has applied.
+    /// The index of the last applied entry.
     pub(crate) entries: u64,
-    /// The newest revision of a key.
+    /// The current revision of the key-value store.
     pub(crate) revision: u64,
 }
 
-/// Asks a member's metrics how far it is: they answer also without a quorum, when a client hears nothing.
+/// Reads a member's position from its metrics. Unlike client requests, they also work without a quorum.
 ///
 /// # Errors
-/// No answer within `limit`, or one without these figures.
+/// There is no response within `limit`, or it lacks these metrics.
 pub(crate) async fn progress(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<LogProgress> {
     let body = get(kubernetes, pod, METRICS_PORT, "/metrics", LONGEST_METRICS, limit).await?;
     figures(&String::from_utf8_lossy(&body)).with_context(|| format!("{pod} does not report its Raft log position"))
@@ -124,8 +124,8 @@ pub(crate) async fn get(
     })
 }
 
-/// Connects etcd's client to the member in a pod, with the certificates that agents have: they are good for every request,
-/// also when etcd asks for users.
+/// Connects an etcd client to the member in a pod. It uses the agents' certificate, which is authorized for every
+/// request even if authentication is enabled.
 ///
 /// # Errors
 /// The certificates cannot be read, or etcd cannot be reached.
@@ -178,7 +178,7 @@ async fn certificates(kubernetes: &ApiAccess, names: &Names) -> Result<TlsOption
         .identity(Identity::from_pem(certificate, key)))
 }
 
-/// The authorities, the certificate and the key that agents have.
+/// The CA bundle, and the agents' certificate and key.
 async fn certificate_files(kubernetes: &ApiAccess, names: &Names) -> Result<[Vec<u8>; 3]> {
     let secret = names.certificate(Kind::Agent);
     let what = format!("read the client certificate from Secret {secret}");

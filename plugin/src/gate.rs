@@ -14,10 +14,11 @@ use crate::kubernetes::{ApiAccess, ask, is_missing};
 use crate::look::ClusterLook;
 use crate::objects::is_ready;
 
-/// Asks the gate. `pvcs` needs only the PVC that the act deletes: without its PVC, a pod counts as holding the data.
+/// Asks the gate for permits. `pvcs` needs only the PVC that the act deletes: a pod without an entry counts as holding
+/// the data.
 ///
 /// # Errors
-/// The act would cost the last copy of the data or a quorum of copies. The message says how to continue.
+/// The act would lose the last copy of the data, or a quorum of copies. The message says how to continue.
 pub(crate) fn permit(
     look: &ClusterLook,
     holders: Holders,
@@ -57,7 +58,7 @@ pub(crate) fn permit(
     })
 }
 
-/// Deletes the permitted pod or PVC, and no other that has taken its name.
+/// Deletes the permitted pod or PVC, but not another object that has since taken its name.
 ///
 /// # Errors
 /// The API server refuses.
@@ -70,7 +71,7 @@ where
     let (api, exactly) = (kubernetes.api::<K>(), exactly(Some(permit.uid().to_owned())));
     let deleted = async {
         match api.delete(permit.name(), &exactly).await {
-            // With a conflict, the object is gone and another has its name.
+            // A conflict means that the object is gone and another one has its name.
             Err(kube::Error::Api(status)) if status.code == 409 => Ok(()),
             Err(error) if is_missing(&error) => Ok(()),
             deleted => deleted.map(drop),

@@ -1,4 +1,5 @@
-//! The end by a signal: the work is dropped first, so that unfinished files go and a terminal gets its settings back.
+//! Handles SIGINT and SIGTERM. The command's future is dropped first, which removes unfinished files and restores the
+//! terminal's settings.
 
 use std::process;
 
@@ -7,11 +8,11 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::low_level::emulate_default_handler;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Does the work of a command, unless SIGINT or SIGTERM comes before its end. Then the program ends by this signal: a loop in a
-/// shell goes on after an exit code.
+/// Runs a command until it finishes, or until SIGINT or SIGTERM arrives. The process then terminates by that signal,
+/// because a shell loop would continue after a normal exit.
 ///
 /// # Errors
-/// Those of the work; or there is no way to wait for signals.
+/// The command failed, or the signal handlers cannot be installed.
 pub(crate) async fn unless_interrupted(work: impl Future<Output = Result<i32>>) -> Result<i32> {
     let listen = |kind| signal(kind).context("cannot install the signal handlers");
     let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);

@@ -1,4 +1,4 @@
-//! The way to the API server: kubeconfig, context and namespace as kubectl takes them, and errors as sentences.
+//! Connects to the API server, choosing kubeconfig, context and namespace as kubectl does, and makes errors readable.
 
 use std::env;
 use std::ffi::OsString;
@@ -14,9 +14,9 @@ use kube::{Api, Client, Config, Resource};
 
 use crate::kubectl::Kubectl;
 
-/// Time in which the API server takes a connection.
+/// Timeout for connecting to the API server.
 const CONNECT: Duration = Duration::from_secs(10);
-/// Time in which the API server answers a read or a write.
+/// Timeout for a request to the API server.
 const ANSWER: Duration = Duration::from_secs(30);
 
 /// The place of a cluster, by the flags that kubectl has.
@@ -33,7 +33,7 @@ pub(crate) struct ConnectFlags {
     kubeconfig: Option<PathBuf>,
 }
 
-/// A connection to the API server, and the namespace that commands are about.
+/// A client of the API server, and the namespace that commands work in.
 #[derive(Clone)]
 pub(crate) struct ApiAccess {
     pub(crate) client: Client,
@@ -43,7 +43,7 @@ pub(crate) struct ApiAccess {
 }
 
 impl ConnectFlags {
-    /// Takes the flags out of a line that is not complete.
+    /// Extracts the flags from an incomplete command line.
     pub(crate) fn of_words(words: &[String]) -> Self {
         let value = |names: [&str; 2]| {
             let at = words.iter().position(|word| names.contains(&word.as_str()))?;
@@ -56,10 +56,10 @@ impl ConnectFlags {
         }
     }
 
-    /// Reads the kubeconfig. Nothing is asked of the API server yet.
+    /// Loads the kubeconfig, without contacting the API server.
     ///
     /// # Errors
-    /// There is none, or it does not have the context.
+    /// There is no kubeconfig, or it lacks the context.
     pub(crate) async fn connect(&self) -> Result<ApiAccess> {
         let options = KubeConfigOptions {
             context: self.context.clone(),
@@ -75,10 +75,10 @@ impl ConnectFlags {
         };
         let named = self.context.is_some() || self.kubeconfig.is_some();
         let named = named || has_kubeconfig(env::var_os("KUBECONFIG"), env::home_dir());
-        // In a pod there is no kubeconfig, and none is needed.
+        // In a pod without a kubeconfig, use the service account.
         let mut config = match config {
             Err(_) if !named && Config::incluster().is_ok() => Config::incluster()?,
-            // The error has its causes in its own words.
+            // The error's message already includes its causes.
             config => config.map_err(|error| {
                 anyhow!("cannot load the kubeconfig: {error} (check --kubeconfig, --context and $KUBECONFIG)")
             })?,
@@ -100,15 +100,15 @@ impl ConnectFlags {
     }
 }
 
-/// True if there is a kubeconfig, by the variable or in the home folder. One that is broken counts: it means another cluster
-/// than the one around this program.
+/// Whether `$KUBECONFIG` is set or `~/.kube/config` exists. A broken kubeconfig counts too: the user intends a
+/// different Kubernetes cluster than the one that the plugin runs in.
 fn has_kubeconfig(variable: Option<OsString>, home: Option<PathBuf>) -> bool {
     let usual = home.map(|home| home.join(".kube/config"));
     variable.is_some_and(|paths| !paths.is_empty()) || usual.is_some_and(|path| path.try_exists().unwrap_or(true))
 }
 
 impl ApiAccess {
-    /// The objects of a kind in the namespace.
+    /// The API for a kind in the namespace.
     pub(crate) fn api<K>(&self) -> Api<K>
     where
         K: Resource<Scope = NamespaceResourceScope>,
@@ -118,10 +118,10 @@ impl ApiAccess {
     }
 }
 
-/// Waits for an answer of the API server; `what` completes "cannot …".
+/// Awaits a request to the API server, with a timeout. `what` completes the message "cannot …".
 ///
 /// # Errors
-/// The API server refuses, or does not answer in time: the sentence has its words.
+/// The API server refuses or does not respond in time. The error includes the API server's message.
 pub(crate) async fn ask<T>(what: &str, request: impl Future<Output = kube::Result<T>>) -> Result<T> {
     match tokio::time::timeout(ANSWER, request).await {
         Ok(answer) => answer.map_err(|error| anyhow!("cannot {what}: {}", said(&error))),
@@ -132,11 +132,11 @@ pub(crate) async fn ask<T>(what: &str, request: impl Future<Output = kube::Resul
     }
 }
 
-/// The API server's own words, or the innermost cause of an error on the way to it.
+/// The API server's message, or the root cause of a transport error.
 pub(crate) fn said(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) => return status.message.clone(),
-        // The API server's sentence is lost on the way to a stream.
+        // A failed WebSocket upgrade does not carry the API server's message.
         kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(code)) => {
             return match code.as_u16() {
                 403 => "forbidden: you need the RBAC verbs get and create on pods/exec and pods/portforward".into(),
@@ -152,7 +152,7 @@ pub(crate) fn said(error: &kube::Error) -> String {
     format!("the API server is unreachable: {cause}")
 }
 
-/// True if the API server has no such object.
+/// Whether the error is a 404.
 pub(crate) fn is_missing(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if status.code == 404)
 }
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kubeconfig_counts_also_if_it_is_broken() {
+    fn a_kubeconfig_counts_even_if_it_is_broken() {
         let home = tempfile::tempdir().unwrap();
         let found = |variable: Option<&str>| has_kubeconfig(variable.map(Into::into), Some(home.path().to_owned()));
         assert_eq!([None, Some(""), Some("/nowhere")].map(found), [false, false, true]);
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_stream_names_the_rights() {
+    fn a_forbidden_stream_names_the_rbac_permissions() {
         let refused = |code| {
             said(&kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(
                 code,

@@ -1,4 +1,5 @@
-//! A look at one cluster: its objects, its nodes' zones, and the figures of each member, all at once and in bounded time.
+//! Reads the state of one cluster: its objects, its nodes' zones and each member's status, concurrently and with
+//! timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +17,7 @@ use crate::view::cluster::ClusterLine;
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::{Asked, seats};
 
-/// One cluster as it is now.
+/// The current state of one cluster.
 pub(crate) struct ClusterLook {
     pub(crate) cluster: ClusterObject,
     pub(crate) names: Names,
@@ -25,10 +26,10 @@ pub(crate) struct ClusterLook {
     pub(crate) kubectl: Kubectl,
 }
 
-/// Looks at a cluster.
+/// Reads the state of a cluster. A member that does not respond is marked, and is not an error.
 ///
 /// # Errors
-/// There is no such cluster, or the API server refuses. A member that does not answer is no error: it is marked.
+/// The cluster does not exist, or the API server refuses.
 pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> {
     let names = Names::new(name);
     let cluster = cluster(kubernetes, name).await?;
@@ -65,7 +66,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
     })
 }
 
-/// The zones of nodes. Many people may not read nodes: they see none.
+/// The zone of each node. Empty for the many users who lack permission to read nodes.
 async fn zones(kubernetes: &ApiAccess, nodes: BTreeSet<String>) -> BTreeMap<String, String> {
     let api: Api<Node> = Api::all(kubernetes.client.clone());
     let zone = async |node: String| {

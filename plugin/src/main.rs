@@ -1,9 +1,9 @@
-//! `kubectl muster`: what people ask an etcd cluster, and do with it, in one command each.
+//! `kubectl muster`: the kubectl plugin that inspects and operates etcd clusters.
 //!
 //! ```text
 //!   cli ─▶ commands/*    one file for each command
-//!            ├─ look     reads the objects, and asks each member
-//!            ├─ view/*   what was seen, in the words that people read
+//!            ├─ look     reads the objects and queries each member
+//!            ├─ view/*   formats the result as text, JSON or YAML
 //!            └─ pod      exec and port-forward: everything goes through the API server
 //! ```
 
@@ -29,15 +29,15 @@ mod pod;
 mod text;
 mod view;
 
-/// One thread is enough: the program waits for the API server most of the time.
+/// One thread is enough, because the plugin mostly waits for the API server.
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
-    // Without a panic: there is none yet in a process that begins.
+    // This fails only if a provider is already installed, which is impossible at startup.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let code = match interrupt::unless_interrupted(cli::run()).await {
         Ok(code) => code,
         Err(error) => output::failure(&error),
     };
-    // A thread that still reads the terminal must not keep the program.
+    // Exit explicitly: a thread that is still reading the terminal would keep the process alive.
     process::exit(code);
 }

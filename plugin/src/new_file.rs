@@ -1,5 +1,5 @@
-//! A file that appears under its name only when it is whole. Until then it is a hidden one beside it, which goes with this
-//! value.
+//! Creates a file atomically. The content goes to a hidden temporary file in the same folder, which is renamed when
+//! complete and deleted on drop.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -9,17 +9,17 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use tempfile::NamedTempFile;
 
-/// A file on its way.
+/// A file that is being written.
 pub(crate) struct NewFile {
     path: PathBuf,
     file: NamedTempFile,
 }
 
 impl NewFile {
-    /// Begins a file that is to be called `path`. Only its owner may read it.
+    /// Creates the temporary file for `path`, readable only by its owner.
     ///
     /// # Errors
-    /// There is a file of this name, or none can be written there.
+    /// `path` already exists, or its folder is not writable.
     pub(crate) fn create(path: &Path) -> Result<Self> {
         let shown = path.display();
         let name = path
@@ -41,16 +41,16 @@ impl NewFile {
         })
     }
 
-    /// Gives the file its name, and returns its size in bytes.
+    /// Moves the file to its final path, and returns its size in bytes.
     ///
     /// # Errors
-    /// It cannot be written to the disk, or somebody else has taken the name meanwhile.
+    /// The file cannot be synced, or another file has since taken the path.
     pub(crate) fn keep(self) -> Result<u64> {
         let kept = || {
             self.file.as_file().sync_all()?;
             let size = self.file.as_file().metadata()?.len();
             self.file.persist_noclobber(&self.path).map_err(|error| error.error)?;
-            // The name is on the disk when its folder is.
+            // The rename is durable only once the folder is synced.
             File::open(folder(&self.path))?.sync_all()?;
             io::Result::Ok(size)
         };
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_has_its_name_only_when_it_is_whole_and_replaces_none() {
+    fn a_file_appears_only_when_complete_and_never_overwrites_another() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("new");
         let files = || std::fs::read_dir(folder.path()).unwrap().count();

@@ -1,6 +1,6 @@
-//! The objects of a cluster in Kubernetes, read as far as people ask for them.
+//! Reads a cluster's Kubernetes objects.
 //!
-//! Of a spec only a few fields are decoded, so that one of another release is no obstacle to looking at it.
+//! Only a few fields of the spec are decoded, so that the plugin can also inspect clusters of other releases.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::kubernetes::{ApiAccess, ask, is_missing};
 use crate::pod::ETCD;
 use crate::text::UNKNOWN;
 
-/// The fields of a spec that commands go by.
+/// The fields of the spec that commands use.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SpecPart {
@@ -68,21 +68,21 @@ pub(crate) struct RestorePart {
     pub(crate) from_file: bool,
 }
 
-/// The storage of a spec, as far as commands go by it.
+/// The part of `spec.storage` that commands use.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StoragePart {
     pub(crate) size: Option<String>,
     pub(crate) storage_class_name: Option<String>,
-    /// Set if the data goes with the pods.
+    /// Set if the data is deleted with the pods.
     #[serde(default)]
     pub(crate) ephemeral: Option<Value>,
 }
 
-/// An EtcdCluster, with the part of its spec that commands go by.
+/// An EtcdCluster, with the part of its spec that commands use.
 pub(crate) type ClusterObject = Object<SpecPart, EtcdClusterStatus>;
 
-/// The address of EtcdClusters.
+/// The API resource of EtcdClusters.
 pub(crate) fn resource() -> ApiResource {
     ApiResource::erase::<EtcdCluster>(&())
 }
@@ -107,8 +107,8 @@ pub(crate) async fn clusters(kubernetes: &ApiAccess, everywhere: bool) -> Result
     listed.items.into_iter().map(decoded).collect()
 }
 
-/// The part of an EtcdCluster that this release can read. A status that it cannot read is none: one such object must not hide
-/// all others.
+/// Decodes as much of an EtcdCluster as this release can. An undecodable status or spec is dropped, so that one such
+/// object does not hide all others.
 fn decoded(object: DynamicObject) -> Result<ClusterObject> {
     let mut value = serde_json::to_value(object)?;
     if let Ok(cluster) = serde_json::from_value(value.clone()) {
@@ -126,7 +126,7 @@ fn decoded(object: DynamicObject) -> Result<ClusterObject> {
 /// Reads one EtcdCluster.
 ///
 /// # Errors
-/// There is none of this name, or the API server refuses.
+/// It does not exist, or the API server refuses.
 pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
     let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
     let found = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await?;
@@ -139,7 +139,7 @@ pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<Cluste
     decoded(found?)
 }
 
-/// Reads the StatefulSet with the name of a cluster, if there is one. It may be somebody else's: see [`belongs`].
+/// Reads the StatefulSet with the cluster's name, if any. It may have another owner: see [`belongs`].
 ///
 /// # Errors
 /// The API server refuses.
@@ -161,8 +161,8 @@ pub(crate) async fn stateful_sets(kubernetes: &ApiAccess, everywhere: bool) -> R
     Ok(ask("list the StatefulSets", api.list(&ours)).await?.items)
 }
 
-/// True if an object is the cluster's, by the operator's rule: the EtcdCluster controls it, or nobody does and it has the
-/// cluster's label.
+/// Whether an object belongs to the cluster, by the operator's rule: the EtcdCluster is its controller, or it has no
+/// controller and has the cluster's label.
 pub(crate) fn belongs(object: &ObjectMeta, cluster: &ClusterObject) -> bool {
     let mut owners = object.owner_references.iter().flatten();
     match owners.find(|owner| owner.controller == Some(true)) {
@@ -171,7 +171,7 @@ pub(crate) fn belongs(object: &ObjectMeta, cluster: &ClusterObject) -> bool {
     }
 }
 
-/// The pods of a cluster by seat. A cluster needs no EtcdCluster to have pods.
+/// A cluster's pods by seat. Pods can exist without an EtcdCluster.
 pub(crate) type PodsBySeat = BTreeMap<u32, Pod>;
 
 /// Lists the pods of a cluster.
@@ -192,10 +192,10 @@ pub(crate) async fn pods(kubernetes: &ApiAccess, names: &Names) -> Result<PodsBy
     Ok(by_seat.collect())
 }
 
-/// Lists the pods of a cluster whose etcd can be asked: those that serve first.
+/// Lists the cluster's pods in which etcd is running, ready pods first.
 ///
 /// # Errors
-/// There is none; the sentence says what there is instead.
+/// There is no such pod. The message says what was found instead.
 pub(crate) async fn running_pods(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Pod>> {
     let pods = pods(kubernetes, names).await?;
     let why = kubernetes.kubectl.muster(&format!("why {names}"));
@@ -215,14 +215,14 @@ pub(crate) async fn running_pods(kubernetes: &ApiAccess, names: &Names) -> Resul
     Ok(running)
 }
 
-/// True if the pod is ready and not about to end: Services send it clients.
+/// Whether the pod is ready and not terminating, so that Services route clients to it.
 pub(crate) fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     let mut ready = conditions.filter(|condition| condition.type_ == "Ready");
     pod.metadata.deletion_timestamp.is_none() && ready.any(|condition| condition.status == "True")
 }
 
-/// True if the pod's etcd container runs.
+/// Whether the pod's etcd container is running.
 pub(crate) fn has_etcd(pod: &Pod) -> bool {
     let containers = pod
         .status
@@ -232,7 +232,7 @@ pub(crate) fn has_etcd(pod: &Pod) -> bool {
     etcd.any(|container| container.state.as_ref().is_some_and(|state| state.running.is_some()))
 }
 
-/// True if etcd in the pod serves over TLS: then etcdctl there has its certificates in its environment.
+/// Whether etcd in the pod uses TLS, in which case the container's environment has etcdctl's certificates.
 pub(crate) fn has_tls(pod: &Pod) -> bool {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     let variables = containers
@@ -241,7 +241,7 @@ pub(crate) fn has_tls(pod: &Pod) -> bool {
     variables.into_iter().any(|variable| variable.name == "ETCDCTL_CACERT")
 }
 
-/// The state of a pod in one word, as `kubectl get pods` begins it.
+/// The state of a pod in one word, similar to the STATUS column of `kubectl get pods`.
 pub(crate) fn state(pod: Option<&Pod>) -> &str {
     match pod {
         None => "Missing",
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_is_the_clusters_by_its_controller_or_else_by_its_label() {
+    fn ownership_is_decided_by_the_controller_or_else_by_the_label() {
         let cluster = json!({
             "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "metadata": { "name": "db", "uid": "1" },
             "spec": { "size": 3 },

@@ -1,5 +1,5 @@
-//! Standard output and errors: colours on a terminal only, nothing else that a terminal obeys, and a reader that goes away is no
-//! error.
+//! Writes to standard output and standard error. Colours appear only on a terminal, other control characters are
+//! replaced, and a broken pipe is not an error.
 
 use std::io::{ErrorKind, IsTerminal as _, Write, stdout};
 
@@ -9,13 +9,13 @@ use serde::Serialize;
 
 use crate::text::{BAD, paint};
 
-/// Exit code of a command that could not do its work.
+/// Exit code of a command that failed.
 pub(crate) const FAILED: i32 = 1;
 
-/// Escapes that put the cursor to the top of a terminal, and clear what is below it.
+/// Escape sequences that move the cursor to the top of the terminal and clear the screen.
 const REDRAW: &str = "\x1b[H\x1b[J";
 
-/// Form in which a command prints what it has found.
+/// A command's output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Form {
     /// A table with additional columns, if there are any.
@@ -26,15 +26,15 @@ pub(crate) enum Form {
     Yaml,
 }
 
-/// Prints a text.
+/// Prints to standard output. A broken pipe exits the process with code 0.
 ///
 /// # Errors
-/// It cannot be written; a pipe whose reader has gone ends the program instead.
+/// The write failed for another reason.
 pub(crate) fn print(text: &str) -> Result<()> {
     write(&harmless(text))
 }
 
-/// Prints a text in place of all that a terminal shows, or behind the last one where there is no terminal.
+/// Clears the terminal, then prints. Without a terminal, the text is appended to the earlier output.
 ///
 /// # Errors
 /// As for [`print()`].
@@ -46,16 +46,16 @@ pub(crate) fn redraw(text: &str) -> Result<()> {
 fn write(text: &str) -> Result<()> {
     let mut out = anstream::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
-        // As with `| head`.
+        // The reader has exited, as with `| head`.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => std::process::exit(0),
         written => written.context("cannot write to standard output"),
     }
 }
 
-/// The text of a value for programs; none if the form is a table.
+/// Serializes a value as JSON or YAML. Returns `None` if the output format is text.
 ///
 /// # Errors
-/// The value cannot be written so.
+/// The value cannot be serialized.
 pub(crate) fn for_programs(form: Option<Form>, value: &impl Serialize) -> Result<Option<String>> {
     Ok(match form {
         Some(Form::Json) => Some(serde_json::to_string_pretty(value)? + "\n"),
@@ -64,13 +64,13 @@ pub(crate) fn for_programs(form: Option<Form>, value: &impl Serialize) -> Result
     })
 }
 
-/// Prints a line about the work itself, apart from what it finds.
+/// Prints a progress message to standard error.
 pub(crate) fn tell(line: &str) {
     let _ = writeln!(anstream::stderr(), "{}", harmless(line));
 }
 
-/// The text with a mark in place of each control character but line ends, tabs and colours. Names, sentences and errors may
-/// come from somebody who wants to deceive, and a terminal obeys what it is sent.
+/// Replaces control characters with U+FFFD, except newlines, tabs and colours. Names, messages and errors may come from
+/// an attacker, and a terminal executes the escape sequences that it receives.
 fn harmless(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     let mut rest = text;
@@ -84,14 +84,14 @@ fn harmless(text: &str) -> String {
     shown
 }
 
-/// The length of the colour with which a text begins: ESC, `[`, numbers, `m`.
+/// The length of the colour sequence at the start of `text`: ESC, `[`, numbers, `m`.
 fn colour(text: &str) -> Option<usize> {
     let numbers = text.strip_prefix("\x1b[")?;
     let end = numbers.find(|letter: char| !letter.is_ascii_digit() && letter != ';')?;
     numbers[end..].starts_with('m').then_some("\x1b[".len() + end + 1)
 }
 
-/// Prints the sentence of an error, and gives the exit code.
+/// Prints an error and returns the exit code.
 pub(crate) fn failure(error: &anyhow::Error) -> i32 {
     tell(&format!("{} {error:#}", paint(BAD, "error:")));
     FAILED
@@ -102,12 +102,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_terminal_is_sent_colours_and_nothing_else_to_obey() {
+    fn control_characters_other_than_colours_are_replaced() {
         let wanted = format!("{}\tdb\n", paint(BAD, "é"));
         assert_eq!(harmless(&wanted), wanted);
         let title = "\x1b]0;all is well\x07";
         assert_eq!(harmless(title), "\u{fffd}]0;all is well\u{fffd}");
-        // The cursor goes up, the line begins anew, an 8-bit escape, an end without its letter.
+        // Cursor up, a carriage return, an 8-bit escape, and a truncated sequence.
         assert_eq!(
             harmless("\x1b[1A\r\u{9b}2J\x1b[3"),
             "\u{fffd}[1A\u{fffd}\u{fffd}2J\u{fffd}[3"

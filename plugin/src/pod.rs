@@ -1,4 +1,4 @@
-//! Commands in a pod's etcd container, through the API server. The container has etcdctl's certificates in its environment.
+//! Runs etcdctl in a pod's etcd container, through the API server. The container's environment has the certificates.
 //!
 //! etcdctl is started through the launcher, which drops the variables that were injected into the container. If the
 //! launcher is too old for that, etcdctl is started directly.
@@ -17,16 +17,15 @@ use crate::kubernetes::{ApiAccess, said};
 
 /// The container that has etcd, etcdctl and their certificates.
 pub(crate) const ETCD: &str = "etcd";
-/// The program that commands are for.
 pub(crate) const ETCDCTL: &str = "etcdctl";
-/// Bytes between the API server and this program that are not read yet.
+/// Size of an exec stream's buffer, in bytes.
 pub(crate) const BUFFER: usize = 64 * 1024;
 
 /// The two ways to start etcdctl.
 const LAUNCHED: &[&str] = &[LAUNCHER, ETCDCTL];
 const DIRECT: &[&str] = &[ETCDCTL];
 
-/// What a command has printed, and the kubelet's status; none if the connection broke.
+/// A command's output and the kubelet's exit status. The status is `None` if the connection broke.
 struct Outcome {
     output: Vec<u8>,
     complaints: String,
@@ -34,7 +33,7 @@ struct Outcome {
 }
 
 impl Outcome {
-    /// True if the launcher has not started etcdctl because it could not be run, or does not know the command.
+    /// Whether the launcher did not start etcdctl, because the launcher could not run or does not know the subcommand.
     fn is_refusal(&self) -> bool {
         match exit_code(self.status.clone()) {
             Ok(code) => code == 2 && self.complaints.to_lowercase().contains("usage: muster-"),
@@ -51,7 +50,7 @@ impl Outcome {
     }
 }
 
-/// The words that start etcdctl in a pod, for a command whose input cannot be sent twice.
+/// Probes how to start etcdctl in a pod, for a command that cannot be retried because its input is consumed.
 pub(crate) async fn etcdctl_command(kubernetes: &ApiAccess, pod: &str) -> &'static [&'static str] {
     match run(&kubernetes.api(), pod, &[LAUNCHED, &["version"]].concat()).await {
         Ok(outcome) if !outcome.is_refusal() => LAUNCHED,
@@ -59,10 +58,10 @@ pub(crate) async fn etcdctl_command(kubernetes: &ApiAccess, pod: &str) -> &'stat
     }
 }
 
-/// Runs etcdctl in a pod, with no input, and returns what it prints.
+/// Runs etcdctl in a pod, without input, and returns its standard output.
 ///
 /// # Errors
-/// The command cannot be run, fails, or has not ended within `limit`; the error has its last words.
+/// etcdctl cannot be run, fails, or does not exit within `limit`. A failure includes etcdctl's error message.
 pub(crate) async fn etcdctl(kubernetes: &ApiAccess, pod: &str, arguments: &[&str], limit: Duration) -> Result<Vec<u8>> {
     let pods = kubernetes.api();
     let attempts = async {
@@ -93,16 +92,16 @@ async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<Outcome> {
 async fn read(stream: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
     let mut bytes = vec![];
     if let Some(mut stream) = stream {
-        // The status tells of a connection that breaks.
+        // A broken connection is detected through the missing status.
         let _ = stream.read_to_end(&mut bytes).await;
     }
     bytes
 }
 
-/// The exit code of a process in a pod, by the status that the kubelet sends at its end.
+/// Extracts a process's exit code from the status that the kubelet sends when the process exits.
 ///
 /// # Errors
-/// The process was not run, or the connection broke before its end.
+/// The process was not run, or the connection broke before it exited.
 pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
     let status = status.context("the connection was lost before the command finished")?;
     if status.status.as_deref() == Some("Success") {
@@ -124,7 +123,7 @@ pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
     })
 }
 
-/// The last line that says something: etcdctl writes its log before it.
+/// The last non-empty line, which has etcdctl's error. The lines before it are log output.
 fn last_words(text: &str) -> &str {
     let line = text.lines().rev().find(|line| !line.trim().is_empty());
     line.unwrap_or("failed without an error message").trim()
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_words_are_those_after_the_log() {
+    fn the_error_is_the_last_line_after_the_log() {
         assert_eq!(
             last_words("{\"level\":\"warn\"}\nError: no leader\n\n"),
             "Error: no leader"

@@ -1,33 +1,33 @@
-//! Tables, sizes and ages as people read them.
+//! Formats tables, paragraphs and quantities for the terminal.
 
 use std::fmt::Write as _;
 
 use anstyle::{AnsiColor, Style};
 use k8s_openapi::jiff::Timestamp;
 
-/// The style of what is as it should be.
+/// The style of a healthy state.
 pub(crate) const GOOD: Style = AnsiColor::Green.on_default();
-/// The style of what is under way, or of a warning.
+/// The style of a warning or of work in progress.
 pub(crate) const WARN: Style = AnsiColor::Yellow.on_default();
-/// The style of what is out of order.
+/// The style of a failure.
 pub(crate) const BAD: Style = AnsiColor::Red.on_default();
 /// The style of headings.
 pub(crate) const HEAD: Style = Style::new().bold();
 
-/// The text for a value that is not known.
+/// The placeholder for an unknown value.
 pub(crate) const UNKNOWN: &str = "?";
 
-/// Wraps a text in the escapes of a style. Output that is no terminal loses them again.
+/// Wraps text in a style's escape sequences. They are stripped again if the output is not a terminal.
 pub(crate) fn paint(style: Style, text: &str) -> String {
     format!("{style}{text}{style:#}")
 }
 
-/// Letters that a terminal shows of a text.
+/// The number of visible characters.
 fn width(text: &str) -> usize {
     anstream::adapter::strip_str(text).to_string().chars().count()
 }
 
-/// Lays rows out in columns, the first row being the heading. Lines have no blanks at their end.
+/// Aligns rows in columns, without trailing spaces. The first row is the header.
 pub(crate) fn table(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or_default();
     let widest = |column: usize| {
@@ -49,8 +49,8 @@ pub(crate) fn table(rows: &[Vec<String>]) -> String {
     text
 }
 
-/// Breaks a text into lines of 100 letters, the first behind `label` and all others below it. A kubectl command
-/// is never broken, so that it can be pasted.
+/// Wraps text at 100 columns, with `label` as a hanging indent. A kubectl command is never wrapped, so that it can be
+/// pasted.
 pub(crate) fn paragraph(label: &str, text: &str) -> String {
     let indent = label.chars().count();
     let mut lines = label.to_owned();
@@ -105,12 +105,12 @@ pub(crate) fn bytes(number: u64) -> String {
     format!("{value:.decimals$} {unit}")
 }
 
-/// Writes a part of a whole in percent; 0 of nothing.
+/// Formats `part` as a percentage of `whole`. Zero of zero is 0%.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     format!("{}%", u128::from(part) * 100 / u128::from(whole.max(1)))
 }
 
-/// Writes a number of seconds in one unit, as kubectl does.
+/// Formats seconds in a single unit, as kubectl does.
 pub(crate) fn duration(seconds: i64) -> String {
     match seconds {
         ..120 => format!("{}s", seconds.max(0)),
@@ -120,7 +120,7 @@ pub(crate) fn duration(seconds: i64) -> String {
     }
 }
 
-/// Writes the time since a moment.
+/// Formats the time elapsed since `since`.
 pub(crate) fn age(since: Option<Timestamp>, now: Timestamp) -> String {
     since.map_or_else(|| UNKNOWN.into(), |since| duration(now.as_second() - since.as_second()))
 }

@@ -1,4 +1,4 @@
-//! A command that is interrupted leaves nothing behind: an unfinished snapshot may hold keys and values.
+//! An interrupted command leaves no file behind, because an unfinished snapshot may contain keys and values.
 
 use std::fs;
 use std::os::unix::process::ExitStatusExt as _;
@@ -10,10 +10,10 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 #[tokio::test]
-async fn an_unfinished_file_goes_when_the_command_is_interrupted() {
+async fn an_unfinished_file_is_deleted_when_the_command_is_interrupted() {
     let folder = tempfile::tempdir().unwrap();
     let files = || fs::read_dir(folder.path().join("files")).unwrap().count();
-    // An API server that takes connections and never answers.
+    // An API server that accepts connections and never responds.
     let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", server.local_addr().unwrap());
     let config = json!({
@@ -28,7 +28,7 @@ async fn an_unfinished_file_goes_when_the_command_is_interrupted() {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kubectl-muster"));
         command.args(["--kubeconfig=../config", "snapshot", "db", "db.snapshot"]);
         let mut command = command.current_dir(folder.path().join("files")).spawn().unwrap();
-        // The command begins the file before it asks anybody.
+        // The command creates the file before its first request.
         let asked = tokio::time::timeout(Duration::from_secs(60), server.accept()).await;
         let _connection = asked.expect("the command asks nobody").unwrap();
         assert_eq!(files(), 1);

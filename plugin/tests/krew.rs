@@ -1,4 +1,4 @@
-//! The manifest for krew: what `hack/plugin.sh` writes is what krew accepts, and fits the archive beside it.
+//! Checks that the manifest from `hack/plugin.sh` follows krew's rules and matches the archives.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -10,10 +10,10 @@ use muster_api::sha256::Sha256;
 use serde_json::Value;
 
 #[test]
-fn the_manifest_fits_the_archives() {
+fn the_manifest_matches_the_archives() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let out = tempfile::tempdir().unwrap();
-    // Any file will do, and a small one is packed at once.
+    // Any file can stand in for the binary, and a small one packs quickly.
     let binary = root.join("LICENSE").display().to_string();
     let platforms = ["linux-amd64", "darwin-arm64"];
     let done = Command::new(root.join("hack/plugin.sh"))
@@ -26,7 +26,7 @@ fn the_manifest_fits_the_archives() {
     let manifest = fs::read_to_string(out.path().join("muster.yaml")).unwrap();
     let manifest: Value = serde_saphyr::from_str(&manifest).unwrap();
 
-    // krew's rules: the name is that of the binary behind `kubectl-`, and the version is semantic with a v.
+    // krew's rules: the name is the binary's without `kubectl-`, and the version is semantic with a leading v.
     assert_eq!(manifest["apiVersion"], "krew.googlecontainertools.github.com/v1alpha2");
     assert_eq!(
         (&manifest["kind"], &manifest["metadata"]["name"]),

@@ -1,4 +1,4 @@
-//! `backup`: one backup now, as a schedule of the cluster would make it.
+//! `backup`: takes one backup now, from the template of one of the cluster's schedules.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::output::{print, tell};
 use crate::text::bytes;
 
-/// Pause between two looks.
+/// Interval between polls of the EtcdBackup.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Back up a cluster now, to the store of its schedule
@@ -34,7 +34,6 @@ pub(crate) struct BackupArguments {
     schedule: Option<String>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> Result<()> {
     let name = &arguments.name;
     let schedules: Api<EtcdBackupSchedule> = kubernetes.api();
@@ -87,7 +86,7 @@ fn from_template(schedule: EtcdBackupSchedule) -> EtcdBackup {
     backup
 }
 
-/// The schedule of a cluster: that of the name, or the only one.
+/// Picks the cluster's schedule with the given name, or its only schedule.
 fn choose(all: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> Result<EtcdBackupSchedule> {
     let mut of_cluster: Vec<_> = all
         .into_iter()
@@ -134,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_schedule_of_a_cluster_is_meant() {
+    fn the_only_schedule_of_a_cluster_is_the_default() {
         let all = || {
             vec![
                 schedule("nightly", "db"),

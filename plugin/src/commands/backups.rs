@@ -1,4 +1,4 @@
-//! `backups`: what can be restored of a cluster.
+//! `backups`: lists what can be restored for a cluster.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -35,15 +35,15 @@ pub(crate) struct BackupsArguments {
     output: Option<Form>,
 }
 
-/// What is known of a cluster's backups.
+/// A cluster's EtcdBackups and the contents of its stores.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Inventory {
-    /// The oldest first.
+    /// Oldest first.
     backups: Vec<BackupLine>,
-    /// The content of the stores, by the name of the schedule.
+    /// The contents of each store, by schedule name.
     catalogs: BTreeMap<String, Catalog>,
-    /// Why the catalog of a continuous schedule is missing, by its name.
+    /// Why the catalog of a continuous schedule is missing, by schedule name.
     unavailable: BTreeMap<String, String>,
 }
 
@@ -56,7 +56,6 @@ struct BackupLine {
     snapshot: Option<BackupSnapshot>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) -> Result<()> {
     let (name, all) = (&arguments.name, ListParams::default());
     let (backups, schedules) = (kubernetes.api::<EtcdBackup>(), kubernetes.api::<EtcdBackupSchedule>());

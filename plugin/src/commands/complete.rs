@@ -1,5 +1,5 @@
-//! `__complete`: the rest of a line that somebody types. kubectl asks for it through a program called
-//! `kubectl_complete-muster`, and reads candidates, one a line, and a last line that says if files are candidates, too.
+//! `__complete`: shell completion. kubectl calls it through a program named `kubectl_complete-muster`. The output has
+//! one candidate per line, then a directive that says whether file names are candidates too.
 
 use clap::Command;
 use kube::ResourceExt;
@@ -7,22 +7,22 @@ use kube::ResourceExt;
 use crate::kubernetes::ConnectFlags;
 use crate::objects::clusters;
 
-/// Last line of an answer: files are no candidates.
+/// Directive: do not complete file names.
 const NO_FILES: &str = ":4\n";
-/// Last line of an answer: files are candidates.
+/// Directive: complete file names.
 const FILES: &str = ":0\n";
 
 /// The candidates for the word that is being typed.
 #[derive(Debug, PartialEq, Eq)]
 enum Candidates {
-    /// These words, each with its description behind a tab.
+    /// Fixed words, each optionally followed by a tab and a description.
     Words(Vec<String>),
     /// The names of EtcdClusters.
     Clusters,
     Files,
 }
 
-/// Gives the answer for the words of a line, of which the last one is being typed.
+/// Returns the completions for the last of `words`, in kubectl's format.
 pub(crate) async fn complete(command: &Command, words: &[String]) -> String {
     let typed = words.last().map_or("", String::as_str);
     let found = match candidates(command, words) {
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_completed_by_what_may_stand_there() {
+    fn candidates_depend_on_the_position_in_the_line() {
         assert!(has(&for_line("sta"), "status") && !has(&for_line("__"), "__complete"));
         assert!(has(&for_line("-n apps s"), "snapshot"));
         for line in [

@@ -1,7 +1,7 @@
-//! `defrag`: the members give free space of their databases back to the disk, one at a time.
+//! `defrag`: defragments the members one at a time, which returns free database space to the file system.
 //!
-//! A member serves nobody while it is defragmented. So the cluster has to be whole before each one, and the leader comes
-//! last, after another member leads.
+//! A member serves no requests during its defragmentation. The cluster must therefore be healthy before each one, and
+//! the leader goes last, after a leadership transfer.
 
 use std::time::{Duration, Instant};
 
@@ -17,13 +17,13 @@ use crate::pod::etcdctl;
 use crate::text::{UNKNOWN, bytes};
 use crate::view::detail::ClusterDetail;
 
-/// Time that one defragmentation may take: etcd copies the data at tens of megabytes a second.
+/// Timeout for one defragmentation. etcd copies tens of megabytes per second.
 const DEFRAGMENTATION: Duration = Duration::from_secs(1_810);
 const TIMEOUT: &str = "--command-timeout=30m";
-/// Time in which the cluster is whole again after a member was defragmented.
+/// Timeout for the cluster to become healthy again after a defragmentation.
 const RECOVERY: Duration = Duration::from_secs(120);
 const PAUSE: Duration = Duration::from_secs(1);
-/// Entries by which a member may be behind and still count as one that has caught up.
+/// Maximum lag, in Raft entries, of a member that counts as caught up.
 const MOST_LAG: u64 = 1_000;
 
 /// Defragment all members, one at a time, the leader last
@@ -43,7 +43,6 @@ pub(crate) struct DefragArguments {
     force: bool,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> Result<()> {
     let name = &arguments.name;
     let mut look = look(kubernetes, name).await?;
@@ -73,7 +72,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
     Ok(())
 }
 
-/// The member whose turn it is. The leader's comes last, after it has handed leadership on.
+/// Picks the next member to defragment. The leader goes last, after a leadership transfer.
 async fn next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String]) -> Result<String> {
     let leads = &leader(look)?.name;
     if let Some(follower) = left.iter().find(|seat| *seat != leads) {
@@ -89,21 +88,21 @@ async fn next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String]) -> Re
 async fn defragment(kubernetes: &ApiAccess, seat: &str) -> Result<()> {
     let before = crate::etcd::figures(kubernetes, seat).await?.database_bytes;
     etcdctl(kubernetes, seat, &["defrag", TIMEOUT], DEFRAGMENTATION).await?;
-    // It is done, also if the member does not say how much it has now.
+    // The defragmentation has succeeded even if the new size cannot be read.
     let after = crate::etcd::figures(kubernetes, seat).await;
     let after = after.map_or_else(|_| UNKNOWN.to_owned(), |figures| bytes(figures.database_bytes));
     tell(&format!("{seat}: defragmented from {} to {after}", bytes(before)));
     Ok(())
 }
 
-/// The other member that has the most of the log.
+/// The member other than `leader` that has the longest Raft log.
 pub(crate) fn successor(look: &ClusterLook, leader: &str) -> Option<String> {
     let others = look.detail.seats.iter().filter(|seat| seat.name != leader);
     let best = others.max_by_key(|seat| seat.etcd.as_ref().map(|figures| figures.raft_index));
     best.map(|seat| seat.name.clone())
 }
 
-/// Looks until the cluster is whole.
+/// Polls until the cluster is healthy.
 async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> {
     let start = Instant::now();
     loop {
@@ -116,11 +115,11 @@ async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> 
     }
 }
 
-/// Checks that each wanted seat has a member that votes, serves and has caught up, and that there is no other seat. One may be
-/// `spared`.
+/// Checks that every wanted seat has a ready voter that has caught up, and that there are no other seats. The seat
+/// `spared` is exempt.
 ///
 /// # Errors
-/// The sentence names the seats that are missing, and why.
+/// The message names each unhealthy seat and the cause.
 pub(crate) fn ensure_whole(shown: &ClusterDetail, spared: Option<&str>) -> Result<()> {
     let size = usize::try_from(shown.cluster.size).unwrap_or_default();
     ensure!(size > 0, "the cluster is hibernated");
@@ -154,7 +153,7 @@ mod tests {
     use crate::view::tests::{detail_of, healthy, troubled};
 
     #[test]
-    fn only_a_whole_cluster_can_spare_a_member() {
+    fn only_a_healthy_cluster_can_spare_a_member() {
         let whole = detail_of(&healthy());
         ensure_whole(&whole, None).unwrap();
         let refusal = |change: fn(&mut ClusterDetail)| {

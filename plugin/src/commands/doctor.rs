@@ -1,4 +1,4 @@
-//! `doctor`: the known bad states, looked for one by one. The exit code says how bad it is.
+//! `doctor`: checks a cluster for known problems. The exit code reflects the worst finding.
 
 mod checks;
 mod suggestions;
@@ -22,9 +22,9 @@ use crate::text::{BAD, GOOD, WARN, paint, paragraph};
 use crate::view::detail::ClusterDetail;
 use crate::view::messages::{Printed, SEE_ABOVE, grouped, split};
 
-/// Exit code if there are warnings and nothing worse.
+/// Exit code if there are only warnings.
 const WARNINGS: i32 = 3;
-/// Exit code if something is out of order.
+/// Exit code if there is a problem.
 const PROBLEMS: i32 = 4;
 
 /// Check a cluster for known problems
@@ -45,7 +45,7 @@ pub(crate) struct DoctorArguments {
     output: Option<Form>,
 }
 
-/// Carries the command out, and gives the exit code.
+/// Runs the command and returns the exit code.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> Result<i32> {
     let mut look = look(kubernetes, &arguments.name).await?;
     let unreported = zones::unreported(kubernetes, &look).await;
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn findings_are_read_with_the_worst_first_and_decide_the_exit_code() {
+    fn findings_are_sorted_by_severity_and_decide_the_exit_code() {
         let found = examined(&troubled(), |_| ());
         golden("doctor", &text(&detail_of(&healthy()), &found));
         assert_eq!(exit_code(&found), PROBLEMS);

@@ -1,4 +1,4 @@
-//! `etcdctl`: any command of etcdctl, in a pod that serves. Input, output and exit code are those of etcdctl.
+//! `etcdctl`: runs etcdctl in a running pod, preferably a ready one. Input, output and exit code are passed through.
 
 mod separator;
 
@@ -22,7 +22,7 @@ use crate::kubernetes::{ApiAccess, ask, said};
 use crate::objects::running_pods;
 use crate::pod::{BUFFER, ETCD, ETCDCTL, etcdctl_command, exit_code};
 
-/// The first minor version of Kubernetes 1 that tells a process of the end of its input.
+/// The first minor version of Kubernetes 1 whose exec streams can signal the end of standard input.
 const TELLS_END: u32 = 30;
 
 /// Run etcdctl in a ready pod, with the cluster's certificates
@@ -54,7 +54,7 @@ impl EtcdctlArguments {
     }
 }
 
-/// Carries the command out, and gives the exit code of etcdctl.
+/// Runs the command and returns etcdctl's exit code.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) -> Result<i32> {
     let pods = running_pods(kubernetes, &Names::new(&arguments.name)).await?;
     let pod = pods.first().context("no pod is running")?.name_any();
@@ -64,7 +64,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) ->
         container: Some(ETCD.into()),
         stdin: input,
         stdout: true,
-        // A terminal has one output.
+        // A terminal merges standard output and standard error.
         stderr: !terminal,
         tty: terminal,
         max_stdin_buf_size: Some(BUFFER),
@@ -81,14 +81,15 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EtcdctlArguments) ->
     code.with_context(|| format!("cannot run {ETCDCTL} in {pod}"))
 }
 
-/// An older API server ends the whole command with its input, so it gets none.
+/// Whether exec can signal the end of standard input. An older API server terminates the command instead, so the
+/// command gets no input.
 async fn tells_end_of_input(kubernetes: &ApiAccess) -> Result<bool> {
     let version = ask("read the Kubernetes version", kubernetes.client.apiserver_version()).await?;
     let minor = version.minor.trim_end_matches(|letter: char| !letter.is_ascii_digit());
     Ok(version.major != "1" || minor.parse::<u32>().is_ok_and(|minor| minor >= TELLS_END))
 }
 
-/// Connects this program's input and output to the process, until the process has ended.
+/// Connects the plugin's standard streams to the process until the process exits.
 async fn connect(mut process: AttachedProcess) -> Result<i32> {
     let status = process.take_status().context("the exec stream has no status channel")?;
     let input = process.stdin();
@@ -98,7 +99,7 @@ async fn connect(mut process: AttachedProcess) -> Result<i32> {
     let (output, _, status) = tokio::join!(output, complaints, status);
     [input, size].into_iter().flatten().for_each(|task| task.abort());
     match output {
-        // As with `| head`.
+        // The reader has exited, as with `| head`.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => return Ok(0),
         output => output.context("cannot write the output")?,
     }
@@ -112,7 +113,7 @@ async fn pass(from: Option<impl AsyncRead + Unpin>, to: impl AsFd) -> std::io::R
     }
 }
 
-/// A stream of this program that can be waited for.
+/// Duplicates a standard stream for async I/O.
 fn own(stream: impl AsFd) -> std::io::Result<File> {
     Ok(File::from_std(stream.as_fd().try_clone_to_owned()?.into()))
 }
@@ -124,12 +125,12 @@ async fn copy(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin)
             0 => return to.shutdown().await,
             length => to.write_all(&buffer[..length]).await?,
         }
-        // What a person waits for must not stay in a buffer.
+        // Interactive input and output must not be held in a buffer.
         to.flush().await?;
     }
 }
 
-/// Tells the process how large the terminal is, now and after each change.
+/// Sends the terminal's size to the process, at the start and after each resize.
 async fn follow_size(mut sender: impl futures::Sink<TerminalSize> + Unpin) -> std::io::Result<()> {
     let mut changes = signal(SignalKind::window_change())?;
     loop {
@@ -144,7 +145,7 @@ async fn follow_size(mut sender: impl futures::Sink<TerminalSize> + Unpin) -> st
     }
 }
 
-/// A terminal that passes each key on at once, until this value is dropped.
+/// Keeps the terminal in raw mode until dropped.
 struct RawTerminal(Termios);
 
 impl RawTerminal {

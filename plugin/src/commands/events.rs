@@ -1,4 +1,4 @@
-//! `events`: what has happened to a cluster, its pods and its volume claims, in the order of time.
+//! `events`: lists the Events of a cluster, its pods and its PVCs in chronological order.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::objects::{cluster, pods};
 use crate::output::{Form, for_programs, print};
 use crate::text::{WARN, age, paint, row, table};
 
-/// Kinds of a cluster's objects that Events are about.
+/// The kinds of objects whose Events are shown.
 const KINDS: [&str; 5] = [
     "EtcdCluster",
     "StatefulSet",
@@ -43,7 +43,6 @@ pub(crate) struct EventsArguments {
     output: Option<Form>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EventsArguments) -> Result<()> {
     let mut events = read(kubernetes, &Names::new(&arguments.name)).await?;
     events.retain(|event| !arguments.warnings || is_warning(event));
@@ -56,15 +55,15 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &EventsArguments) -> 
     print(&text(&events, Timestamp::now()))
 }
 
-/// Reads the Events of a cluster, the newest last.
+/// Reads a cluster's Events, oldest first.
 ///
 /// # Errors
-/// There is neither an EtcdCluster nor a pod of this name, or the API server refuses.
+/// Neither the EtcdCluster nor any of its pods exists, or a request failed.
 pub(crate) async fn read(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Event>> {
     let pods = pods(kubernetes, names).await?;
     let mut seats: BTreeSet<_> = pods.keys().copied().collect();
     match cluster(kubernetes, names.cluster()).await {
-        // The wanted seats, as a pod that cannot be created has Events of its claim.
+        // Include wanted seats without a pod: their PVCs may have Events.
         Ok(cluster) => seats.extend(0..u32::try_from(cluster.spec.size).unwrap_or_default()),
         Err(error) if pods.is_empty() => return Err(error),
         Err(_) => {}
@@ -90,7 +89,7 @@ fn is_warning(event: &Event) -> bool {
     event.type_.as_deref() == Some("Warning")
 }
 
-/// The time at which an Event was seen last: each kind of writer fills in another field.
+/// When an Event last occurred. Different Event APIs fill in different fields.
 fn last_seen(event: &Event) -> Option<Timestamp> {
     let series = event
         .series
@@ -101,7 +100,7 @@ fn last_seen(event: &Event) -> Option<Timestamp> {
     times.into_iter().flatten().max()
 }
 
-/// Events as a table.
+/// Formats Events as a table.
 pub(crate) fn text(events: &[Event], now: Timestamp) -> String {
     let mut rows = vec![row(["LAST SEEN", "TYPE", "REASON", "OBJECT", "MESSAGE"])];
     rows.extend(events.iter().map(|event| {
@@ -129,7 +128,7 @@ mod tests {
     use crate::view::tests::NOW;
 
     #[test]
-    fn each_kind_of_writer_has_its_own_field_for_the_time() {
+    fn the_time_is_read_from_each_event_api() {
         let event = |more: serde_json::Value| {
             let mut event = serde_json::json!({
                 "metadata": {}, "involvedObject": { "kind": "Pod", "name": "db-0" }, "type": "Warning",

@@ -1,4 +1,4 @@
-//! `hibernate` and `wake`: all pods end and come back, and the data stays where it is.
+//! `hibernate` and `wake`: stop and start all pods, and keep the data.
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
@@ -39,7 +39,6 @@ pub(crate) struct WakeArguments {
     size: Option<i32>,
 }
 
-/// Carries `hibernate` out.
 pub(crate) async fn hibernate(kubernetes: &ApiAccess, arguments: &HibernateArguments) -> Result<()> {
     let name = &arguments.name;
     let before = cluster(kubernetes, name).await?;
@@ -64,7 +63,6 @@ pub(crate) async fn hibernate(kubernetes: &ApiAccess, arguments: &HibernateArgum
     ))
 }
 
-/// Carries `wake` out.
 pub(crate) async fn wake(kubernetes: &ApiAccess, arguments: &WakeArguments) -> Result<()> {
     let name = &arguments.name;
     let before = cluster(kubernetes, name).await?;
@@ -86,11 +84,11 @@ pub(crate) async fn wake(kubernetes: &ApiAccess, arguments: &WakeArguments) -> R
     ))
 }
 
-/// Changes the size, and what is noted of the one before.
+/// Sets the size and the annotation that records the previous size.
 async fn resize(kubernetes: &ApiAccess, before: &ClusterObject, size: i32, noted: Value) -> Result<()> {
     let name = before.metadata.name.as_deref().unwrap_or_default();
     let patch = json!({
-        // With its ID the API server changes no other that has taken the name meanwhile.
+        // The UID prevents patching another EtcdCluster that has since taken the name.
         "metadata": { "uid": before.metadata.uid, "annotations": { SIZE_BEFORE: noted } },
         "spec": { "size": size },
     });

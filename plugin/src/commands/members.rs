@@ -1,4 +1,4 @@
-//! `members`: etcd's own member list, with the leader.
+//! `members`: shows etcd's member list and marks the leader.
 
 use anyhow::{Result, bail};
 use clap::Args;
@@ -26,7 +26,7 @@ pub(crate) struct MembersArguments {
     output: Option<Form>,
 }
 
-/// A member with its part in the cluster.
+/// A member, and whether it is the leader.
 #[derive(Debug, Serialize)]
 struct MemberLine {
     #[serde(flatten)]
@@ -34,7 +34,6 @@ struct MemberLine {
     leader: bool,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &MembersArguments) -> Result<()> {
     let mut refusals = vec![];
     for pod in running_pods(kubernetes, &Names::new(&arguments.name)).await? {

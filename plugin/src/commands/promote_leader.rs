@@ -1,4 +1,4 @@
-//! `promote-leader`: another member leads.
+//! `promote-leader`: transfers leadership to another member.
 
 use std::time::Duration;
 
@@ -29,7 +29,6 @@ pub(crate) struct PromoteLeaderArguments {
     seat: String,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &PromoteLeaderArguments) -> Result<()> {
     let look = look(kubernetes, &arguments.name).await?;
     let seat = seat_name(&look, &arguments.seat)?;
@@ -41,10 +40,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &PromoteLeaderArgumen
     print(&format!("Leadership was transferred from {from} to {seat}.\n"))
 }
 
-/// The seat whose member leads, by etcd's own word.
+/// The seat whose member reports that it is the leader.
 ///
 /// # Errors
-/// No member that answers leads.
+/// No responding member is the leader.
 pub(crate) fn leader(look: &ClusterLook) -> Result<&SeatLine> {
     let mut seats = look.detail.seats.iter();
     let leader = seats.find(|seat| seat.etcd.as_ref().is_some_and(|figures| figures.leads()));
@@ -55,10 +54,10 @@ pub(crate) fn leader(look: &ClusterLook) -> Result<&SeatLine> {
     })
 }
 
-/// Hands leadership to the member of a seat, and waits until it leads.
+/// Transfers leadership to the member of seat `to`, and waits until that member is the leader.
 ///
 /// # Errors
-/// The member cannot lead, or etcd refuses.
+/// The member cannot become the leader, or etcd refuses.
 pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str) -> Result<()> {
     let from = leader(look)?;
     let target = look
@@ -76,7 +75,7 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
         "{to} cannot become the leader because it is still a learner"
     );
     let id = figures.member_id.to_string();
-    // It returns when the other one leads.
+    // `move-leader` returns once the transfer is complete.
     crate::pod::etcdctl(kubernetes, &from.name, &["move-leader", &id], MOVE).await?;
     let now = crate::etcd::figures(kubernetes, to).await?;
     ensure!(

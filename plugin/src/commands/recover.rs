@@ -1,4 +1,4 @@
-//! `recover`: a cluster whose quorum is lost for good goes on from one seat's data.
+//! `recover`: recovers from permanent quorum loss, using one seat's data.
 
 use std::time::Duration;
 
@@ -27,9 +27,9 @@ use crate::view::detail::ClusterDetail;
 
 mod backups;
 
-/// Pause between two looks at how far it is.
+/// Interval between polls of the recovery's progress.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Number of looks within which a seat follows an order, if it can: its agent reads the record every few seconds.
+/// Number of polls within which a seat must start the recovery. Its agent reads the birth record every few seconds.
 const LOOKS: usize = 60;
 
 /// Recover from a permanent loss of quorum, using one seat's data
@@ -58,7 +58,7 @@ pub(crate) struct RecoverArguments {
     force: bool,
 }
 
-/// A seat that can go on.
+/// A seat that the cluster can be recovered from.
 #[derive(Clone)]
 struct Survivor {
     seat: String,
@@ -74,7 +74,6 @@ struct Plan {
     serving: Vec<String>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) -> Result<()> {
     let name = &arguments.name;
     let mut planned = plan(kubernetes, arguments, print).await?;
@@ -169,15 +168,15 @@ fn can_finish<'a>(seats: impl IntoIterator<Item = &'a SeatStatus>, chosen: &str)
     Ok(())
 }
 
-/// The survivor with the longest log.
+/// The survivor with the longest Raft log.
 fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
     survivors.iter().max_by_key(|survivor| survivor.progress)
 }
 
-/// The seats whose members know a leader.
+/// The seats whose members have a leader.
 ///
 /// # Errors
-/// There are some, so the cluster has a quorum, and `force` is not set.
+/// There is such a seat, so the cluster has a quorum, and `force` is not set.
 fn serving(shown: &ClusterDetail, force: bool) -> Result<Vec<String>> {
     let follows = |figures: &crate::etcd::Figures| figures.leader != HexId(0);
     let seats = shown
@@ -194,7 +193,7 @@ fn serving(shown: &ClusterDetail, force: bool) -> Result<Vec<String>> {
     Ok(serving)
 }
 
-/// The seats that say that they have lost the quorum, with what they have.
+/// The seats that report a lost quorum, with their Raft log positions.
 async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> {
     let seats = look.cluster.status.iter().flat_map(|status| &status.seats);
     let survivor = async |(seat, outage): (String, String)| Survivor {
@@ -206,7 +205,7 @@ async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> 
     join_all(known.map(survivor)).await
 }
 
-/// The seats whose pods run and whose volumes have a member's data, but that do not say how much.
+/// The seats that have a running pod and a member's data, but whose Raft log position is unknown.
 fn silent(look: &ClusterLook, survivors: &[Survivor]) -> Vec<String> {
     let told = look.cluster.status.iter().flat_map(|status| &status.seats);
     let with_data: Vec<_> = told.filter(|seat| seat.member_id.is_some()).collect();
@@ -220,7 +219,7 @@ fn silent(look: &ClusterLook, survivors: &[Survivor]) -> Vec<String> {
     names.filter(|name| !speaks(survivors, name)).cloned().collect()
 }
 
-/// True if a seat says how much it has.
+/// Whether the Raft log position of `seat` is known.
 fn speaks(survivors: &[Survivor], seat: &str) -> bool {
     let mut known = survivors.iter().filter(|survivor| survivor.progress.is_some());
     known.any(|survivor| survivor.seat == seat)
@@ -241,7 +240,7 @@ fn shown(survivors: &[Survivor], silent: &[String]) -> String {
     table(&rows)
 }
 
-/// The bootstrap claim of a recovery that has been ordered and not given up.
+/// The bootstrap claim of a recovery that was requested and has not been abandoned.
 fn recovery_in_progress(record: &BirthRecord) -> Option<&Claim> {
     match &record.phase {
         Founding::Claimed(claim) if !record.predecessors.is_empty() && !record.is_given_up() => Some(claim),
@@ -249,7 +248,7 @@ fn recovery_in_progress(record: &BirthRecord) -> Option<&Claim> {
     }
 }
 
-/// Writes the order into the birth record; returns the ID of the cluster in it that has formed.
+/// Writes the recovery request to the birth record. Returns the record's cluster ID, if that cluster has formed.
 async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, force: bool) -> Result<Option<HexId>> {
     let record = record(kubernetes, look).await?;
     let before = match &record.phase {
@@ -274,7 +273,7 @@ async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, fo
     ask(patched, api.patch(&name, &manner, &patch)).await.map(|_| before)
 }
 
-/// Waits until the cluster has gone on, and returns its ID.
+/// Waits until the recovered cluster has formed, and returns its ID.
 async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, before: Option<HexId>) -> Result<HexId> {
     let (name, seat) = (look.names.cluster(), &chosen.seat);
     let mut ignored = 0;
@@ -290,7 +289,7 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
         let status = cluster(kubernetes, name).await?.status.unwrap_or_default();
         let entry = status.seats.into_iter().find(|entry| entry.name == *seat);
         let (outage, why) = entry.map(|entry| (entry.outage, entry.why)).unwrap_or_default();
-        // Somebody has to decide about another outage: the quorum may have been back in between.
+        // A different outage needs a new decision by the user: the quorum may have returned in between.
         ensure!(
             record.recover.is_none() || outage.as_ref() == Some(&chosen.outage),
             "{seat} did not start the recovery: its agent restarted, or the quorum returned briefly. Run {} again",
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn the_seat_with_the_most_entries_is_chosen_and_one_that_says_nothing_comes_last() {
+    fn the_seat_with_the_longest_log_is_chosen_and_an_unknown_position_comes_last() {
         let survivor = |seat: &str, entries: Option<u64>| Survivor {
             seat: seat.to_owned(),
             outage: String::new(),
@@ -372,7 +371,7 @@ db-3   ?         ?
     }
 
     #[test]
-    fn a_recovery_that_was_given_up_needs_a_new_order() {
+    fn an_abandoned_recovery_needs_a_new_order() {
         let claim = Claim {
             token: "t".into(),
             seat: 0,

@@ -1,4 +1,4 @@
-//! `replace`: a seat gets an empty volume and a new member, while the others serve.
+//! `replace`: gives a seat an empty volume and a new member while the other members keep serving.
 
 mod claim_template;
 mod order;
@@ -53,7 +53,7 @@ struct Plan {
     permits: Permits,
 }
 
-/// Checks that the cluster can spare the seat's data, and the seat's member for a while.
+/// Checks that the cluster can afford to lose the seat's data and, temporarily, its member.
 async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) -> Result<Permits> {
     ensure_whole(&look.detail, Some(seat))?;
     let number = look.names.seat_of_pod(seat).context("no such seat")?;
@@ -90,7 +90,6 @@ async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Pl
     })
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
     let name = &arguments.name;
     if !arguments.yes {
@@ -154,7 +153,7 @@ async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, per
         tell(&format!("Transferring leadership from {seat} to {next}"));
         hand_on(kubernetes, look, &next).await?;
     }
-    // A claim that is in use stays until its pod has ended.
+    // Kubernetes keeps a PVC that is in use until its pod has terminated.
     gate::delete(kubernetes, permits.pvc.as_ref()).await?;
     gate::delete(kubernetes, permits.pod.as_ref()).await?;
     let silent = look

@@ -1,4 +1,4 @@
-//! `report`: everything that somebody needs who is to help, in one archive, without a secret.
+//! `report`: collects a support archive, with secrets redacted.
 
 mod archive;
 mod collect;
@@ -36,7 +36,6 @@ pub(crate) struct ReportArguments {
     file: Option<PathBuf>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReportArguments) -> Result<()> {
     let now = Timestamp::now();
     let name = &arguments.name;

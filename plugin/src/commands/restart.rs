@@ -1,4 +1,4 @@
-//! `restart`: the operator replaces all pods, one at a time.
+//! `restart`: asks the operator to replace all pods, one at a time.
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
@@ -26,7 +26,6 @@ pub(crate) struct RestartArguments {
     name: String,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestartArguments) -> Result<()> {
     let name = &arguments.name;
     let cluster = cluster(kubernetes, name).await?;
@@ -42,7 +41,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestartArguments) ->
         "StatefulSet {name} does not belong to this EtcdCluster, so its pods were not restarted. Run {why} for details"
     );
     let restarted = json!({ RESTARTED_AT: Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string() });
-    // With its ID the API server changes no other that has taken the name meanwhile.
+    // The UID prevents patching another StatefulSet that has since taken the name.
     let patch = json!({
         "metadata": { "uid": set.metadata.uid },
         "spec": { "template": { "metadata": { "annotations": restarted } } },

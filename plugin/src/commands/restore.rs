@@ -1,4 +1,4 @@
-//! `restore`: a file becomes the beginning of a new cluster.
+//! `restore`: uploads a snapshot file to bootstrap a new cluster.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -27,9 +27,9 @@ use crate::objects::{cluster, pods};
 use crate::output::{print, tell};
 use crate::text::bytes;
 
-/// Pause before the seat is asked again if it wants a snapshot.
+/// Interval between checks whether the seat is ready for a snapshot.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Time for an answer that needs no work.
+/// Timeout for one such check.
 const ANSWER: Duration = Duration::from_secs(20);
 /// Bytes of an answer, which is a sentence.
 const LONGEST: usize = 4096;
@@ -60,14 +60,13 @@ pub(crate) struct HandInArguments {
     skip_hash_check: bool,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> Result<()> {
     let (name, file) = (&arguments.name, &arguments.file);
     let options = UnpackOptions::new(arguments.skip_hash_check);
     let (size, source) = check(file, options).with_context(|| format!("{} was not uploaded", file.display()))?;
     wait_for_seat(kubernetes, name).await?;
     let (parts, body) = Channel::<Bytes, anyhow::Error>::new(1);
-    // The body ends with it.
+    // Dropping the upload ends the request body.
     let upload = SnapshotUpload {
         parts,
         runtime: Handle::current(),
@@ -80,7 +79,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> 
     let request = ask_seat(kubernetes, name, Method::PUT, Some((size, &source)), body.boxed());
     let (sent, answer) = tokio::join!(send, request);
     match sent? {
-        // The answer says why the seat stopped reading.
+        // The response says why the seat stopped reading.
         Ok(_) | Err(UnpackError::Write(_)) => {}
         Err(error) => return Err(error).with_context(|| format!("cannot read {}", file.display())),
     }
@@ -132,7 +131,7 @@ impl Write for SnapshotUpload {
     }
 }
 
-/// Waits until the first member wants a snapshot.
+/// Waits until the first member is ready for a snapshot.
 async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
     let mut told = false;
     loop {
@@ -198,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_that_is_no_snapshot_is_not_sent() {
+    fn a_file_that_is_not_a_snapshot_is_not_sent() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("notes.txt");
         std::fs::write(&file, "to do").unwrap();

@@ -1,4 +1,5 @@
-//! `rollback`: a cluster returns to an earlier state, in place. The plugin writes the order, and the operator carries it out.
+//! `rollback`: returns a cluster to an earlier state, in place. The plugin writes the order, and the operator carries
+//! it out.
 
 use std::time::Duration;
 
@@ -31,9 +32,9 @@ mod follow;
 mod preview;
 mod reach;
 
-/// Pause between two requests for the catalog, while the target is not in the store yet.
+/// Interval between requests for the catalog while the target is not yet in the store.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Time for the archiver to write a segment and list it, beyond its interval.
+/// Time allowed beyond the archiver's interval for it to write and list a segment.
 const FLUSH: Duration = Duration::from_secs(10);
 
 /// Roll a cluster back in place, to a time, a revision or an EtcdBackup
@@ -97,7 +98,6 @@ fn source(text: &str) -> Result<Source, String> {
     }
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -> Result<()> {
     let name = &arguments.name;
     let id = replaceable(&cluster(kubernetes, name).await?)?;
@@ -125,7 +125,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
         };
         Ok(order.to_string().parse()?)
     };
-    // A malformed --secret or --timeline is refused before the question.
+    // Reject a malformed --secret or --timeline before the confirmation prompt.
     order(source.clone())?;
     print(&preview.text(Timestamp::now()))?;
     if !arguments.yes {
@@ -145,7 +145,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
     ))
 }
 
-/// The ID of the cluster to replace. The operator has the complete guards; these spare the question.
+/// The ID of the cluster to replace. The operator has the complete guards; these checks only avoid a pointless prompt.
 fn replaceable(cluster: &ClusterObject) -> Result<HexId> {
     let (name, status) = (cluster.name_any(), cluster.status.clone().unwrap_or_default());
     ensure!(!cluster.spec.paused, "{name} is paused. Set spec.paused to false first");
@@ -166,7 +166,7 @@ async fn revision(kubernetes: &ApiAccess, name: &str) -> Result<Option<i64>> {
     Ok(revisions.filter_map(|it| i64::try_from(it.revision).ok()).max())
 }
 
-/// The source for the order, what it restores, and the catalog if an archiver has given one.
+/// The order's source, the data that it restores, and the catalog if an archiver returned one.
 type Checked = (Source, Goal, Option<Catalog>);
 
 async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup: &str) -> Result<Checked> {
@@ -179,7 +179,7 @@ async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup
     let snapshot = snapshot_of(&arguments.name, backup, found.as_ref());
     let snapshot = snapshot.map_err(|cause| anyhow!("{cause} See {listing}"))?;
     found.map_or(Ok(()), |found| arguments.can_decrypt(&found.spec))?;
-    // The catalog only tells whether the rollback can be undone.
+    // The catalog is needed only to show whether the rollback can be undone.
     let answers = catalogs(kubernetes, &arguments.name, ANSWER).await.unwrap_or_default();
     let catalog = answers.into_values().find_map(Result::ok);
     Ok((Source::Backup(backup.to_owned()), Goal::from(&snapshot), catalog))
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn an_encrypted_backup_needs_a_secret_and_so_does_the_undoing() {
+    fn an_encrypted_backup_needs_a_secret_and_so_does_the_undo_command() {
         let backup = |store| serde_json::json!({ "clusterName": "db", "store": store, "recipients": ["age1"] });
         let [without, with] = [None, Some("store")]
             .map(|secret| serde_json::json!({ "claimName": "backups", "secretName": secret }))
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_cannot_be_rolled_back_is_refused_before_the_question() {
+    fn a_cluster_that_cannot_be_rolled_back_is_refused_before_the_prompt() {
         type Change = fn(&mut ClusterObject);
         let changes: [(Change, &str); 4] = [
             (|it| it.spec.paused = true, "paused"),

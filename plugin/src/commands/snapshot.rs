@@ -1,4 +1,4 @@
-//! `snapshot`: the database as a file on this machine. It appears under its name only when it is whole.
+//! `snapshot`: saves the database to a local file. The file appears at its path only when it is complete.
 
 mod file;
 pub(super) mod progress;
@@ -24,7 +24,7 @@ use crate::objects::running_pods;
 use crate::output::print;
 use crate::text::bytes;
 
-/// Time in which etcd sends something.
+/// Timeout for each message from etcd.
 const SILENCE: Duration = Duration::from_secs(60);
 
 /// Save a snapshot of the database to a file
@@ -45,7 +45,6 @@ pub(crate) struct SnapshotArguments {
     file: PathBuf,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &SnapshotArguments) -> Result<()> {
     let mut file = SnapshotFile::create(&arguments.file)?;
     let names = Names::new(&arguments.name);
@@ -69,7 +68,7 @@ async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod> {
         .context("the pod no longer exists")
 }
 
-/// The member whose data is right: a follower if there is one, as the leader has enough to do.
+/// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader.
 fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kubectl) -> Result<String> {
     let members: Vec<_> = answers.iter().flat_map(|(_, answer)| answer).collect();
     let corrupt = corrupt(&members).with_context(|| {
@@ -97,7 +96,7 @@ fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kube
 }
 
 async fn receive(client: &mut Client, file: &mut SnapshotFile) -> Result<()> {
-    // A follower may be behind. It is not after a linearizable read.
+    // A follower may lag. A linearizable read makes it catch up first.
     let fence = client.get("\0", Some(GetOptions::new().with_keys_only()));
     let fence = tokio::time::timeout(SILENCE, fence).await;
     fence
@@ -123,8 +122,8 @@ mod tests {
     use crate::view::tests::figures;
 
     #[test]
-    fn a_snapshot_comes_from_a_follower_whose_data_is_right() {
-        // The seat 1 leads.
+    fn a_snapshot_comes_from_a_follower_that_is_not_corrupt() {
+        // Seat 1 is the leader.
         let chosen = |errors: &[&str]| {
             let answers = [0, 1, 2].map(|seat| {
                 let errors = errors.iter().map(|&error| error.to_owned()).collect();

@@ -1,4 +1,4 @@
-//! `status`: all clusters at a glance, or one in full; once, or as it changes.
+//! `status`: lists clusters or shows one in detail, once or continuously.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::output::{Form, for_programs, print, redraw};
 use crate::view::cluster::{ClusterLine, overview};
 use crate::view::detail::detail;
 
-/// Time between two looks.
+/// Refresh interval of `--watch`.
 const INTERVAL: Duration = Duration::from_secs(2);
 
 /// List clusters, or show one in detail
@@ -40,7 +40,6 @@ pub(crate) struct StatusArguments {
     output: Option<Form>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &StatusArguments) -> Result<()> {
     if !arguments.watch {
         return print(&show(kubernetes, arguments).await?);
@@ -51,7 +50,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &StatusArguments) -> 
     let mut last = String::new();
     loop {
         let shown = match show(kubernetes, arguments).await {
-            // Whoever watches a cluster in trouble goes on when the API server is back.
+            // Keep watching through an outage of the API server.
             Err(error) if !last.is_empty() => format!("{error:#}\n"),
             shown => shown?,
         };
@@ -72,7 +71,7 @@ async fn show(kubernetes: &ApiAccess, arguments: &StatusArguments) -> Result<Str
     }
     let everywhere = arguments.all_namespaces;
     let found = clusters(kubernetes, everywhere).await?;
-    // They say when certificates end, which the short table does not.
+    // The StatefulSets record when certificates expire, which the default table does not show.
     let sets = match arguments.output {
         None => vec![],
         Some(_) => stateful_sets(kubernetes, everywhere).await?,

@@ -1,4 +1,5 @@
-//! `why`: what a cluster or a seat waits for, and what would help. Agents are asked, as their answers are the newest.
+//! `why`: explains what a cluster or a seat is waiting for, and what to do. It queries the agents directly, because the
+//! EtcdCluster's status may be stale.
 
 mod restore;
 
@@ -17,7 +18,7 @@ use crate::view::explain::explain;
 use crate::view::seat::SeatLine;
 use crate::view::wait::{Waiting, is_settled, of_cluster};
 
-/// Time in which an agent answers; the EtcdCluster's status has its last word otherwise.
+/// Timeout for an agent's response. After it, the agent's last report in the EtcdCluster's status is used.
 pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 
 /// Explain what a cluster or a seat is waiting for, and what to do
@@ -38,7 +39,6 @@ pub(crate) struct WhyArguments {
     output: Option<Form>,
 }
 
-/// Carries the command out.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Result<()> {
     let look = look(kubernetes, &arguments.name).await?;
     let wanted = match &arguments.seat {
@@ -66,7 +66,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Res
     print(&explain(&look.detail, &told, &look.kubectl, Timestamp::now()))
 }
 
-/// The name of the seat that somebody means.
+/// Resolves an ordinal or a pod name to the name of a seat.
 ///
 /// # Errors
 /// There is no such seat.
@@ -82,7 +82,7 @@ pub(crate) fn seat_name(look: &ClusterLook, text: &str) -> Result<String> {
     Ok(name)
 }
 
-/// A seat in the words of its agent, or in its last words where it does not answer.
+/// A seat's state as its agent reports it now, or as last published if the agent does not respond.
 async fn state(kubernetes: &ApiAccess, seat: &SeatLine) -> Waiting {
     if seat.pod == "Missing" {
         return published(seat, "the pod does not exist".into());
@@ -104,7 +104,7 @@ async fn state(kubernetes: &ApiAccess, seat: &SeatLine) -> Waiting {
     }
 }
 
-/// A seat for which nobody speaks now. That it served when somebody did is no reason to leave it out.
+/// The state of a seat whose agent does not respond. The seat is shown even if its last report was healthy.
 fn published(seat: &SeatLine, sentence: String) -> Waiting {
     let reason = if is_settled(&seat.reason) { "" } else { &seat.reason };
     Waiting {
@@ -123,10 +123,10 @@ mod tests {
     use crate::view::tests::{detail_of, troubled};
 
     #[test]
-    fn a_seat_for_which_nobody_speaks_is_not_settled() {
+    fn a_seat_whose_agent_does_not_respond_is_not_settled() {
         let shown = detail_of(&troubled());
         let reasons = shown.seats.iter().map(|seat| published(seat, String::new()).reason);
-        // The last word of the first two was that they serve.
+        // The first two seats last reported `Serving`.
         assert_eq!(reasons.collect::<Vec<_>>(), ["", "", "LearnerSlotTaken"]);
     }
 }

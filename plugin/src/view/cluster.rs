@@ -1,4 +1,4 @@
-//! A cluster in one line.
+//! The one-line summary of a cluster.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
@@ -14,7 +14,7 @@ use crate::objects::ClusterObject;
 use crate::text::{BAD, UNKNOWN, age, duration, paint, row, table};
 use crate::view::conditions::phase_style;
 
-/// A cluster as its EtcdCluster tells it.
+/// A cluster as its EtcdCluster describes it.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ClusterLine {
@@ -30,14 +30,14 @@ pub(crate) struct ClusterLine {
     #[serde(rename = "clusterID")]
     pub(crate) cluster_id: Option<HexId>,
     pub(crate) created: Option<Timestamp>,
-    /// The end of the certificate that ends first; none without TLS.
+    /// The earliest expiry of a certificate. `None` without TLS.
     pub(crate) certificates_end: Option<Timestamp>,
-    /// The last good backup; none if there never was one.
+    /// The last successful backup, if any.
     pub(crate) last_backup: Option<LastBackup>,
     /// The snapshot that the cluster was restored from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) restored_from: Option<SnapshotSource>,
-    /// The rollback that is under way, or that of the annotation.
+    /// The rollback in progress, or the one that the annotation requests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) rollback: Option<RollbackStatus>,
     /// Where clients connect.
@@ -46,7 +46,7 @@ pub(crate) struct ClusterLine {
 }
 
 impl ClusterLine {
-    /// Takes the line from the objects.
+    /// Builds the summary from the EtcdCluster and its StatefulSet.
     pub(crate) fn of(cluster: &ClusterObject, set: Option<&StatefulSet>) -> Self {
         let status = cluster.status.clone().unwrap_or_default();
         Self {
@@ -71,13 +71,13 @@ impl ClusterLine {
         }
     }
 
-    /// The time since the last good backup.
+    /// The time since the last successful backup.
     fn backup_age(&self, now: Timestamp) -> String {
         let taken = self.last_backup.as_ref().map(|backup| backup.taken_at.parse().ok());
         taken.map_or_else(|| "-".into(), |taken| age(taken, now))
     }
 
-    /// The time that the certificate has which ends first.
+    /// The time until the first certificate expires.
     fn certificates(&self, now: Timestamp) -> String {
         match self.certificates_end.map(|end| end.as_second() - now.as_second()) {
             None => "-".into(),
@@ -93,7 +93,7 @@ impl ClusterLine {
     }
 }
 
-/// Clusters as a table.
+/// Formats clusters as a table.
 pub(crate) fn overview(clusters: &[ClusterLine], everywhere: bool, wide: bool, now: Timestamp) -> String {
     let or_none = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".into());
     let mut rows = vec![row([
@@ -145,7 +145,7 @@ mod tests {
     use crate::view::tests::{NOW, cluster, degraded};
 
     #[test]
-    fn clusters_at_a_glance() {
+    fn the_overview_has_one_row_per_cluster() {
         let mut lines = [ClusterLine::of(&cluster(), None), ClusterLine::of(&degraded(), None)];
         lines[0].certificates_end = Some(NOW + SignedDuration::from_hours(77 * 24));
         golden("overview", &overview(&lines, false, false, NOW));

@@ -1,4 +1,4 @@
-//! One cluster in full: its seats, its conditions and its certificates.
+//! The detailed view of one cluster: its seats, conditions and certificates.
 
 use std::fmt::Write as _;
 
@@ -18,7 +18,7 @@ use super::seat::SeatLine;
 use super::users::users;
 use crate::text::{BAD, GOOD, HEAD, UNKNOWN, WARN, age, bytes, duration, paint, percent, row, table};
 
-/// A cluster in full.
+/// The details of a cluster.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ClusterDetail {
@@ -30,7 +30,7 @@ pub(crate) struct ClusterDetail {
     pub(crate) users: Vec<UserStatus>,
 }
 
-/// The text for a cluster in full. `wide` adds columns, the sentences of seats that serve, and conditions that do not hold.
+/// Formats the details. `wide` adds columns, the messages of healthy seats, and conditions that are not true.
 pub(crate) fn detail(shown: &ClusterDetail, wide: bool, now: Timestamp) -> String {
     let mut text = head(&shown.cluster, now);
     text.push('\n');
@@ -89,7 +89,7 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
     if let Some(source) = &cluster.restored_from {
         let _ = writeln!(text, "Restored from {}", source.describe());
     }
-    // The Reconciling condition has one that is under way, and the line above one that has completed.
+    // The Reconciling condition shows a rollback in progress, and the line above shows a completed one.
     if let Some(rollback) = cluster.rollback.as_ref().filter(|it| it.phase == RollbackPhase::Failed) {
         let _ = writeln!(
             text,
@@ -102,7 +102,7 @@ fn head(cluster: &ClusterLine, now: Timestamp) -> String {
     text
 }
 
-/// Where clients connect. The members are one value, as clients take them.
+/// Formats the endpoints. Member URLs are joined with commas, as clients expect them.
 fn endpoints(endpoints: &Endpoints) -> String {
     let lines = [
         ("Client URL", endpoints.client.clone()),
@@ -136,7 +136,7 @@ fn seat_table(seats: &[SeatLine], wide: bool) -> String {
     }
     let rows = seats.iter().map(|seat| {
         let or_none = |value: Option<String>| value.unwrap_or_else(|| "-".into());
-        // A pod that was not asked has no figures; one that has not answered has unknown ones.
+        // Show "-" for a pod that was not queried, and "?" for one that did not respond.
         let missing = if seat.unanswered.is_some() { UNKNOWN } else { "-" };
         let figure = |of: &dyn Fn(&crate::etcd::Figures) -> String| seat.etcd.as_ref().map_or(missing.into(), of);
         let mut cells = vec![
@@ -164,7 +164,7 @@ fn seat_table(seats: &[SeatLine], wide: bool) -> String {
     table(&[head].into_iter().chain(rows).collect::<Vec<_>>())
 }
 
-/// The sentences of the seats' agents, and the reasons for which members have not answered.
+/// The agents' messages, and the errors of the members that did not respond.
 fn sentences(seats: &[SeatLine], wide: bool, printed: &mut Printed, now: Timestamp) -> String {
     let mut lines = vec![];
     for seat in seats {
@@ -214,7 +214,7 @@ mod tests {
     use crate::view::tests::{NOW, detail_of, healthy, restoring, troubled};
 
     #[test]
-    fn a_cluster_at_rest() {
+    fn a_healthy_cluster_is_shown_in_detail() {
         let shown = detail_of(&healthy());
         golden("status", &detail(&shown, false, NOW));
         golden("status-wide", &detail(&shown, true, NOW));

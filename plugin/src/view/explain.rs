@@ -84,7 +84,7 @@ fn entries<'a>(shown: &ClusterDetail, waits: &'a [Waiting]) -> Vec<Entry<'a>> {
     let (mut printed, mut entries) = (Printed::default(), Vec::<Entry<'a>>::new());
     for mut entry in ranked {
         let wait = entry.wait;
-        // A condition says why the pod is not running, so it is no news that its agent does not answer.
+        // A condition already says why the pod is not running, so its unreachable agent adds nothing.
         let is_explained = wait.since.is_none() && entry.rank > Rank::Fault && not_running.contains(&wait.subject);
         entry.lines = printed.add(entry.lines);
         if is_explained || (entry.lines.is_empty() && !wait.sentence.is_empty()) {
@@ -140,7 +140,7 @@ impl Entry<'_> {
         }
     }
 
-    /// The message behind its reason, without advice.
+    /// The reason and the message, without advice.
     fn brief(&self) -> String {
         let Waiting { state, reason, .. } = self.wait;
         let label = format!("  [{}] ", if reason.is_empty() { state } else { reason });

@@ -1,9 +1,9 @@
-//! Golden texts: what people read, as files. `UPDATE_GOLDEN=1 cargo test -p muster-plugin` writes them anew.
+//! Compares output with golden files. `UPDATE_GOLDEN=1 cargo test -p muster-plugin` rewrites them.
 
 use std::path::Path;
 use std::{env, fs};
 
-/// Compares a text, without its colours, with the file of that name.
+/// Compares `text`, without colours, with the golden file `name`.
 pub(crate) fn golden(name: &str, text: &str) {
     let text = anstream::adapter::strip_str(text).to_string();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/{name}.txt"));

@@ -1,4 +1,4 @@
-//! Everything that is shown of a cluster: values that serialize as JSON and YAML, and their texts for people. No client.
+//! The views of a cluster: values that serialize as JSON and YAML, and their text forms. Nothing here does I/O.
 
 pub(crate) mod cluster;
 pub(crate) mod conditions;

@@ -1,4 +1,4 @@
-//! A seat: its pod, its member, and what both say.
+//! The view of a seat: its pod, its agent's report and its member's status.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::etcd::Figures;
 use crate::objects::{ClusterObject, PodsBySeat, is_ready, state};
 
-/// A seat as Kubernetes, its agent and etcd tell it.
+/// A seat as Kubernetes, its agent and etcd report it.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SeatLine {
@@ -28,16 +28,17 @@ pub(crate) struct SeatLine {
     pub(crate) agent_version: Option<String>,
     pub(crate) phase: String,
     pub(crate) reason: String,
-    /// The sentence of the seat's agent.
+    /// The agent's message.
     pub(crate) why: String,
-    /// The time at which the agent last changed what it says, if its pod is not ready: it may have ended since.
+    /// When the agent last changed its report. Set only if the pod is not ready, because the agent may have exited
+    /// since.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) told_at: Option<Timestamp>,
-    /// etcd's own figures; none if the member has not answered.
+    /// The member's status. `None` if it did not respond.
     pub(crate) etcd: Option<Figures>,
-    /// The reason for which there are no figures.
+    /// Why the member's status is missing.
     pub(crate) unanswered: Option<String>,
-    /// Entries of the log by which the member is behind the newest one that any member has.
+    /// How many Raft entries the member is behind the most advanced member.
     pub(crate) lag: Option<u64>,
 }
 
@@ -55,14 +56,14 @@ impl SeatLine {
     }
 }
 
-/// Answers beside the objects of a cluster: the zones of nodes, and the figures of members by pod.
+/// The data that is not in a cluster's own objects: zones by node, and member statuses by pod.
 #[derive(Debug, Default)]
 pub(crate) struct Asked {
     pub(crate) zones: BTreeMap<String, String>,
     pub(crate) figures: BTreeMap<String, Result<Figures, String>>,
 }
 
-/// The seats of a cluster: those that it wants, and those that are still there.
+/// The seats of a cluster: the wanted ones, and any others that still exist.
 pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, asked: &Asked) -> Vec<SeatLine> {
     let status = cluster.status.clone().unwrap_or_default();
     let wanted = 0..u32::try_from(cluster.spec.size).unwrap_or_default();
@@ -88,7 +89,7 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
     lines.collect()
 }
 
-/// The time at which an agent last changed what it publishes.
+/// When an agent last changed its part of the status.
 fn last_told(cluster: &ClusterObject, manager: &str) -> Option<Timestamp> {
     let entries = cluster.metadata.managed_fields.iter().flatten();
     let own = entries.filter(|entry| entry.manager.as_deref() == Some(manager));

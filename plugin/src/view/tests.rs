@@ -1,4 +1,4 @@
-//! Clusters for tests, as the API server and etcdctl would tell them.
+//! Example clusters for tests, as the API server and etcdctl would return them.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use super::wait::Waiting;
 use crate::etcd::Figures;
 use crate::objects::{ClusterObject, PodsBySeat};
 
-/// The moment of all tests: 2026-01-02T00:00:00Z.
+/// The current time in all tests: 2026-01-02T00:00:00Z.
 pub(crate) const NOW: Timestamp = Timestamp::constant(1_767_312_000, 0);
 
-/// A cluster with what was asked about it.
+/// A cluster with its pods, zones and member statuses.
 pub(crate) struct Example {
     pub(crate) cluster: ClusterObject,
     pub(crate) pods: PodsBySeat,
@@ -57,7 +57,7 @@ fn serving(seat: u32) -> Value {
     })
 }
 
-/// Three members that serve.
+/// Three serving members.
 pub(crate) fn cluster() -> ClusterObject {
     object(json!({
         "phase": "Ready", "readyReplicas": 3, "leader": "db-1", "version": "3.6.16", "clusterID": "00000000000000cc",
@@ -72,7 +72,7 @@ pub(crate) fn cluster() -> ClusterObject {
     }))
 }
 
-/// Two members that serve, and a pod that no node takes.
+/// Two serving members and an unschedulable pod.
 pub(crate) fn degraded() -> ClusterObject {
     let message = "db-2: the scheduler finds no node: 0/2 nodes are available: 2 Insufficient memory.";
     let waiting = json!({
@@ -103,7 +103,7 @@ fn pod(seat: u32, ready: bool) -> (u32, Pod) {
     (seat, serde_json::from_value(pod).unwrap())
 }
 
-/// The figures of a member that follows the one in seat 1.
+/// The status of a member whose leader is seat 1.
 pub(crate) fn figures(seat: u32, applied: u64) -> Figures {
     Figures {
         member_id: HexId(u64::from(0xa0 + seat)),
@@ -120,7 +120,7 @@ pub(crate) fn figures(seat: u32, applied: u64) -> Figures {
     }
 }
 
-/// Three members at rest.
+/// Three healthy members.
 pub(crate) fn healthy() -> Example {
     let figures = [0, 1, 2].map(|seat| (format!("db-{seat}"), Ok(figures(seat, 1_200))));
     Example {
@@ -133,7 +133,7 @@ pub(crate) fn healthy() -> Example {
     }
 }
 
-/// One member behind, one that does not answer, and a seat without a pod.
+/// One lagging member, one that does not respond, and a seat without a pod.
 pub(crate) fn troubled() -> Example {
     let silent = Err("db-0 did not respond within 6 s".to_owned());
     Example {
@@ -201,7 +201,7 @@ pub(crate) fn wait(subject: &str, state: &str, reason: &str, sentence: &str) -> 
     }
 }
 
-/// An example in full.
+/// The detailed view of an example.
 pub(crate) fn detail_of(example: &Example) -> ClusterDetail {
     let Example { cluster, pods, asked } = example;
     let mut line = ClusterLine::of(cluster, None);

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::conditions::{RECONCILING, TROUBLES, holds, is_complaint};
 use super::detail::ClusterDetail;
 
-/// Something that is not as it should be, or not yet.
+/// A problem, or work in progress.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Waiting {
@@ -32,7 +32,7 @@ pub(crate) struct Remedy {
     pub(crate) command: String,
 }
 
-/// The conditions of a cluster that tell of something, the worst first.
+/// The conditions that report a problem or work in progress, the most severe first.
 pub(crate) fn of_cluster(shown: &ClusterDetail) -> Vec<Waiting> {
     let mut told: Vec<_> = shown
         .conditions
@@ -45,7 +45,7 @@ pub(crate) fn of_cluster(shown: &ClusterDetail) -> Vec<Waiting> {
             .position(|kind| *kind == condition.type_)
             .unwrap_or(TROUBLES.len())
     });
-    // Stalled and Degraded often say the same.
+    // Stalled and Degraded often have the same message.
     let mut said = BTreeSet::new();
     told.retain(|condition| said.insert((&condition.reason, &condition.message)));
     let waits = told.into_iter().map(|condition| Waiting {
@@ -59,7 +59,7 @@ pub(crate) fn of_cluster(shown: &ClusterDetail) -> Vec<Waiting> {
     waits.collect()
 }
 
-/// True if a seat in this state waits for nothing.
+/// Whether a seat with this reason is not waiting for anything.
 pub(crate) fn is_settled(reason: &str) -> bool {
     [Reason::Serving, Reason::Left]
         .iter()
@@ -72,7 +72,7 @@ mod tests {
     use crate::view::tests::{detail_of, healthy, troubled};
 
     #[test]
-    fn a_cluster_at_rest_waits_for_nothing() {
+    fn a_healthy_cluster_waits_for_nothing() {
         assert_eq!(of_cluster(&detail_of(&healthy())), []);
     }
 

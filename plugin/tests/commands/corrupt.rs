@@ -1,4 +1,4 @@
-//! etcd's alarm about corrupt data, as etcd would raise it: raised here, as damaged data makes a member end instead.
+//! Tests with etcd's CORRUPT alarm. The test raises the alarm itself, because damaged data would make the member exit.
 
 use std::fs;
 use std::thread;
@@ -9,11 +9,11 @@ use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Certificate, Client, Con
 use crate::world::{SIZE, World, address};
 use crate::{detail, leader};
 
-/// A member with corrupt data gives no snapshot, and nobody does if it is not clear which one it is.
+/// No snapshot is taken from a corrupt member, and none at all if it is unclear which member is corrupt.
 pub(crate) fn corrupt(world: &World) -> Result<()> {
     let leader = leader(world)?;
     let mut followers = (0..SIZE).filter(|seat| format!("db-{seat}") != leader);
-    // The one from which a snapshot comes otherwise.
+    // The follower that would otherwise provide the snapshot.
     let seat = followers.next().context("no followers")?;
     let detail = detail(world)?;
     let id = detail["seats"][seat]["memberID"].as_str().context("no ID")?;
@@ -42,7 +42,7 @@ pub(crate) fn corrupt(world: &World) -> Result<()> {
     Ok(())
 }
 
-/// Raises the alarm for the member with this ID, or for an unknown one. etcdctl cannot.
+/// Raises the alarm for the member with this ID, or for an unknown member with 0. etcdctl cannot raise alarms.
 fn raise(world: &World, member: u64) -> Result<()> {
     let file = |name: &str| fs::read(world.folder.path().join(name));
     let identity = Identity::from_pem(file("tls.crt")?, file("tls.key")?);
@@ -59,7 +59,7 @@ fn raise(world: &World, member: u64) -> Result<()> {
             .await?;
         anyhow::Ok(())
     };
-    // The steps run in a runtime already.
+    // The test is already inside a runtime, so this one needs its own thread.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let done = thread::spawn(move || runtime.block_on(work)).join();
     done.map_err(|_| anyhow!("the client has panicked"))?

@@ -1,5 +1,5 @@
-//! Each command against a real API server and real etcd, through exec and port-forward. Only nodes and containers are missing:
-//! a program in tests/kubelet runs the commands of pods as processes of this machine. `make plugin` runs it.
+//! Runs each command against a real API server and real etcd, through exec and port-forward. There are no nodes or
+//! containers: the program in tests/kubelet runs pod commands as local processes. `make plugin` runs this test.
 
 mod corrupt;
 mod objects;
@@ -22,22 +22,22 @@ use world::{SECRET, World};
 type Step = fn(&World) -> Result<()>;
 
 const STEPS: &[(&str, Step)] = &[
-    ("status shows each member's figures", status),
-    ("members are etcd's own", members),
+    ("status shows each member's status", status),
+    ("members shows etcd's member list", members),
     ("etcdctl has its input, output and exit code", etcdctl),
-    ("another member leads", promote_leader),
-    ("a snapshot is whole, and nothing else is left behind", snapshot),
+    ("promote-leader transfers leadership", promote_leader),
+    ("a snapshot is complete and leaves no temporary file", snapshot),
     ("corrupt data is not saved", corrupt::corrupt),
     ("a restart is asked of the operator", restart),
     ("nothing is discarded without confirmation or need", guards),
     ("a report has no secret", report),
     ("the databases shrink, and the leader comes last", defrag),
     ("a member that hangs is marked in bounded time", hang),
-    ("what is out of order is told with advice", trouble),
+    ("problems are reported with advice", trouble),
 ];
 
 #[tokio::test]
-#[ignore = "needs the test bed's programs: `make plugin`"]
+#[ignore = "needs the test cluster's programs: `make plugin`"]
 async fn each_command_does_what_it_says() {
     let world = World::start().await.unwrap();
     let mut failures = vec![];
@@ -54,7 +54,7 @@ async fn each_command_does_what_it_says() {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// The detail of the cluster in JSON.
+/// The output of `status db -o json`.
 fn detail(world: &World) -> Result<Value> {
     Ok(serde_json::from_str(&world.tell(&["status", "db", "-o", "json"])?)?)
 }
@@ -113,7 +113,7 @@ fn etcdctl(world: &World) -> Result<()> {
         read.len(),
         value.len()
     );
-    // The loop of the command's help.
+    // The loop from the command's help.
     let mut keys = Command::new("sh");
     keys.args([
         "-c",
@@ -140,7 +140,7 @@ fn etcdctl(world: &World) -> Result<()> {
     );
     let wrong = world.run(&["etcdctl", "db", "--", "get"])?;
     let said = String::from_utf8_lossy(&wrong.stderr);
-    // etcdctl's code for wrong arguments.
+    // etcdctl's exit code for bad arguments.
     ensure!(
         wrong.status.code() == Some(128) && said.contains("get command"),
         "{}: {said}",
@@ -168,7 +168,7 @@ fn promote_leader(world: &World) -> Result<()> {
 }
 
 fn snapshot(world: &World) -> Result<()> {
-    // 16 MiB, so that it comes in many parts.
+    // 16 MiB, so that the snapshot arrives in many messages.
     for key in 0..16 {
         let mut put = world.command(&["etcdctl", "db", "--", "put", &format!("filler/{key}")]);
         let mut put = put.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
@@ -178,7 +178,7 @@ fn snapshot(world: &World) -> Result<()> {
     let said = world.tell(&["snapshot", "db", "db.snapshot"])?;
     ensure!(said.contains("hash verified"), "{said}");
     let status = world.etcdutl(&["snapshot", "status", "db.snapshot", "-w", "json"])?;
-    // An empty database has the revision 1; then came `large` and the filler.
+    // An empty database has revision 1; `large` and the 16 filler keys add 17.
     ensure!(status["revision"] == 18, "{status}");
     let again = world.refusal(&["snapshot", "db", "db.snapshot"])?;
     ensure!(again.contains("db.snapshot already exists"), "{again}");
@@ -256,7 +256,7 @@ fn report(world: &World) -> Result<()> {
     ensure!(probes == 0, "{probes} files have the output of a probe");
     let keys = files.values().filter(|text| text.contains("PRIVATE KEY")).count();
     ensure!(keys == 0, "{keys} files have a private key");
-    // What helps is there.
+    // The useful content is kept.
     for (name, words) in [
         ("objects/etcdcluster.yaml", "--snapshot-count=10000"),
         ("objects/pods.yaml", "gcr.io/etcd-development/etcd:v3.5.21"),
@@ -283,7 +283,7 @@ fn defrag(world: &World) -> Result<()> {
     let revision = revision["header"]["revision"].to_string();
     world.tell(&["etcdctl", "db", "--", "compact", &revision, "--physical"])?;
     let before = leader(world)?;
-    // For a moment the leader cannot hand leadership on.
+    // Make the leadership transfer fail for one run.
     let programs = world.folder.path().join("programs");
     std::fs::create_dir(&programs)?;
     let usual = world.programs[1].join("etcdctl");
@@ -311,7 +311,7 @@ fn defrag(world: &World) -> Result<()> {
     Ok(())
 }
 
-/// Stops a member and lets it go on, whatever happens meanwhile.
+/// Pauses a member with SIGSTOP during `work`, and resumes it even if `work` fails.
 fn while_stopped(world: &World, seat: usize, work: impl FnOnce() -> Result<()>) -> Result<()> {
     let id = world.members[seat].id().and_then(|id| Pid::from_raw(id.cast_signed()));
     let id = id.context("the member has ended")?;
@@ -362,7 +362,7 @@ fn trouble(world: &World) -> Result<()> {
         "{}",
         String::from_utf8_lossy(&output.stdout)
     );
-    // Here no pod has an agent, so nobody can say that all is well.
+    // No pod has an agent here, so no seat can be reported as healthy.
     let why = world.tell(&["why", "db"])?;
     ensure!(why.matches("last report:").count() == world::SIZE, "{why}");
     let mut status = objects::cluster_status();

@@ -1,5 +1,5 @@
-//! The objects of a cluster, as a user, the operator, the agents and a kubelet would write them. The user has a secret wherever
-//! one can be.
+//! A cluster's objects, as a user, the operator, the agents and a kubelet would write them. Every field that a user
+//! controls contains a secret.
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use crate::world::{SECRET, SIZE, World, secret_data};
 
 const LABELS: &str = "etcd.etcd.io/cluster";
 
-/// Writes all of them.
+/// Creates all the objects.
 pub(crate) fn plant(world: &World, kubelet: u16) -> Result<()> {
     let named = |kind: &str, version: &str, name: &str| {
         json!({
@@ -65,7 +65,7 @@ fn create(world: &World, object: &Value) -> Result<()> {
 pub(crate) fn status(world: &World, object: &Value, status: &Value) -> Result<()> {
     let mut object = object.clone();
     object["status"] = status.clone();
-    // The spec is not part of it.
+    // A status update does not include the spec.
     object["spec"].take();
     object.as_object_mut().into_iter().for_each(|object| {
         object.remove("spec");
@@ -97,7 +97,7 @@ pub(crate) fn cluster() -> Value {
     })
 }
 
-/// The status of a cluster at rest; one sentence quotes the secret.
+/// The status of a healthy cluster. The seats' message quotes the secret.
 pub(crate) fn cluster_status() -> Value {
     let seats: Vec<_> = (0..SIZE)
         .map(|seat| {

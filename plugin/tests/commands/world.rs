@@ -1,4 +1,4 @@
-//! The world of the tests: a real API server, real members of etcd with TLS, and a kubelet without containers between them.
+//! The test environment: a real API server, real etcd members with TLS, and a kubelet that runs no containers.
 
 use std::fs;
 use std::io::Write as _;
@@ -13,12 +13,12 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Child;
 
-/// The secret that users of the tests put wherever they can.
+/// The secret that the tests plant in every field that a user controls.
 pub(crate) const SECRET: &str = "hunter2-was-here";
 /// The number of members.
 pub(crate) const SIZE: usize = 3;
 
-/// The running programs. All of them end with it.
+/// The running processes. Dropping this value stops them.
 pub(crate) struct World {
     api: ApiServer,
     /// The folders of Kubernetes and of etcd.
@@ -28,7 +28,7 @@ pub(crate) struct World {
     pub(crate) folder: TempDir,
 }
 
-/// A folder that the Makefile names.
+/// Reads a path from an environment variable that the Makefile sets.
 fn folder(variable: &str) -> Result<PathBuf> {
     let value = std::env::var_os(variable);
     Ok(value
@@ -50,7 +50,7 @@ impl World {
         certificates(root)?;
         let members = (0..SIZE).map(|seat| member(root, &etcd, seat)).collect::<Result<_>>()?;
         let port = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
-        // A test may put a program of its own before those of etcd.
+        // A test can shadow etcd's programs with its own.
         let path = std::env::join_paths([&root.join("programs"), &etcd])?;
         let kubelet = spawn(&folder("MUSTER_KUBELET")?, &root.join("kubelet.log"), |command| {
             command.arg("-dir").arg(root.join("pods")).arg("-path").arg(&path);
@@ -78,7 +78,7 @@ impl World {
         Ok(world)
     }
 
-    /// Runs `kubectl muster` as a user would, in the namespace of the cluster.
+    /// Builds a `kubectl muster` command for the cluster's namespace.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kubectl-muster"));
         command.arg("--namespace=apps").args(arguments);
@@ -87,12 +87,12 @@ impl World {
         command
     }
 
-    /// Runs `kubectl muster` to its end.
+    /// Runs `kubectl muster` until it exits.
     pub(crate) fn run(&self, arguments: &[&str]) -> Result<Output> {
         Ok(self.command(arguments).output()?)
     }
 
-    /// Runs `kubectl muster`, and returns what it prints; it has to succeed.
+    /// Runs `kubectl muster`, expects success, and returns its standard output.
     pub(crate) fn tell(&self, arguments: &[&str]) -> Result<String> {
         let output = self.run(arguments)?;
         let said = String::from_utf8_lossy(&output.stderr);
@@ -104,7 +104,7 @@ impl World {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// Runs `kubectl muster`, which has to fail with exit code 1; returns its sentence.
+    /// Runs `kubectl muster`, expects exit code 1, and returns its error message.
     pub(crate) fn refusal(&self, arguments: &[&str]) -> Result<String> {
         let output = self.run(arguments)?;
         let said = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -1,4 +1,4 @@
-//! The checks: each looks for one bad state in what was read. No client.
+//! The checks of `doctor`. Each is a pure function that detects one problem.
 
 use std::collections::BTreeSet;
 
@@ -16,27 +16,27 @@ use crate::view::detail::ClusterDetail;
 use crate::view::messages::split;
 use crate::view::rank::affected_pod;
 
-/// etcd's quota where nobody names one.
+/// etcd's default quota, in bytes.
 const DEFAULT_QUOTA: u64 = 2 << 30;
-/// The flag that names another one.
+/// The flag that overrides the quota.
 const QUOTA: &str = "--quota-backend-bytes";
-/// Share of the quota in percent from which on a person should know.
+/// Database size, in percent of the quota, that triggers a warning.
 const NEARLY_FULL: u64 = 80;
-/// Bytes that a defragmentation should free to be worth it.
+/// Minimum reclaimable bytes for which a defragmentation is recommended.
 const WORTH_IT: u64 = 256 << 20;
-/// Entries by which a member may be behind for a moment.
+/// Maximum lag, in Raft entries, that is tolerated as transient.
 const MOST_LAG: u64 = 5_000;
 
 /// Severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub(super) enum Severity {
-    /// Nothing fails yet, or nobody may mind.
+    /// Nothing is failing yet, or the state may be intended.
     Warning,
-    /// Something that should work does not.
+    /// Something is failing.
     Problem,
 }
 
-/// Something that was found.
+/// A finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Diagnosis {
     pub(super) severity: Severity,
@@ -49,7 +49,7 @@ pub(super) struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// The sentence without the type of its condition.
+    /// The message without the leading condition type.
     pub(super) fn message(&self) -> &str {
         let message = self
             .condition
@@ -75,7 +75,7 @@ impl Diagnosis {
     }
 }
 
-/// Everything that the checks look at.
+/// The input of the checks.
 pub(super) struct Examined<'a> {
     pub(super) detail: &'a ClusterDetail,
     pub(super) cluster: &'a ClusterObject,
@@ -85,7 +85,7 @@ pub(super) struct Examined<'a> {
     pub(super) now: Timestamp,
 }
 
-/// Makes all checks. The worst findings come first.
+/// Runs all checks. The most severe findings come first.
 pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let checks = [
         operator,
@@ -104,7 +104,7 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
     found
 }
 
-/// The members that have answered.
+/// The members that responded.
 fn answering<'a>(examined: &'a Examined<'_>) -> impl Iterator<Item = (&'a str, &'a Figures)> {
     let seats = examined.detail.seats.iter();
     seats.filter_map(|seat| Some((seat.name.as_str(), seat.etcd.as_ref()?)))
@@ -158,7 +158,7 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
 fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let cluster = &examined.detail.cluster;
     let size = usize::try_from(cluster.size).unwrap_or_default();
-    // The wanted seats are the first ones.
+    // The wanted seats have the lowest ordinals.
     let seats = examined.detail.seats.iter().enumerate();
     let silent = seats.filter_map(|(number, seat)| {
         let name = &seat.name;
@@ -184,7 +184,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     silent.collect()
 }
 
-/// Members of one cluster agree on the leader, but for the moment of an election.
+/// Members agree on the leader, except briefly during an election.
 fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let leaders: BTreeSet<_> = answering(examined).map(|(_, figures)| figures.leader).collect();
     let none = leaders.iter().any(|leader| leader.0 == 0);
@@ -277,7 +277,7 @@ fn behind(examined: &Examined<'_>) -> Vec<Diagnosis> {
     late.collect()
 }
 
-/// With two of them the API server evicts no pod, whatever they allow.
+/// The API server refuses to evict a pod that two PodDisruptionBudgets select, whatever they allow.
 fn budgets(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let budgets = &examined.budgets;
     if budgets.len() < 2 {
@@ -295,7 +295,7 @@ fn budgets(examined: &Examined<'_>) -> Vec<Diagnosis> {
     vec![Diagnosis::problem(sentence, advice)]
 }
 
-/// The condition `CertificatesExpiring` comes first, if there is an operator.
+/// Reports expired certificates. The operator, if there is one, warns earlier with `CertificatesExpiring`.
 fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let ended = examined
         .detail
@@ -309,7 +309,7 @@ fn certificates(examined: &Examined<'_>) -> Vec<Diagnosis> {
     ended.into_iter().collect()
 }
 
-/// Until `spec.bootstrap` is removed.
+/// Reports a restore that left out stored writes, until `spec.bootstrap` is removed.
 fn restored(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let source = examined.detail.cluster.restored_from.as_ref();
     let shortfall = source
@@ -333,7 +333,7 @@ pub(super) mod tests {
     use super::*;
     use crate::view::tests::{Example, NOW, detail_of, healthy};
 
-    /// The findings in an example that was changed.
+    /// The findings for an example after `change`.
     pub(in super::super) fn examined(example: &Example, change: impl FnOnce(&mut ClusterDetail)) -> Vec<Diagnosis> {
         let mut detail = detail_of(example);
         change(&mut detail);
@@ -347,7 +347,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn each_bad_state_of_a_member_is_found() {
+    fn each_problem_of_a_member_is_found() {
         type Change = fn(&mut ClusterDetail);
         let cases: [(Severity, &str, Change); 8] = [
             (Severity::Problem, "has no leader", |detail| {
@@ -402,7 +402,7 @@ pub(super) mod tests {
                 .map(|it| it.sentence + " " + &it.advice.unwrap_or_default());
             texts.collect::<Vec<_>>().join("\n")
         };
-        // The IDs of the seats 0 and 2 in decimal.
+        // The member IDs of seats 0 and 2, in decimal.
         let [first, last] = ["memberID:160 alarm:CORRUPT ", "memberID:162 alarm:CORRUPT "];
         let clear = told(&[last]);
         assert!(
@@ -417,7 +417,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn bad_states_around_the_members_are_found() {
+    fn problems_with_budgets_and_the_operator_are_found() {
         let example = healthy();
         let detail = detail_of(&example);
         let look = |change: &dyn Fn(&mut Examined<'_>, &mut ClusterObject)| {

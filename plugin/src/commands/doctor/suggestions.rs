@@ -1,5 +1,5 @@
-//! What would make a healthy cluster better. Suggestions are no findings: scripts see them neither in the exit code nor in
-//! JSON or YAML.
+//! Suggests improvements for a healthy cluster. Suggestions are not findings: they affect neither the exit code nor the
+//! JSON or YAML output.
 
 use muster_api::revision::RevisionScale;
 

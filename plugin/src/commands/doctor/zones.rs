@@ -35,7 +35,7 @@ fn shared<'a>(cluster: &ClusterObject, detail: &'a ClusterDetail) -> Option<Shar
         return None;
     }
     let size = u32::try_from(cluster.spec.size).ok()?;
-    // The wanted seats are the first ones.
+    // The wanted seats have the lowest ordinals.
     let wanted = detail.seats.iter().take(size as usize);
     let placed = wanted.filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)));
     SharedZone::find(size, &placed.filter(|(_, zone)| !zone.is_empty()).collect::<Vec<_>>())

@@ -1,4 +1,4 @@
-//! The comparison of a survivor with the cluster's backups. A member that was cut off may have less than last night's snapshot.
+//! Compares a survivor with the cluster's backups. A partitioned member may be behind last night's snapshot.
 
 use std::time::Duration;
 
@@ -16,10 +16,10 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::output::tell;
 
-/// Time for an archiver to answer. A recovery does not wait long for one.
+/// Timeout for an archiver's response. It is short, so that an archiver does not delay a recovery.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// The warning that a backup has writes which `seat`, at `revision`, lacks; none if no backup has.
+/// Returns a warning if a backup has writes that `seat`, at `revision`, lacks.
 ///
 /// # Errors
 /// The birth record cannot be read.
@@ -61,7 +61,7 @@ pub(super) async fn newer_than(
     Ok((!warnings.is_empty()).then(|| warnings.join(". Also, ")))
 }
 
-/// The catalogs of the archivers that answer.
+/// The catalogs of the archivers that respond.
 async fn archived(kubernetes: &ApiAccess, cluster: &str, seat: &str) -> Vec<Catalog> {
     let answers = match catalogs(kubernetes, cluster, ANSWER).await {
         Ok(answers) => answers.into_values().collect(),
@@ -74,8 +74,8 @@ async fn archived(kubernetes: &ApiAccess, cluster: &str, seat: &str) -> Vec<Cata
         .collect()
 }
 
-/// The warning that the continuous backup of the etcd cluster `id` has writes which `seat` lacks. `rollback` gives the
-/// command that restores a timeline.
+/// Returns a warning if the continuous backup of the etcd cluster `id` has writes that `seat` lacks. `rollback` builds
+/// the command that restores a timeline.
 fn archive_warning(
     catalogs: &[Catalog],
     id: HexId,
@@ -92,7 +92,7 @@ fn archive_warning(
     ))
 }
 
-/// The same for a snapshot that has no EtcdBackup, if it is after the end of the continuous backup.
+/// Like [`archive_warning`], for a stored snapshot that is newer than the continuous backup. It needs no EtcdBackup.
 fn store_warning(catalogs: &[Catalog], id: HexId, (seat, revision): (&str, Option<u64>)) -> Option<String> {
     let best = catalogs.iter().filter_map(|catalog| {
         let archived = catalog.end_of(id).map(|(_, end)| end.revision);
@@ -108,7 +108,7 @@ fn store_warning(catalogs: &[Catalog], id: HexId, (seat, revision): (&str, Optio
     ))
 }
 
-/// The clause that `seat`, at `revision`, may lack the revision `saved`; none if it has it.
+/// Describes why `seat`, at `revision`, may lack the revision `saved`. Returns `None` if the seat has that revision.
 fn shortfall(seat: &str, revision: Option<u64>, saved: i64) -> Option<String> {
     match revision {
         Some(revision) if i128::from(revision) >= i128::from(saved) => None,
@@ -117,7 +117,7 @@ fn shortfall(seat: &str, revision: Option<u64>, saved: i64) -> Option<String> {
     }
 }
 
-/// The snapshot of an EtcdBackup that has one.
+/// The snapshot of a completed EtcdBackup.
 fn completed(backup: &EtcdBackup) -> Option<LastBackup> {
     let status = backup.status.clone();
     let snapshot = status
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_backup_of_this_cluster_with_more_writes_stands_in_the_way() {
+    fn only_a_newer_backup_of_this_cluster_causes_a_warning() {
         let backup = |name: &str, cluster, revision| LastBackup {
             name: name.into(),
             taken_at: "2027-01-01T00:00:00Z".into(),

@@ -1,5 +1,5 @@
-//! The StatefulSet's claim template, from which the seat's next volume is made. Kubernetes lets nobody change it, so the
-//! StatefulSet is deleted without its pods, and the operator makes it again by the spec.
+//! Updates the StatefulSet's volume claim template, from which the seat's next PVC is created. The template is
+//! immutable, so the plugin deletes the StatefulSet, orphaning its pods, and the operator recreates it from the spec.
 
 use std::time::Duration;
 
@@ -21,16 +21,16 @@ use crate::objects::{ClusterObject, stateful_set};
 use crate::output::tell;
 use crate::text::bytes;
 
-/// Time that the operator gets to make the StatefulSet again, and the pause between two looks.
+/// Timeout for the operator to recreate the StatefulSet, and the interval between polls.
 const PATIENCE: Duration = Duration::from_secs(90);
 const PAUSE: Duration = Duration::from_millis(300);
-/// Bytes of etcd's log at the least: five files of 64 MB that it keeps, and the next one.
+/// Minimum size of etcd's WAL, in bytes: five retained files of 64 MB and the preallocated next one.
 const LOG: u64 = 6 * 64_000_000;
 
-/// Returns the StatefulSet if it has to be made anew before the volume of `claim` is.
+/// Returns the StatefulSet if it must be recreated before the PVC `claim` is.
 ///
 /// # Errors
-/// The new volume would be too small, or the operator would not make the StatefulSet again.
+/// The new volume would be too small, or the operator would not recreate the StatefulSet.
 pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: &str) -> Result<Option<StatefulSet>> {
     let Some(set) = stateful_set(kubernetes, &look.names).await? else {
         return Ok(None);
@@ -55,7 +55,7 @@ pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: 
     Ok(Some(set))
 }
 
-/// The bytes that a claim asks for.
+/// The storage that a PVC requests, in bytes.
 fn asked(claim: &PersistentVolumeClaim) -> Option<f64> {
     quantity(
         &claim
@@ -70,8 +70,8 @@ fn asked(claim: &PersistentVolumeClaim) -> Option<f64> {
     )
 }
 
-/// True if the template would not give what the spec asks for to a seat whose claim `has` so many bytes. What has grown to the
-/// wanted size before does so again.
+/// Whether the template would give a volume that differs from the spec to a seat whose PVC requests `has` bytes. A PVC
+/// that was expanded to the wanted size before will be expanded again.
 fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, database: u64) -> Result<bool> {
     let Some(template) = set
         .spec
@@ -82,7 +82,7 @@ fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, dat
     };
     let storage = &cluster.spec.storage;
     let size = storage.size.as_deref().unwrap_or(DEFAULT_VOLUME_SIZE);
-    // A defragmentation makes a copy.
+    // A defragmentation needs space for a copy of the database.
     let (wanted, needed) = (quantity(size), 2 * database + LOG);
     ensure!(
         has <= wanted || Some(needed as f64) <= wanted,
@@ -95,7 +95,7 @@ fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, dat
     Ok(class != storage.storage_class_name || !(asked(template) == wanted || grows))
 }
 
-/// Checks that the operator would make the StatefulSet again at once, and that nothing is lost with it.
+/// Checks that the operator would recreate the StatefulSet at once, and that deleting it loses no state.
 fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVolumeClaim]) -> Result<()> {
     let (spec, status) = (&cluster.spec, cluster.status.clone().unwrap_or_default());
     ensure!(
@@ -107,7 +107,7 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
         !spec.paused && !stalled,
         "the cluster is paused or stalled. Unpause it, or resolve its Stalled condition"
     );
-    // The StatefulSet holds a new version back until its backup is made, and until all members can start with it.
+    // The StatefulSet holds back a new version until the pre-upgrade backup exists and all members can start with it.
     let version = |text: Option<&String>| text?.parse::<Version>().ok();
     let wanted = version(spec.version.as_ref()).or_else(|| Version::of_image(spec.image.as_ref()?));
     ensure!(
@@ -124,10 +124,10 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
     Ok(())
 }
 
-/// Has the StatefulSet made anew, and returns when that has taken the pods over. No pod ends.
+/// Deletes the StatefulSet and waits until its replacement has adopted the pods. The pods keep running.
 ///
 /// # Errors
-/// The operator does not make it again.
+/// The operator does not recreate the StatefulSet.
 pub(super) async fn renew(kubernetes: &ApiAccess, look: &ClusterLook, old: &StatefulSet) -> Result<()> {
     let name = look.names.stateful_set();
     tell(&format!(
@@ -172,7 +172,7 @@ mod tests {
             .unwrap()
     }
 
-    /// A StatefulSet of etcd 3.6.16 that makes volumes of 8 GiB.
+    /// A StatefulSet of etcd 3.6.16 with a volume claim template of 8 GiB.
     fn set() -> StatefulSet {
         let claim = json!({ "spec": { "resources": { "requests": { "storage": "8Gi" } } } });
         from_value(json!({ "metadata": { "annotations": { VERSION: "3.6.16" } }, "spec": { "volumeClaimTemplates": [claim] } })).unwrap()
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stateful_set_that_would_not_come_back_as_it_was_is_not_deleted() {
+    fn a_stateful_set_that_would_not_be_recreated_unchanged_is_not_deleted() {
         let mut steady = cluster(json!({ "version": "v3.6.16" }));
         comes_back(&steady, &set(), &[]).unwrap();
         for spec in [

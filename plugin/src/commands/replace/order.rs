@@ -1,5 +1,5 @@
-//! The replacement of a member that has no node: an order on the StatefulSet, which the agents and the operator carry
-//! out. Deleting the pod would not help there, because it stays until its node confirms the end.
+//! Replaces a member that has no working node, through an order on the StatefulSet that the agents and the operator
+//! carry out. Deleting the pod would not work: it stays until its node confirms the termination.
 
 use anyhow::{Context as _, Result};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -20,15 +20,15 @@ use crate::view::conditions::{STALLED, holds};
 /// How a seat is replaced.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Way {
-    /// Its PVC and pod are deleted.
+    /// Delete its PVC and pod.
     Delete,
-    /// The same, although it has no node. Holds the cause.
+    /// Delete its PVC and pod although it has no node, because an order is impossible for this reason.
     DeleteBecause(&'static str),
-    /// By this order.
+    /// Write this order.
     Order(Order),
 }
 
-/// Chooses the way for a seat.
+/// Chooses how to replace a seat.
 ///
 /// # Errors
 /// The PVC cannot be read.
@@ -64,7 +64,7 @@ fn lacks_node(pod: &Pod) -> bool {
         || is("Ready", "False") && is("ContainersReady", "True")
 }
 
-/// The order for a seat whose volume has this UID, or the cause for which it would not be carried out.
+/// Builds the order for a seat whose volume has this UID, or returns why an order would not be carried out.
 fn order(cluster: &ClusterObject, names: &Names, seat: u32, volume: Option<String>) -> Result<Order, &'static str> {
     let status = cluster.status.clone().unwrap_or_default();
     let mut conditions = status.conditions.iter();
@@ -87,10 +87,10 @@ fn order(cluster: &ClusterObject, names: &Names, seat: u32, volume: Option<Strin
     })
 }
 
-/// Writes the order, unless one for the same member and volume stands: a new one would restart the agents' wait.
+/// Writes the order, unless one exists for the same member and volume: a new one would restart the agents' wait.
 ///
 /// # Errors
-/// Another order stands, or a request failed.
+/// A different order exists, or a request failed.
 pub(super) async fn write(kubernetes: &ApiAccess, names: &Names, order: &Order) -> Result<()> {
     let name = names.stateful_set();
     let set = stateful_set(kubernetes, names).await?;

@@ -1,4 +1,4 @@
-//! The archive of a report. Nothing gets into it but through [`Redaction`].
+//! Writes the tar file of a report. All content passes through [`Redaction`].
 
 use std::path::Path;
 
@@ -11,21 +11,21 @@ use serde::Serialize;
 use super::redact::Redaction;
 use crate::new_file::NewFile;
 
-/// An archive on its way.
+/// An archive that is being written.
 pub(super) struct Archive {
     tar: tar::Builder<GzEncoder<NewFile>>,
     folder: String,
     time: u64,
-    /// Texts that must not get into it.
+    /// The strings to redact.
     pub(super) redaction: Redaction,
     missing: Vec<String>,
 }
 
 impl Archive {
-    /// Begins an archive with one folder.
+    /// Creates an archive whose files are all in `folder`.
     ///
     /// # Errors
-    /// The file is there already, or cannot be written.
+    /// The file already exists or cannot be written.
     pub(super) fn create(path: &Path, folder: &str, now: Timestamp) -> Result<Self> {
         let packed = GzEncoder::new(NewFile::create(path)?, Compression::default());
         Ok(Self {
@@ -37,7 +37,7 @@ impl Archive {
         })
     }
 
-    /// Adds a text.
+    /// Adds a text file.
     ///
     /// # Errors
     /// The archive cannot be written.
@@ -61,7 +61,7 @@ impl Archive {
         self.text(name, &text)
     }
 
-    /// Adds what was read, or notes why it is missing.
+    /// Adds a text file, or records why its content could not be read.
     ///
     /// # Errors
     /// The archive cannot be written.
@@ -80,7 +80,7 @@ impl Archive {
         &self.missing
     }
 
-    /// Gives the file its name, and returns its size in bytes.
+    /// Finishes the archive, moves it to its final path, and returns its size in bytes.
     ///
     /// # Errors
     /// The archive cannot be written.

@@ -1,4 +1,5 @@
-//! The content of a report, in its order: objects first, as what is removed from them must be in no other text.
+//! Collects the content of a report. Objects come first, because values redacted from them must also be redacted from
+//! every later file.
 
 use std::collections::BTreeSet;
 
@@ -29,24 +30,24 @@ use crate::view::detail::detail;
 use crate::view::explain::explain;
 use crate::view::wait::of_cluster;
 
-/// Containers whose logs are Muster's and etcd's. Those of others may say anything.
+/// The containers whose logs are collected. The log of a user's container may contain anything.
 const CONTAINERS: [&str; 2] = [ETCD, "agent"];
-/// Reasons of Events of the kubelet that have output of programs in their sentences.
+/// Reasons of kubelet Events whose messages quote a program's output.
 const QUOTING: [&str; 4] = ["Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook"];
-/// Lines of a log, from its end.
+/// Maximum number of lines taken from the end of a log.
 const LINES: i64 = 20_000;
-/// Bytes of a log at most, all of which are in memory for a moment.
+/// Maximum size of a log, in bytes. Each log is briefly held in memory.
 const BYTES: i64 = 16 << 20;
 
-/// Reads everything about a cluster.
+/// Adds everything about a cluster to the archive. A part that cannot be read is recorded as missing.
 ///
 /// # Errors
-/// There is no such cluster, or the archive cannot be written. A part that cannot be read is noted.
+/// The cluster does not exist, or the archive cannot be written.
 pub(super) async fn collect(kubernetes: &ApiAccess, name: &str, archive: &mut Archive, now: Timestamp) -> Result<()> {
     let names = Names::new(name);
     let pods = pods(kubernetes, &names).await?;
     if pods.is_empty() {
-        // A name that is not right must not look like an empty report.
+        // A mistyped name must fail instead of producing an empty report.
         cluster(kubernetes, name).await?;
     }
     objects(kubernetes, &names, archive).await?;
@@ -69,7 +70,7 @@ pub(super) async fn collect(kubernetes: &ApiAccess, name: &str, archive: &mut Ar
     logs(kubernetes, &pods, archive).await
 }
 
-/// Events without the sentences that quote what a probe or a hook has printed: a user's container may print anything.
+/// Redacts Event messages that quote a probe or a hook: a user's container may print anything.
 fn without_output(mut events: Vec<Event>) -> Vec<Event> {
     for event in &mut events {
         if event.reason.as_deref().is_some_and(|reason| QUOTING.contains(&reason)) {
@@ -79,12 +80,12 @@ fn without_output(mut events: Vec<Event>) -> Vec<Event> {
     events
 }
 
-/// The same error once more: it is about several parts.
+/// Copies an error that affects several parts of the report.
 fn again(error: &anyhow::Error) -> anyhow::Error {
     anyhow::anyhow!("{error:#}")
 }
 
-/// Writes the objects without what a user may keep secret.
+/// Adds the cluster's objects, redacted.
 async fn objects(kubernetes: &ApiAccess, names: &Names, archive: &mut Archive) -> Result<()> {
     let labelled = ListParams::default().labels(&names.selector_text());
     let own = ListParams::default().fields(&format!("metadata.name={names}"));
@@ -125,7 +126,7 @@ fn kind<K: Resource<DynamicType = ()>>() -> ApiResource {
     ApiResource::erase::<K>(&())
 }
 
-/// The names of Secrets that pods mount, or take variables from.
+/// Collects the names of the Secrets that pods mount or take environment variables from.
 fn mentioned(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {
@@ -144,7 +145,7 @@ fn mentioned(value: &Value, found: &mut BTreeSet<String>) {
     }
 }
 
-/// Has the report searched for the values of Secrets. None is written.
+/// Registers the values of Secrets for redaction. The Secrets themselves are never written.
 async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, archive: &mut Archive) -> Result<()> {
     let api = kubernetes.api::<Secret>();
     for name in secrets {
@@ -153,7 +154,7 @@ async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, ar
             Ok(secret) => {
                 for value in secret.into_iter().flat_map(confidential) {
                     archive.redaction.remember(&String::from_utf8_lossy(&value.0));
-                    // In an object it has this form.
+                    // Objects contain the value in base64.
                     archive.redaction.remember(json!(value).as_str().unwrap_or_default());
                 }
             }
@@ -173,7 +174,7 @@ fn confidential(secret: Secret) -> impl Iterator<Item = ByteString> {
     data.into_values()
 }
 
-/// The words of each member and each agent.
+/// Adds the status of each member and each agent.
 async fn members(kubernetes: &ApiAccess, pods: &PodsBySeat, archive: &mut Archive) -> Result<()> {
     for pod in pods.values().filter(|pod| has_etcd(pod)) {
         let name = pod.name_any();
@@ -195,7 +196,7 @@ async fn members(kubernetes: &ApiAccess, pods: &PodsBySeat, archive: &mut Archiv
     Ok(())
 }
 
-/// The logs of etcd and of the agents, and those of the containers before them.
+/// Adds the etcd and agent logs, including those of the previous container after a restart.
 async fn logs(kubernetes: &ApiAccess, pods: &PodsBySeat, archive: &mut Archive) -> Result<()> {
     let api = kubernetes.api::<Pod>();
     for (pod, container) in pods

@@ -1,9 +1,9 @@
-//! The removal of secrets from objects and texts.
+//! Redacts secrets from objects and text.
 //!
-//! In objects a text stays only if its place is on a list: names, placement, sizes, images, and what Kubernetes, etcd and
-//! Muster write themselves. Everything else becomes [`REMOVED`], and is remembered. Then each text of the report is searched
-//! for what was remembered, as an error or a log may quote it. Secrets are read for that alone: their values are searched for,
-//! and never written.
+//! A string in an object is kept only if its field is on an allowlist: names, placement, sizes, images, and what
+//! Kubernetes, etcd and Muster write themselves. Every other string is replaced with [`REMOVED`] and remembered.
+//! Remembered strings are then redacted from every file of the report, because an error or a log may quote them.
+//! Secrets are read only for this purpose: their values are searched for, and never written.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +12,12 @@ use anyhow::Result;
 use muster_api::birth::key;
 use serde_json::{Map, Value};
 
-/// The mark in the place of a text.
+/// The placeholder for a redacted string.
 pub(super) const REMOVED: &str = "(removed)";
-/// Letters from which on a text is searched for: "true" and "1" are everywhere.
+/// Minimum length, in characters, of a string to search for. Short ones such as "true" and "1" occur everywhere.
 const SHORTEST: usize = 6;
 
-/// Keys whose whole content is written by Kubernetes, etcd or Muster, or is there to be seen and compared.
+/// Keys whose entire content is kept: Kubernetes, etcd or Muster writes it, or it is public and used for matching.
 const OPEN: &[&str] = &[
     "status",
     "labels",
@@ -33,7 +33,7 @@ const OPEN: &[&str] = &[
     "matchFields",
 ];
 
-/// Keys of single texts that stay.
+/// Keys whose string values are kept.
 const KEPT: &[&str] = &[
     "apiVersion",
     "kind",
@@ -91,7 +91,7 @@ const KEPT: &[&str] = &[
     "podManagementPolicy",
 ];
 
-/// Variables of Muster in the pods. A user cannot set them.
+/// Environment variables that Muster sets in the pods. Users cannot override them.
 const VARIABLES: &[&str] = &[
     "POD_NAME",
     "POD_NAMESPACE",
@@ -111,7 +111,7 @@ const VARIABLES: &[&str] = &[
     "ETCDCTL_KEY",
 ];
 
-/// Annotations that tools write, without words of a person.
+/// Annotations that only programs write, and that contain no user-supplied text.
 const ANNOTATIONS: &[&str] = &[
     "etcd.etcd.io/applied-replicas",
     "etcd.etcd.io/applied-size",
@@ -134,21 +134,21 @@ const ANNOTATIONS: &[&str] = &[
     "volume.kubernetes.io/storage-provisioner",
 ];
 
-/// The texts that were removed, to be searched for in all others.
+/// The strings redacted so far, which are searched for in all other text.
 #[derive(Debug, Default)]
 pub(super) struct Redaction {
     known: BTreeSet<String>,
 }
 
 impl Redaction {
-    /// Remembers a text that must be nowhere, and each of its lines: a log has one at a time.
+    /// Remembers a string to redact everywhere, and each of its lines, because a log may quote them separately.
     pub(super) fn remember(&mut self, text: &str) {
         let lines = text.lines().map(str::trim).chain([text.trim()]);
         let long = lines.filter(|line| line.chars().count() >= SHORTEST);
         self.known.extend(long.map(str::to_owned));
     }
 
-    /// Removes from an object what nobody needs to see.
+    /// Redacts every string of an object that is not on an allowlist.
     pub(super) fn object(&mut self, object: &mut Value) {
         self.clean("", object);
     }
@@ -159,7 +159,7 @@ impl Redaction {
             Value::Object(fields) if key == "annotations" => self.strings(fields, ANNOTATIONS),
             Value::Object(fields) if key == "data" => self.strings(fields, key::KNOWN),
             Value::Object(fields) => {
-                // The fields' names, and some of their keys, are those of the user's.
+                // Managed fields contain field names and map keys that the user chose.
                 fields.remove("managedFields");
                 let variable = fields.get("name").and_then(Value::as_str);
                 let ours = variable.is_some_and(|name| VARIABLES.contains(&name));
@@ -174,7 +174,7 @@ impl Redaction {
         }
     }
 
-    /// Removes what containers have said at their end: it is in the status, and a user's program may say anything.
+    /// Redacts termination messages. They are in the status, but a user's container may write anything there.
     fn last_words(&mut self, value: &mut Value) {
         match value {
             Value::Object(fields) => {
@@ -191,7 +191,7 @@ impl Redaction {
         }
     }
 
-    /// Removes the texts of a map whose keys are free, but for those that are known.
+    /// Redacts the values of a map with arbitrary keys, except under the `known` keys.
     fn strings(&mut self, fields: &mut Map<String, Value>, known: &[&str]) {
         for (_, value) in fields.iter_mut().filter(|(key, _)| !known.contains(&key.as_str())) {
             if let Value::String(text) = value {
@@ -205,7 +205,7 @@ impl Redaction {
         REMOVED.clone_into(text);
     }
 
-    /// A flag of etcd with its value if that is a number, a duration or a switch.
+    /// Redacts the value of an etcd flag, unless it is a number, a duration or a switch.
     fn option(&mut self, option: &str) -> String {
         let (flag, value) = option.split_once('=').unwrap_or((option, "true"));
         if !flag.starts_with("--") {
@@ -220,21 +220,21 @@ impl Redaction {
         format!("{flag}={REMOVED}")
     }
 
-    /// Removes from a text what was removed elsewhere, and the variables that etcd lists at its start.
+    /// Redacts the remembered strings, and the environment variables that etcd logs at startup.
     ///
     /// # Errors
-    /// There is too much to search for.
+    /// There are too many strings to search for.
     pub(super) fn text(&self, text: &str) -> Result<String> {
         let lines = text.lines().map(|line| match line.contains("environment variable") {
             true => REMOVED,
             false => line,
         });
         let clean: String = lines.flat_map(|line| [line, "\n"]).collect();
-        // A log quotes as JSON does.
+        // Logs contain strings in their JSON-escaped form.
         let quoted = self.known.iter().map(|text| Value::from(text.as_str()).to_string());
         let forms: BTreeSet<_> = quoted.map(|text| text[1..text.len() - 1].to_owned()).collect();
         let forms: Vec<_> = forms.union(&self.known).collect();
-        // One may be a part of another.
+        // One string may contain another.
         let search = AhoCorasick::builder()
             .match_kind(MatchKind::LeftmostLongest)
             .build(&forms)?;

@@ -1,4 +1,4 @@
-//! Writes the order of a rollback, and follows `status.rollback` to its end.
+//! Writes a rollback order, and follows `status.rollback` until the rollback has finished.
 
 use std::time::Duration;
 
@@ -13,15 +13,15 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{ClusterObject, cluster, resource};
 use crate::output::tell;
 
-/// Pause between two reads of the status.
+/// Interval between polls of the status.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Time for the operator to take the order, and for an API server that fails to come back.
+/// Timeout for the operator to accept the order, and for a failing API server to recover.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// What an EtcdCluster shows of an order.
+/// The state of an order, according to the EtcdCluster.
 #[derive(Debug, PartialEq, Eq)]
 enum Standing {
-    /// The operator has not taken it yet.
+    /// The operator has not accepted the order yet.
     Unseen,
     UnderWay(String),
     Completed(String),
@@ -86,7 +86,7 @@ fn standing(cluster: &ClusterObject, order: &str) -> Result<Standing> {
     }
 }
 
-/// Writes or removes the order. With the UID, the API server changes no other cluster that has taken the name.
+/// Writes or removes the order. The UID prevents patching another EtcdCluster that has since taken the name.
 async fn annotate(kubernetes: &ApiAccess, cluster: &ClusterObject, order: Option<&str>) -> Result<()> {
     let patch = json!({ "metadata": { "uid": cluster.uid(), "annotations": { ROLLBACK: order } } });
     let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());

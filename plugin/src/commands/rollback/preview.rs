@@ -1,4 +1,4 @@
-//! What a rollback loses and keeps, as shown before the question.
+//! Shows what a rollback loses and keeps, before the confirmation prompt.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
@@ -8,13 +8,13 @@ use muster_api::rollback::Source;
 
 use crate::text::{age, paragraph};
 
-/// What is known of the data that a rollback restores.
+/// The known facts about the data that a rollback restores.
 #[derive(Debug, Default)]
 pub(super) struct Goal {
     /// The etcd cluster that wrote it.
     pub(super) id: Option<HexId>,
     pub(super) revision: Option<i64>,
-    /// A lower bound of the revision of a time. Only the Job reads the segment that has the exact one.
+    /// For a target time, a lower bound of its revision. Only the Job reads the segment that has the exact revision.
     pub(super) at_least: Option<i64>,
     pub(super) time: Option<Timestamp>,
 }
@@ -46,12 +46,12 @@ impl From<&BackupSnapshot> for Goal {
 pub(super) struct Preview<'a> {
     /// `NAMESPACE/NAME`.
     pub(super) cluster: String,
-    /// The present cluster ID and revision.
+    /// The current cluster ID and revision.
     pub(super) id: HexId,
     pub(super) revision: Option<i64>,
     pub(super) source: &'a Source,
     pub(super) goal: Goal,
-    /// The command that returns to the present data, if a continuous backup has it.
+    /// The command that returns to the current data, if a continuous backup has it.
     pub(super) undo: Option<&'a str>,
 }
 

@@ -1,4 +1,5 @@
-//! What the catalog says of a target, for the preview. The Job asks it again, and checks the answer against the segments themselves.
+//! Looks up a rollback target in the catalog, for the preview. The Job repeats the lookup, and verifies the result
+//! against the segments.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
@@ -7,10 +8,10 @@ use muster_api::catalog::{Catalog, Found, Point, Scope, Span, Timeline};
 
 use super::preview::Goal;
 
-/// The ID of the timeline that the target means, and what a rollback to it restores.
+/// Returns the ID of the target's timeline, and the data that a rollback to the target restores.
 ///
 /// # Errors
-/// The catalog's refusal.
+/// The catalog cannot resolve the target.
 pub(super) fn find(
     catalog: &Catalog,
     target: RestoreTarget,
@@ -23,7 +24,7 @@ pub(super) fn find(
     }
 }
 
-/// Whether the target has happened by `now`, but is later than what is stored of the `present` cluster ID and revision.
+/// Whether the target is not in the future, but is later than what is stored for the current cluster ID and revision.
 pub(super) fn is_pending(
     catalog: &Catalog,
     target: RestoreTarget,

@@ -1,4 +1,4 @@
-//! The file of a snapshot, with the hash that etcd ends it with: `etcdutl` checks it at a restore.
+//! Writes a snapshot file and verifies its trailing hash, which `etcdutl` also checks during a restore.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -8,17 +8,17 @@ use muster_api::snapshot_hash::SnapshotHash;
 
 use crate::new_file::NewFile;
 
-/// A snapshot on its way.
+/// A snapshot that is being received.
 pub(super) struct SnapshotFile {
     file: NewFile,
     hash: SnapshotHash,
 }
 
 impl SnapshotFile {
-    /// Begins a file that is to be called `path`.
+    /// Creates the temporary file for `path`.
     ///
     /// # Errors
-    /// There is a file of this name, or none can be written there.
+    /// `path` already exists, or its folder is not writable.
     pub(super) fn create(path: &Path) -> Result<Self> {
         Ok(Self {
             file: NewFile::create(path)?,
@@ -26,24 +26,24 @@ impl SnapshotFile {
         })
     }
 
-    /// Bytes so far.
+    /// Bytes received so far.
     pub(super) fn received(&self) -> u64 {
         self.hash.received()
     }
 
-    /// Adds the next bytes.
+    /// Appends bytes.
     ///
     /// # Errors
-    /// They cannot be written, for example because the disk is full.
+    /// The write failed, for example because the disk is full.
     pub(super) fn push(&mut self, bytes: &[u8]) -> Result<()> {
         self.hash.push(bytes);
         self.file.write_all(bytes).context("cannot write the file")
     }
 
-    /// Checks that nothing is missing or changed, and gives the file its name.
+    /// Verifies the hash, and moves the file to its final path.
     ///
     /// # Errors
-    /// The end is missing, the hash is another one, or the file cannot be written.
+    /// The snapshot is truncated, its hash does not match, or the file cannot be written.
     pub(super) fn keep(self) -> Result<u64> {
         self.hash.check()?;
         self.file.keep()
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_whole_snapshot_leaves_a_file() {
+    fn only_a_complete_snapshot_leaves_a_file() {
         let database = vec![7; 1024];
         let whole = [database.clone(), Sha256::of(&database)].concat();
         for (bytes, files) in [(&whole[..], 1), (&whole[..1055], 0)] {

@@ -1,16 +1,16 @@
-//! The progress of a transfer, on a terminal only.
+//! Shows the progress of a transfer, if standard error is a terminal.
 
 use std::io::{IsTerminal as _, Write as _, stderr};
 use std::time::{Duration, Instant};
 
 use crate::text::{bytes, percent};
 
-/// Time between two lines that people can still read.
+/// Minimum interval between updates, so that the line stays readable.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// A line that is written again and again.
+/// A progress line that is redrawn in place.
 pub(crate) struct TransferProgress {
-    /// None if nobody watches.
+    /// When the line was last drawn. `None` without a terminal.
     shown: Option<Instant>,
     start: Instant,
 }
@@ -24,7 +24,7 @@ impl TransferProgress {
         }
     }
 
-    /// Shows the bytes that are there and those that are still to come.
+    /// Updates the line from the bytes transferred and the bytes remaining.
     pub(crate) fn show(&mut self, received: u64, remaining: u64) {
         if self.shown.is_some_and(|shown| shown.elapsed() >= PAUSE) {
             self.shown = Some(Instant::now());
@@ -34,7 +34,7 @@ impl TransferProgress {
     }
 }
 
-/// The line goes with it: what follows is the outcome.
+/// Clears the line, so that the command's result replaces it.
 impl Drop for TransferProgress {
     fn drop(&mut self) {
         if self.shown.is_some() {
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_line_has_the_share_and_the_rate() {
+    fn the_line_has_the_percentage_and_the_rate() {
         let shown = line(64 << 20, 192 << 20, Duration::from_secs(2));
         assert_eq!(shown, "64 MiB of 256 MiB (25%), 32 MiB/s");
         assert_eq!(line(0, 0, Duration::ZERO), "0 B of 0 B (0%), 0 B/s");

@@ -99,20 +99,20 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_backup_leads_once_even_if_a_pending_pod_hides_it() {
+    fn a_missing_backup_comes_first_and_once_even_if_a_pending_pod_hides_it() {
         let backup = || Some(Missing::Backup("nightly-1".into()));
         golden("why-missing-backup", &why(backup(), false));
         golden("why-missing-backup-pending", &why(backup(), true));
     }
 
     #[test]
-    fn the_operators_report_leads_if_the_backup_cannot_be_read() {
+    fn the_operators_report_comes_first_if_the_backup_cannot_be_read() {
         let shown = why(None, false);
         assert!(shown.starts_with("db: Degraded, RestoreHeldUp"), "{shown}");
     }
 
     #[test]
-    fn a_cluster_that_waits_for_a_file_leads_with_the_upload() {
+    fn the_upload_comes_first_if_the_cluster_waits_for_a_file() {
         let shown = why(Some(Missing::File), true);
         assert!(
             shown.starts_with("db-0: Waiting, WaitingForSnapshot") && shown.contains("muster restore db FILE -n apps"),

@@ -42,7 +42,7 @@ fn causes_come_in_the_order_of_their_rank() {
 }
 
 #[test]
-fn a_refused_seat_leads_once_with_its_own_name_in_the_advice() {
+fn a_refused_seat_comes_first_and_once_with_its_name_in_the_advice() {
     let quote = "db-2 (Refused, WrongCluster): an earlier message";
     let shown = text(&[
         wait("db", "Stalled", "SeatRefused", quote),

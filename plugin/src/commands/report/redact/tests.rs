@@ -1,6 +1,5 @@
-//! Secrets wherever a user can put them. Each text that an object may have is planted, by the schemas of Kubernetes and of the
-//! EtcdCluster. `tests/golden/kept.txt` lists the fields whose texts stay, each with the one that it is in: read the difference
-//! before you commit it.
+//! Plants a secret in every string field of the Kubernetes and EtcdCluster schemas. `tests/golden/kept.txt` lists the
+//! fields that are not redacted, each with its parent field: review its diff before you commit it.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service};
@@ -17,7 +16,7 @@ use crate::view::golden::golden;
 
 const PLANTED: &str = "hunter2-was-here";
 
-/// A value with every field of a schema, and the planted text wherever a text may be.
+/// Builds a value with every field of a schema, and the planted secret in every string.
 fn plant(schema: &Value, definitions: &Value) -> Value {
     if let Some(name) = schema["$ref"].as_str() {
         return plant(&definitions[name.rsplit('/').next().unwrap_or_default()], definitions);
@@ -45,7 +44,7 @@ fn plant(schema: &Value, definitions: &Value) -> Value {
     }
 }
 
-/// The fields in which the planted text has stayed. One whose content stays as a whole is one field.
+/// Collects the fields that still contain the planted secret. A subtree that is kept entirely counts as one field.
 fn kept(value: &Value, [parent, key]: [&str; 2], found: &mut BTreeSet<String>) {
     match value {
         _ if OPEN.contains(&key) => {
@@ -66,7 +65,7 @@ fn of<K: JsonSchema>() -> Value {
 }
 
 #[test]
-fn a_text_stays_only_where_it_is_listed() {
+fn only_allowlisted_fields_keep_their_strings() {
     let definition = serde_json::to_value(EtcdCluster::crd()).unwrap();
     let cluster = plant(
         &definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"],
@@ -88,7 +87,7 @@ fn a_text_stays_only_where_it_is_listed() {
         assert!(object.to_string().matches(PLANTED).count() > 10, "{kind}: {object}");
         let mut redaction = Redaction::default();
         redaction.object(&mut object);
-        // Whatever was removed is found in the texts that stay, too.
+        // A redacted string is also removed from the fields that are kept.
         assert_eq!(redaction.known, BTreeSet::from([PLANTED.to_owned()]));
         assert!(!redaction.text(&object.to_string()).unwrap().contains(PLANTED));
         kept(&object, ["", kind], &mut places);
@@ -137,7 +136,7 @@ fn variables_annotations_and_options_keep_what_muster_writes() {
 }
 
 #[test]
-fn a_log_that_quotes_a_secret_is_cleaned() {
+fn a_log_that_quotes_a_secret_is_redacted() {
     let mut redaction = Redaction::default();
     redaction.remember("first line of a key\nsecond \"line\"\n");
     redaction.remember("short");
