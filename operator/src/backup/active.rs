@@ -1,16 +1,21 @@
 //! The schedules that are to back a cluster up. Client required.
 
 use kube::ResourceExt;
-use kube::api::ListParams;
+use kube::api::{ListParams, Patch};
 use muster_api::Reason;
 use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
+use serde_json::json;
 
-use super::blocked::BLOCKED;
-use super::overdue::LATE;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
+use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
+
+/// The words that the message of a blocked schedule begins with, and by which it is known.
+pub(super) const BLOCKED: &str = "Backups cannot be scheduled: ";
+/// The words by which the sentence about a late schedule is known.
+pub(super) const LATE: &str = "has begun no backup in time";
 
 /// Lists the schedules of a cluster that are not suspended, by name.
 ///
@@ -49,6 +54,26 @@ pub(crate) async fn all_schedules(
     let mut found = found.await.map_err(ReconcileError::reading("EtcdBackupSchedules"))?;
     found.sort_by_key(ResourceExt::name_any);
     Ok(found)
+}
+
+/// Writes into the status of a schedule, if it is still there.
+///
+/// # Errors
+/// The request failed.
+pub(super) async fn patch_status(
+    context: &Context,
+    namespace: &str,
+    schedule: &str,
+    status: serde_json::Value,
+) -> Result<(), ReconcileError> {
+    let schedules = objects::<EtcdBackupSchedule>(&context.client, namespace);
+    let patch = Patch::Merge(json!({ "status": status }));
+    match schedules.patch_status(schedule, &merging(), &patch).await {
+        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
+        written => written.map(drop).map_err(ReconcileError::writing(format!(
+            "update the status of EtcdBackupSchedule {schedule}"
+        ))),
+    }
 }
 
 /// The sentence about a schedule that cannot start backups, if it cannot.

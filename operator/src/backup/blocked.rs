@@ -20,8 +20,6 @@ use crate::k8s::patch::as_operator;
 use crate::k8s::watch::Kind;
 use crate::runtime::context::Context;
 
-/// The words that the message of a blocked schedule begins with, and by which it is known.
-pub(super) const BLOCKED: &str = "Backups cannot be scheduled: ";
 /// How long a Job's pod may wait, for example for a new node or a volume, before its schedule counts as blocked.
 const PATIENCE: Duration = Duration::from_secs(120);
 

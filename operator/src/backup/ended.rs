@@ -5,7 +5,6 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{DynamicObject, ListParams, Patch};
 use kube::{Api, ResourceExt};
-use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
@@ -13,7 +12,7 @@ use serde_json::json;
 
 use super::observe::{JobView, is_job_of, schedule_of};
 use super::report::{is_doubtful, report};
-use super::revive;
+use super::{active, revive};
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -49,7 +48,7 @@ pub(super) async fn follow_up(
         }
     };
     // The schedule first: the cluster hears of all that fail, and two may end at the same time.
-    tell(context, namespace, schedule, told).await?;
+    active::patch_status(context, namespace, schedule, told).await?;
     report(context, cluster, backup, status).await?;
     let pruned = match job.and_then(|job| job.result.as_ref()) {
         Some(BackupResult::Saved(saved)) => saved.pruned.as_slice(),
@@ -65,26 +64,6 @@ pub(super) async fn follow_up(
         }
     }
     Ok(())
-}
-
-/// Writes into the status of a schedule, if it is still there.
-///
-/// # Errors
-/// The request failed.
-pub(super) async fn tell(
-    context: &Context,
-    namespace: &str,
-    schedule: &str,
-    status: serde_json::Value,
-) -> Result<(), ReconcileError> {
-    let schedules = objects::<EtcdBackupSchedule>(&context.client, namespace);
-    let patch = Patch::Merge(json!({ "status": status }));
-    match schedules.patch_status(schedule, &merging(), &patch).await {
-        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
-        written => written.map(drop).map_err(ReconcileError::writing(format!(
-            "update the status of EtcdBackupSchedule {schedule}"
-        ))),
-    }
 }
 
 /// Gives a backup that has ended, and its Job, the label by which nobody watches them any more; the Job first, so that it does

@@ -11,10 +11,9 @@ use kube::runtime::controller::Action;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::OPERATOR_MANAGER;
 
+use super::active::LATE;
 use super::observe::JobView;
 
-/// The words by which the sentence about a late schedule is known.
-pub(super) const LATE: &str = "has begun no backup in time";
 /// Seconds that a backup may take beyond its time: as many as lie between two of them, within these bounds.
 const ALLOWED: (i64, i64) = (600, 3600);
 /// The longest time until the next look.

@@ -345,10 +345,7 @@ mod tests {
         let now = Time(Timestamp::UNIX_EPOCH);
         let mut blocked = crate::backup::tests::schedule();
         blocked.status = Some(EtcdBackupScheduleStatus {
-            message: Some(format!(
-                "{}PVC backups does not exist.",
-                crate::backup::blocked::BLOCKED
-            )),
+            message: Some(format!("{}PVC backups does not exist.", active::BLOCKED)),
             ..EtcdBackupScheduleStatus::default()
         });
         let new = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));

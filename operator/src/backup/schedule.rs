@@ -15,9 +15,9 @@ use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABE
 use serde_json::{Value, json};
 
 use super::access::Reachability;
-use super::blocked::{self, BLOCKED};
+use super::active::{self, BLOCKED};
 use super::feed::place;
-use super::{BackupCause, ScheduleKey, archiver, cron_job, ended, observe, overdue, report};
+use super::{BackupCause, ScheduleKey, archiver, blocked, cron_job, observe, overdue, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -94,7 +94,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
         status["conditions"] = json!((!conditions.is_empty()).then_some(&conditions));
     }
     if status != json!({}) {
-        ended::tell(context, &namespace, &name, status).await?;
+        active::patch_status(context, &namespace, &name, status).await?;
     }
     let cluster = key.labels().get(CLUSTER_LABEL).map_or("", String::as_str);
     report::blocked(context, &namespace, cluster, is_blocked).await?;
