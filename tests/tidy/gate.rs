@@ -25,7 +25,7 @@ const HARMLESS: &[(&str, &str)] = &[
     ("operator/src/backup/archiver/deployment.rs", "replicas: Some(1)"),
     ("operator/src/backup/archiver/mod.rs", "\"replicas\": 0"),
     ("operator/src/backup/archiver/mod.rs", "deployments.delete("),
-    ("operator/src/backup/ended.rs", "backups.delete("),
+    ("operator/src/backup/run/finish.rs", "backups.delete("),
     ("operator/src/cluster/apply/network_policy.rs", ".delete(&name"),
     // `apply_set` overwrites the value with that of its permit.
     (

@@ -29,8 +29,9 @@ use muster_api::names::{ARCHIVER_LABEL, BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::feed::{BackupFeed, Generations, ObjectPlace, place};
-use super::{BackupKey, ScheduleKey, archiver, reconcile, report, revive, schedule};
+use super::run::repair;
+use super::watch::{BackupFeed, Generations, ObjectPlace, place};
+use super::{BackupKey, ScheduleKey, archiver, report, run, schedule};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::ownership::controller;
 use crate::runtime::context::Context;
@@ -75,7 +76,7 @@ pub(crate) async fn run(
     };
     let mut watches = JoinSet::new();
     queues.watch(&feed, &mut watches);
-    watches.spawn(revive::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
+    watches.spawn(repair::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
     let (to_clusters, for_clusters) = unbounded();
     let shared = context.clone();
     watches.spawn(
@@ -148,7 +149,7 @@ async fn look_at_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Res
     finished(
         &*key,
         &state,
-        timeout(DEADLINE, reconcile::reconcile(&key, &state.context)).await,
+        timeout(DEADLINE, run::reconcile(&key, &state.context)).await,
     )
 }
 

@@ -18,30 +18,15 @@ use muster_api::backup_result::BackupFailure;
 
 use crate::k8s::diagnose::Obstacle;
 
-pub(crate) mod access;
-pub(crate) mod active;
 pub(crate) mod archiver;
-mod blocked;
-mod colocation;
 pub(crate) mod controller;
-pub(crate) mod cron_job;
-mod ended;
-mod feed;
 pub(crate) mod job;
-pub(crate) mod observe;
-mod overdue;
-mod plan;
-mod pods;
-pub(crate) mod reconcile;
 pub(crate) mod report;
-pub(crate) mod resources;
-pub(crate) mod revive;
-pub(crate) mod rollback_job;
-mod schedule;
-mod sidecar;
-mod summary;
+pub(crate) mod run;
+pub(crate) mod schedule;
 #[cfg(test)]
 pub(crate) mod tests;
+mod watch;
 
 /// An EtcdBackup in the queue: its name, and its cluster as a label.
 type BackupKey = PartialObjectMeta<EtcdBackup>;

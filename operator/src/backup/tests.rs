@@ -13,9 +13,9 @@ use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::tls::Tls;
 use serde_json::{Value, json};
 
-use super::access::Access;
-use super::cron_job;
-use super::job::{JobSettings, RestoreStep};
+use super::job::access::Access;
+use super::job::build::{JobSettings, RestoreStep};
+use super::schedule::cron_job;
 use crate::cluster::build;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;

@@ -7,7 +7,7 @@ use muster_api::Reason;
 use muster_api::backup::continuous::is_failing;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 
-use crate::backup::pods;
+use crate::backup::job::pods;
 use crate::k8s::conditions::{ARCHIVING, Finding};
 use crate::k8s::diagnose::{Obstacle, pod};
 

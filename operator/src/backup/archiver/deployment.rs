@@ -12,8 +12,8 @@ use muster_api::backup::continuous::archiver_name;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE};
 
-use crate::backup::job::{JobSettings, Work, labels, metadata};
-use crate::backup::resources::Load;
+use crate::backup::job::build::{JobSettings, Work, labels, metadata};
+use crate::backup::job::resources::Load;
 
 /// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
 pub(crate) const PORT_NAME: &str = "archiver";

@@ -12,7 +12,7 @@ use muster_api::names::ARCHIVE_MANAGER;
 use serde_json::json;
 
 use super::condition::{reports_start, stored};
-use crate::backup::{active, report};
+use crate::backup::report::{self, schedules};
 use crate::k8s::conditions::{ARCHIVING, previous};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::events::named_event;
@@ -40,7 +40,7 @@ pub(crate) async fn update(
     if !is_archived && before.is_none() {
         return Ok(());
     }
-    let schedules = active::all_schedules(context, namespace, &cluster.name_any()).await?;
+    let schedules = schedules::all_schedules(context, namespace, &cluster.name_any()).await?;
     let condition = of_schedules(&schedules, before, Timestamp::now());
     if condition.as_ref() == before {
         return Ok(());

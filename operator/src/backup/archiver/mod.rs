@@ -18,8 +18,9 @@ use muster_api::{Reason, quantities};
 use serde_json::json;
 
 use self::condition::{ArchiverView, not_archiving};
-use super::access::{Access, Reachability};
-use super::{active, observe, pods};
+use super::job::access::{Access, Reachability};
+use super::job::{observe, pods};
+use super::report::schedules;
 use crate::k8s::conditions::Finding;
 use crate::k8s::diagnose::read::{Events, of_pod};
 use crate::k8s::diagnose::{self, Obstacle};
@@ -136,7 +137,7 @@ impl Archiver<'_> {
             Err(problem) => return Ok(self.outcome(not_archiving(Reason::InvalidSpec, format!("{problem}.")))),
         };
         let setting = observe::settings(self.context, access, template.job.as_ref()).await?;
-        let schedules = active::all_schedules(self.context, &self.namespace, &template.cluster_name).await?;
+        let schedules = schedules::all_schedules(self.context, &self.namespace, &template.cluster_name).await?;
         let wanted = Patch::Apply(deployment::build(self.schedule, &setting, timing, &schedules));
         let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
         let applied = self.deployments.patch(&self.name, &parameters, &wanted).await;

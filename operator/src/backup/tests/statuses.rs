@@ -6,7 +6,7 @@ use muster_api::Reason;
 use muster_api::names::{BACKUP_SCHEDULE, CLUSTER_LABEL};
 
 use super::*;
-use crate::backup::{reconcile, schedule};
+use crate::backup::{run, schedule};
 use crate::cluster::reconcile::tests::context;
 use crate::k8s::tests::{ApiServer, Golden, TIME};
 
@@ -56,7 +56,7 @@ impl World {
             serde_json::from_value(self.get(ONCE)).unwrap(),
             context(self.0.client()),
         );
-        reconcile::reconcile(&key, &state.context).await.unwrap();
+        run::reconcile(&key, &state.context).await.unwrap();
         self.get(ONCE)
     }
 

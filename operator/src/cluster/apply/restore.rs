@@ -26,11 +26,11 @@ use muster_api::version::Version;
 use muster_api::workload::POD_PLAN;
 use serde_json::json;
 
-use crate::backup::access::Access;
-use crate::backup::job::{JobSettings, RestoreStep};
-use crate::backup::observe::{self, JobEnd, JobView};
-use crate::backup::resources::ResourceBounds;
-use crate::backup::revive;
+use crate::backup::job::access::Access;
+use crate::backup::job::build::{JobSettings, RestoreStep};
+use crate::backup::job::observe::{self, JobEnd, JobView};
+use crate::backup::job::resources::ResourceBounds;
+use crate::backup::run::repair;
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
@@ -278,7 +278,7 @@ async fn of_backup(
         return Ok(Err(format!("EtcdBackup {name} does not exist in this namespace.")));
     };
     let spec = decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]);
-    let status = revive::status(&found.0);
+    let status = repair::status(&found.0);
     Ok(match (spec, status.snapshot, status.phase) {
         (Err((_, problem)), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
         (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),

@@ -21,10 +21,12 @@ use muster_api::status::EtcdClusterStatus;
 use muster_api::version::Version;
 use muster_api::workload::BACKUP_ASKED;
 
-use crate::backup::access::Reachability;
-use crate::backup::job::JobSettings;
-use crate::backup::report::is_doubtful;
-use crate::backup::{active, cron_job, observe, revive};
+use crate::backup::job::access::Reachability;
+use crate::backup::job::build::JobSettings;
+use crate::backup::job::observe;
+use crate::backup::report::{is_doubtful, schedules};
+use crate::backup::run::repair;
+use crate::backup::schedule::cron_job;
 use crate::cluster::desired::{ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::decode::objects;
@@ -131,7 +133,7 @@ async fn check_or_start(
     let name = format!("{}-{}", schedule.name_any(), asked.as_second());
     let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
     if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
-        let status = revive::status(&backup.0);
+        let status = repair::status(&backup.0);
         return Ok(BackupProgress::of(&name, status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
@@ -182,10 +184,10 @@ fn job(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>, name: String) -
 /// The cluster's EtcdBackupSchedule. Of several, one that is neither failing nor blocked is preferred.
 async fn schedule_of(context: &Context, cluster: &EtcdCluster) -> Result<Option<EtcdBackupSchedule>, ReconcileError> {
     let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
-    let found = active::schedules(context, &namespace, &name).await?;
+    let found = schedules::schedules(context, &namespace, &name).await?;
     let fails = |schedule: &EtcdBackupSchedule| {
         let status = schedule.status.as_ref();
-        status.is_some_and(|status| status.last_failure.is_some()) || active::blocked(schedule).is_some()
+        status.is_some_and(|status| status.last_failure.is_some()) || schedules::blocked(schedule).is_some()
     };
     Ok(found.into_iter().min_by_key(fails))
 }

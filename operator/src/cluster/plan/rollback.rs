@@ -22,8 +22,8 @@ use muster_api::status::EtcdClusterStatus;
 use muster_api::{Reason, digest};
 
 use super::size_input::SizeInput;
-use crate::backup::observe::JobView;
-use crate::backup::rollback_job::{JOB_REQUEST, RollbackJob};
+use crate::backup::job::observe::JobView;
+use crate::backup::job::rollback::{JOB_REQUEST, RollbackJob};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::ownership::belongs_to;
 

@@ -11,10 +11,11 @@ use muster_api::birth::rollback::{HINT, Request};
 use muster_api::names::Names;
 use muster_api::rollback::{Order, RollbackPhase, RollbackStatus, Source};
 
-use crate::backup::access::Access;
-use crate::backup::observe::{self, JobView};
-use crate::backup::rollback_job::{self, RollbackJob};
-use crate::backup::{active, revive};
+use crate::backup::job::access::Access;
+use crate::backup::job::observe::{self, JobView};
+use crate::backup::job::rollback::{self as rollback_job, RollbackJob};
+use crate::backup::report::schedules;
+use crate::backup::run::repair;
 use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::rollback::{self, RollbackPlan, Sources};
@@ -70,14 +71,16 @@ async fn sources(context: &Context, observed: &ObservedCluster) -> Result<Source
     let mut sources = Sources::default();
     match order.map(|order| order.source) {
         None => {}
-        Some(Source::Point { .. }) => sources.schedules = active::all_schedules(context, &namespace, &cluster).await?,
+        Some(Source::Point { .. }) => {
+            sources.schedules = schedules::all_schedules(context, &namespace, &cluster).await?
+        }
         Some(Source::Backup(name)) => {
             let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
             let found = found.map_err(ReconcileError::reading("EtcdBackup"))?;
             sources.backup = found.and_then(|found| {
                 Some(EtcdBackup {
                     spec: decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]).ok()?,
-                    status: Some(revive::status(&found.0)),
+                    status: Some(repair::status(&found.0)),
                     metadata: found.0.metadata,
                 })
             });

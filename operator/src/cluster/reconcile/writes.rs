@@ -11,7 +11,7 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::status::EtcdClusterStatus;
 
 use super::healing;
-use crate::backup::revive;
+use crate::backup::run::repair;
 use crate::cluster::apply::evict::Eviction;
 use crate::cluster::apply::{Applied, Target, restore};
 use crate::cluster::build::prepared::Prepared;
@@ -176,7 +176,7 @@ impl<'a> Writes<'a> {
     /// Restores the status of EtcdBackups that came back together with the cluster's objects.
     async fn repair_backups(&self) {
         if self.plan.takes_over() {
-            revive::in_namespace(self.target.client, self.target.namespace).await;
+            repair::in_namespace(self.target.client, self.target.namespace).await;
         }
     }
 

@@ -7,8 +7,8 @@ use muster_api::birth::rollback::{Progress, Request, State};
 use muster_api::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
 
 use super::{RollbackPlan, Scene};
-use crate::backup::observe::JobView;
-use crate::backup::rollback_job;
+use crate::backup::job::observe::JobView;
+use crate::backup::job::rollback as rollback_job;
 
 /// The cause for which the Job has failed. Its result counts at once, because a sidecar may keep the pod running.
 pub(super) fn job_failure(job: &JobView) -> Option<String> {

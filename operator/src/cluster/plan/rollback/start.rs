@@ -9,7 +9,7 @@ use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source, TIME_TO_START};
 
 use super::{RollbackPlan, Scene, Sources};
-use crate::backup::rollback_job::{self, RollbackData, RollbackJob};
+use crate::backup::job::rollback::{self as rollback_job, RollbackData, RollbackJob};
 use crate::cluster::desired::existing::running_version;
 
 /// The seconds from an order to the switch at most, unless `job.activeDeadlineSeconds` allows more.

@@ -11,8 +11,8 @@ use muster_api::rollback::ROLLBACK;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::backup::access::Access;
-use crate::backup::job::JobSettings;
+use crate::backup::job::access::Access;
+use crate::backup::job::build::JobSettings;
 use crate::cluster::observe::PodView;
 
 mod course;

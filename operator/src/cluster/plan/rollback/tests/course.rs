@@ -6,7 +6,7 @@ use muster_api::birth::rollback::PROGRESS;
 use muster_api::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
 
 use super::*;
-use crate::backup::observe::JobEnd;
+use crate::backup::job::observe::JobEnd;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::rollout::{RolloutInput, hold_for_rollback};
 

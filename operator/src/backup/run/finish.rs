@@ -10,9 +10,9 @@ use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
-use super::observe::{JobView, is_job_of, schedule_of};
-use super::report::{is_doubtful, report};
-use super::{active, revive};
+use super::repair;
+use crate::backup::job::observe::{JobView, is_job_of, schedule_of};
+use crate::backup::report::{is_doubtful, report, schedules};
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -48,7 +48,7 @@ pub(super) async fn follow_up(
         }
     };
     // The schedule first: the cluster hears of all that fail, and two may end at the same time.
-    active::patch_status(context, namespace, schedule, told).await?;
+    schedules::patch_status(context, namespace, schedule, told).await?;
     report(context, cluster, backup, status).await?;
     let pruned = match job.and_then(|job| job.result.as_ref()) {
         Some(BackupResult::Saved(saved)) => saved.pruned.as_slice(),
@@ -67,7 +67,7 @@ pub(super) async fn follow_up(
 }
 
 /// Gives a backup that has ended, and its Job, the label by which nobody watches them any more; the Job first, so that it does
-/// not get another EtcdBackup when somebody deletes this one. The backup also gets a copy of its status: see [`revive`].
+/// not get another EtcdBackup when somebody deletes this one. The backup also gets a copy of its status: see [`repair`].
 ///
 /// # Errors
 /// A request failed.
@@ -117,7 +117,7 @@ struct PastBackup {
 
 impl PastBackup {
     fn new(stored: &DynamicObject) -> Self {
-        let status = revive::status(stored);
+        let status = repair::status(stored);
         Self {
             name: stored.name_any(),
             uid: stored.uid().unwrap_or_default(),

@@ -12,8 +12,8 @@ use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 
-use super::job::KEPT_SECONDS;
-use super::observe::JobView;
+use crate::backup::job::build::KEPT_SECONDS;
+use crate::backup::job::observe::JobView;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::as_operator;
@@ -158,7 +158,7 @@ mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
     use super::*;
-    use crate::backup::sidecar::tests::at;
+    use crate::backup::job::sidecar::tests::at;
     use crate::k8s::diagnose::Obstacle;
 
     #[test]

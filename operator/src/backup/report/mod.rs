@@ -15,14 +15,15 @@ use muster_api::names::BACKUP_MANAGER;
 use muster_api::status::LastBackup;
 use serde_json::json;
 
-use super::active;
-use super::observe::schedule_of;
+use super::job::observe::schedule_of;
 use crate::k8s::conditions::{BACKED_UP, Finding, previous};
 use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::events::event;
 use crate::k8s::patch::apply_status;
 use crate::runtime::context::Context;
+
+pub(crate) mod schedules;
 
 /// The words between the message about a blocked schedule and that about a failed backup.
 const ALSO: &str = " Before that, ";
@@ -48,12 +49,12 @@ pub(super) async fn report(
         return Ok(());
     };
     let own = schedule_of(backup);
-    let others = active::schedules(context, namespace, &cluster.name_any()).await?;
+    let others = schedules::schedules(context, namespace, &cluster.name_any()).await?;
     // The CronJob of a schedule whose update was rejected goes on with the old spec.
     let counts =
-        |schedule: &&EtcdBackupSchedule| Some(&schedule.name_any()) != own || active::blocked(schedule).is_some();
+        |schedule: &&EtcdBackupSchedule| Some(&schedule.name_any()) != own || schedules::blocked(schedule).is_some();
     let others = others.iter().filter(counts);
-    let complaint = others.filter_map(active::complaint).next();
+    let complaint = others.filter_map(schedules::complaint).next();
     let failed = status.snapshot.is_none() || is_doubtful(status);
     let ended = EndedBackup {
         name: backup.name.as_deref().unwrap_or_default(),
@@ -126,7 +127,7 @@ pub(super) async fn blocked(
     if !is_blocked && before.is_none_or(|before| before.reason != Reason::ScheduleBlocked.name()) {
         return Ok(());
     }
-    let schedules = active::schedules(context, namespace, &cluster.name_any()).await?;
+    let schedules = schedules::schedules(context, namespace, &cluster.name_any()).await?;
     let condition = with_schedules(&cluster, &schedules, &Time(Timestamp::now()));
     if condition.as_ref().map(|condition| &condition.message) == before.map(|before| &before.message) {
         return Ok(());
@@ -150,13 +151,13 @@ fn with_schedules(cluster: &EtcdCluster, schedules: &[EtcdBackupSchedule], now: 
     let failed = failed.map(|failed| failed.message.as_str()).or(carried);
     let last = cluster.status.as_ref().and_then(|status| status.last_backup.as_ref());
     let bad = |reason, message: String| Finding::new(BACKED_UP, false, reason, message);
-    let finding = match (schedules.iter().find_map(active::blocked), failed) {
+    let finding = match (schedules.iter().find_map(schedules::blocked), failed) {
         (Some(why), Some(failed)) => bad(Reason::ScheduleBlocked, format!("{why}{ALSO}{failed}")),
         (Some(why), None) => bad(Reason::ScheduleBlocked, format!("{why} {}", good(last))),
         (None, _) if was(Reason::ScheduleBlocked).is_none() => return before.cloned(),
         (None, Some(failed)) if failed.contains(DOUBTFUL) => bad(Reason::SnapshotDoubtful, failed.to_owned()),
         (None, Some(failed)) => bad(Reason::BackupFailed, failed.to_owned()),
-        (None, None) => match schedules.iter().find_map(active::complaint) {
+        (None, None) => match schedules.iter().find_map(schedules::complaint) {
             Some((reason, why)) => bad(reason, format!("{why} {}", good(last))),
             None => Finding::new(BACKED_UP, true, Reason::BackedUp, good(Some(last?))),
         },
@@ -295,7 +296,7 @@ mod tests {
     fn a_good_backup_does_not_hide_a_schedule_that_fails() {
         let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let mut offsite = crate::backup::tests::schedule();
-        assert_eq!(active::complaint(&offsite), None);
+        assert_eq!(schedules::complaint(&offsite), None);
         offsite.status = Some(EtcdBackupScheduleStatus {
             last_failure: Some("nightly-1: the key is wrong.".into()),
             ..EtcdBackupScheduleStatus::default()
@@ -304,7 +305,7 @@ mod tests {
         let ended = EndedBackup {
             name: "hourly-7",
             status: &status,
-            complaint: active::complaint(&offsite),
+            complaint: schedules::complaint(&offsite),
         };
         let (condition, last) = ended.told(&cluster, &Time(Timestamp::UNIX_EPOCH));
         assert_eq!(
@@ -345,7 +346,7 @@ mod tests {
         let now = Time(Timestamp::UNIX_EPOCH);
         let mut blocked = crate::backup::tests::schedule();
         blocked.status = Some(EtcdBackupScheduleStatus {
-            message: Some(format!("{}PVC backups does not exist.", active::BLOCKED)),
+            message: Some(format!("{}PVC backups does not exist.", schedules::BLOCKED)),
             ..EtcdBackupScheduleStatus::default()
         });
         let new = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));

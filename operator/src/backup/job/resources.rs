@@ -57,7 +57,7 @@ const ARCHIVER_MEMORY: Wanted = Wanted {
 
 /// The work of a container, as far as its resources and its scratch volume depend on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Load {
+pub(crate) enum Load {
     /// Passes a snapshot through.
     Stream,
     /// Also starts etcd from it.

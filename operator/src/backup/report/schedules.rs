@@ -13,9 +13,9 @@ use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
 /// The words that the message of a blocked schedule begins with, and by which it is known.
-pub(super) const BLOCKED: &str = "Backups cannot be scheduled: ";
+pub(crate) const BLOCKED: &str = "Backups cannot be scheduled: ";
 /// The words by which the sentence about a late schedule is known.
-pub(super) const LATE: &str = "has begun no backup in time";
+pub(crate) const LATE: &str = "has begun no backup in time";
 
 /// Lists the schedules of a cluster that are not suspended, by name.
 ///
@@ -60,7 +60,7 @@ pub(crate) async fn all_schedules(
 ///
 /// # Errors
 /// The request failed.
-pub(super) async fn patch_status(
+pub(crate) async fn patch_status(
     context: &Context,
     namespace: &str,
     schedule: &str,

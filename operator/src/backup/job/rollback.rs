@@ -12,7 +12,7 @@ use muster_api::catalog::Lineage;
 use muster_api::version::Version;
 
 use super::access::OWN_NAMESPACE;
-use super::job::{JobSettings, KEPT_SECONDS, TRIAL_DIR, Work};
+use super::build::{JobSettings, KEPT_SECONDS, TRIAL_DIR, Work};
 use super::resources::Load;
 
 /// The Job's annotation with its [`Request`], as JSON.

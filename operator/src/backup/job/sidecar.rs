@@ -73,7 +73,7 @@ impl SidecarStep {
         let failed = removed.unwrap_or_default().saturating_add(1);
         let counted = job.status.as_ref().and_then(|status| status.failed);
         let all = failed.saturating_add(counted.unwrap_or_default());
-        if all > spec.backoff_limit.unwrap_or(super::job::RETRIES) {
+        if all > spec.backoff_limit.unwrap_or(super::build::RETRIES) {
             return Some(Self::DeleteJob);
         }
         let backoff = SignedDuration::from_secs(BACKOFF << (all.clamp(1, 6) - 1));
@@ -102,7 +102,7 @@ impl SidecarStep {
 ///
 /// # Errors
 /// The request failed, or the Job changed meanwhile.
-pub(super) async fn act(context: &Context, job: &ObjectMeta, step: Option<&SidecarStep>) -> Result<(), ReconcileError> {
+pub(crate) async fn act(context: &Context, job: &ObjectMeta, step: Option<&SidecarStep>) -> Result<(), ReconcileError> {
     if step == Some(&SidecarStep::DeleteJob) {
         return delete_job(&context.client, job).await;
     }
@@ -120,4 +120,4 @@ pub(super) async fn act(context: &Context, job: &ObjectMeta, step: Option<&Sidec
 }
 
 #[cfg(test)]
-pub(super) mod tests;
+pub(crate) mod tests;

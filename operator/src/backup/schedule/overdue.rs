@@ -11,8 +11,8 @@ use kube::runtime::controller::Action;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::OPERATOR_MANAGER;
 
-use super::active::LATE;
-use super::observe::JobView;
+use crate::backup::job::observe::JobView;
+use crate::backup::report::schedules::LATE;
 
 /// Seconds that a backup may take beyond its time: as many as lie between two of them, within these bounds.
 const ALLOWED: (i64, i64) = (600, 3600);

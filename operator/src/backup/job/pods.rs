@@ -7,7 +7,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::backup_result::{BackupFailure, BackupResult};
 
-use super::job::CONTAINER;
+use super::build::CONTAINER;
 use crate::k8s::diagnose::Obstacle;
 
 /// How long an init container may run before it is reported.
@@ -16,7 +16,7 @@ const INITIALIZING: SignedDuration = SignedDuration::from_secs(30);
 const STARTING: SignedDuration = SignedDuration::from_mins(2);
 
 /// The part of a pod that is read. Anybody may make hundreds of large pods with the same labels.
-pub(super) fn slim(pod: Pod) -> Pod {
+pub(crate) fn slim(pod: Pod) -> Pod {
     Pod {
         metadata: ObjectMeta {
             name: pod.metadata.name,
@@ -78,7 +78,7 @@ pub(super) fn last_result(pod: &Pod) -> Option<BackupResult> {
 }
 
 /// That result, if it is a failure.
-pub(super) fn last_failure(pod: &Pod) -> Option<BackupFailure> {
+pub(crate) fn last_failure(pod: &Pod) -> Option<BackupFailure> {
     match last_result(pod)? {
         BackupResult::Failed(failure) => Some(failure),
         _ => None,
@@ -96,7 +96,7 @@ pub(super) fn has_explained_its_end(pod: &Pod) -> bool {
 }
 
 /// Whether the Job controller counts the pod as active.
-pub(super) fn is_active(pod: &Pod) -> bool {
+pub(crate) fn is_active(pod: &Pod) -> bool {
     pod.metadata.deletion_timestamp.is_none() && !matches!(phase(pod), Some("Succeeded" | "Failed"))
 }
 
@@ -169,7 +169,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::backup::sidecar::tests::{at, container, exited, pod, running};
+    use crate::backup::job::sidecar::tests::{at, container, exited, pod, running};
 
     fn waiting() -> Value {
         json!({ "waiting": { "reason": "PodInitializing" } })

@@ -6,8 +6,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::backup::BackupPhase;
 
 use super::*;
-use crate::backup::observe::JobView;
-use crate::backup::plan;
+use crate::backup::job::observe::JobView;
+use crate::backup::run::status;
 
 const SAVED: &str = r#"{"saved":{"key":"k","takenAt":"t","revision":1,"clusterID":"7","etcdVersion":"3.6.16",
     "size":1,"storedSize":1,"sha256":""}}"#;
@@ -46,7 +46,7 @@ fn job(restart: &str) -> Job {
 /// The phase, the reason and the step.
 fn seen(job: &Job, pods: &[Pod], second: i64) -> (BackupPhase, Option<String>, Option<SidecarStep>) {
     let view = JobView::new(job, pods, at(second));
-    let status = plan::of_job(&view, Time(at(second)));
+    let status = status::of_job(&view, Time(at(second)));
     (status.phase.unwrap(), status.reason, view.sidecar)
 }
 

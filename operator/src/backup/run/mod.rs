@@ -13,16 +13,21 @@ use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStat
 use muster_api::names::{BACKUP_ENDED, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::json;
 
-use super::access::Reachability;
-use super::feed::place;
-use super::observe::{self, JobView};
-use super::{BackupCause, BackupKey, ended, plan, sidecar, summary};
-use crate::backup::observe::is_job_of;
+use super::job::access::Reachability;
+use super::job::observe::{self, JobView, is_job_of};
+use super::job::sidecar;
+use super::watch::place;
+use super::{BackupCause, BackupKey};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
+
+mod finish;
+pub(crate) mod repair;
+pub(super) mod status;
+mod summary;
 
 /// The pause of looks at a backup whose cluster cannot be backed up yet.
 const WAIT: Duration = Duration::from_secs(30);
@@ -61,7 +66,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
             Action::await_change(),
         ),
         (Ok(_), None) if before.started_at.is_some() => (
-            plan::lost(&before, &name, Time(Timestamp::now())),
+            status::lost(&before, &name, Time(Timestamp::now())),
             Action::await_change(),
         ),
         (Ok(spec), None) => begin(context, &metadata, spec).await?,
@@ -97,11 +102,11 @@ async fn finish(
     status: &EtcdBackupStatus,
     job: Option<&JobView>,
 ) -> Result<(), ReconcileError> {
-    ended::follow_up(context, cluster, backup, status, job).await?;
+    finish::follow_up(context, cluster, backup, status, job).await?;
     if let Some(job) = job.filter(|job| is_job_of(&job.metadata, backup)) {
         sidecar::act(context, &job.metadata, job.sidecar.as_ref()).await?;
     }
-    ended::forget(context, backup, status).await
+    finish::forget(context, backup, status).await
 }
 
 /// The status of a backup with a Job of its name, and the next look.
@@ -113,10 +118,10 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
              different name."
         );
         let cause = BackupCause::new(Reason::ForeignObject, message);
-        return (plan::pending(Some(cause)), Action::requeue(WAIT));
+        return (status::pending(Some(cause)), Action::requeue(WAIT));
     }
     let now = Timestamp::now();
-    let status = plan::of_job(job, Time(now));
+    let status = status::of_job(job, Time(now));
     let next = match &job.sidecar {
         _ if job.works || job.end.is_some() => Action::await_change(),
         Some(_) => Action::requeue(PAUSES[0]),
@@ -137,7 +142,7 @@ async fn begin(
     }
     let access = match observe::reach(context, namespace, &spec.cluster_name).await? {
         Reachability::Open(access) => access,
-        Reachability::Closed(cause) => return Ok((plan::pending(Some(cause)), Action::requeue(WAIT))),
+        Reachability::Closed(cause) => return Ok((status::pending(Some(cause)), Action::requeue(WAIT))),
     };
     let setting = observe::settings(context, &access, spec.job.as_ref()).await?;
     let backup = EtcdBackup {
@@ -148,10 +153,10 @@ async fn begin(
     let (name, owner) = (backup.name_any(), backup.controller_owner_ref(&()).unwrap_or_default());
     let job = setting.backup(&name, owner, &backup.spec);
     match create_job(&context.client, namespace, job).await {
-        Ok(()) => Ok((plan::pending(None), Action::requeue(PAUSES[0]))),
+        Ok(()) => Ok((status::pending(None), Action::requeue(PAUSES[0]))),
         Err(error) if error.is_rejected_write() => {
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job was rejected: {error}."));
-            Ok((plan::pending(Some(cause)), Action::requeue(WAIT)))
+            Ok((status::pending(Some(cause)), Action::requeue(WAIT)))
         }
         Err(error) => Err(error),
     }
@@ -162,6 +167,6 @@ fn invalid(problem: &str) -> EtcdBackupStatus {
     EtcdBackupStatus {
         phase: Some(BackupPhase::Failed),
         completed_at: Some(Time(Timestamp::now())),
-        ..plan::pending(Some(BackupCause::new(Reason::InvalidBackup, message)))
+        ..status::pending(Some(BackupCause::new(Reason::InvalidBackup, message)))
     }
 }

@@ -17,10 +17,11 @@ use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_MANUAL, BACKUP_OF, BACKUP_SCHEDULE};
 
 use super::access::{Access, Reachability};
-use super::job::JobSettings;
+use super::build::JobSettings;
+use super::pods;
 use super::resources::ResourceBounds;
 use super::sidecar::{Attempts, SidecarStep};
-use super::{BackupCause, pods};
+use crate::backup::BackupCause;
 use crate::k8s::diagnose::Obstacle;
 use crate::k8s::diagnose::read::of_job;
 use crate::k8s::error::ReconcileError;
@@ -199,7 +200,7 @@ impl JobView {
     }
 
     /// The time since the Job was created.
-    pub(super) fn age(&self, now: Timestamp) -> Duration {
+    pub(crate) fn age(&self, now: Timestamp) -> Duration {
         let created = self.metadata.creation_timestamp.as_ref().map_or(now, |time| time.0);
         Duration::try_from(now.duration_since(created)).unwrap_or_default()
     }
@@ -237,7 +238,7 @@ pub(crate) fn is_job_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
 }
 
 /// The schedule that started a backup or Job. A manual backup has none, so that it cannot hide a failing schedule.
-pub(super) fn schedule_of(object: &ObjectMeta) -> Option<&String> {
+pub(crate) fn schedule_of(object: &ObjectMeta) -> Option<&String> {
     let labels = object
         .labels
         .as_ref()

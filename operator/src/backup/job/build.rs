@@ -36,7 +36,7 @@ pub(super) const TRIAL_DIR: &str = "/trial";
 /// The folder with the certificate for the cluster.
 const CERTIFICATES_DIR: &str = "/etc/muster/certificates";
 /// Time for which a Job that has ended stays, with its pod's log.
-pub(super) const KEPT_SECONDS: i32 = 6 * 3600;
+pub(crate) const KEPT_SECONDS: i32 = 6 * 3600;
 /// Longest time of a backup whose spec names none.
 const DEADLINE_SECONDS: i64 = 6 * 3600;
 /// Further attempts of a backup.
@@ -111,7 +111,7 @@ impl JobSettings<'_> {
     }
 
     /// The arguments for the cluster that is backed up, and for encryption.
-    pub(super) fn source(&self, spec: &EtcdBackupSpec) -> Vec<String> {
+    pub(crate) fn source(&self, spec: &EtcdBackupSpec) -> Vec<String> {
         let mut arguments = vec![
             "--cluster".to_owned(),
             format!("{OWN_NAMESPACE}/{}", self.access.names),
@@ -216,7 +216,7 @@ impl JobSettings<'_> {
     }
 
     /// The pod for a run of `muster-backup`, with this restart policy.
-    pub(super) fn pod(&self, work: Work<'_>, restart: &str) -> PodTemplateSpec {
+    pub(crate) fn pod(&self, work: Work<'_>, restart: &str) -> PodTemplateSpec {
         let (mut volumes, mut mounts) = work.volumes();
         let mut arguments = vec![work.task.to_owned(), "--store".to_owned(), work.url()];
         if work.store.secret_name.is_some() {
@@ -294,13 +294,13 @@ fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
 }
 
 /// A run of `muster-backup`.
-pub(super) struct Work<'a> {
-    pub(super) task: &'static str,
+pub(crate) struct Work<'a> {
+    pub(crate) task: &'static str,
     /// The arguments beside those for store and certificates.
-    pub(super) arguments: Vec<String>,
-    pub(super) store: &'a BackupStore,
-    pub(super) settings: BackupJob,
-    pub(super) load: Load,
+    pub(crate) arguments: Vec<String>,
+    pub(crate) store: &'a BackupStore,
+    pub(crate) settings: BackupJob,
+    pub(crate) load: Load,
 }
 
 impl Work<'_> {
@@ -369,7 +369,7 @@ impl Work<'_> {
 }
 
 /// The labels and annotations of the spec, and Muster's `own` labels, which take precedence.
-pub(super) fn metadata(settings: Option<&BackupJob>, own: BTreeMap<String, String>) -> ObjectMeta {
+pub(crate) fn metadata(settings: Option<&BackupJob>, own: BTreeMap<String, String>) -> ObjectMeta {
     let mut added = settings.and_then(|job| job.metadata.clone()).unwrap_or_default();
     added.labels.extend(own);
     ObjectMeta {

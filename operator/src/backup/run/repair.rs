@@ -54,7 +54,7 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
 }
 
 /// Revives finished backups as they appear, for as long as the future lives.
-pub(super) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
+pub(crate) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
     loop {
         if let Err(error) = follow(&finished, &client).await {
             tracing::debug!(%error, "restarting the watch for restored EtcdBackups");

@@ -6,7 +6,7 @@ use kube::{Resource, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::BACKUP_SPEC;
 
-use super::job::{JobSettings, labels, metadata};
+use crate::backup::job::build::{JobSettings, labels, metadata};
 
 /// Number of good Jobs that stay after their end: each says which snapshots it has deleted, and the operator may be away.
 const GOOD: i32 = 5;

@@ -5,8 +5,8 @@ use muster_api::Reason;
 use muster_api::backup::{BackupPhase, EtcdBackupStatus};
 use muster_api::backup_result::BackupResult;
 
-use super::BackupCause;
-use super::observe::JobView;
+use crate::backup::BackupCause;
+use crate::backup::job::observe::JobView;
 
 /// The status of a backup that does not have its Job yet.
 pub(super) fn pending(cause: Option<BackupCause>) -> EtcdBackupStatus {
@@ -30,7 +30,7 @@ pub(super) fn lost(before: &EtcdBackupStatus, name: &str, now: Time) -> EtcdBack
 }
 
 /// The status of a backup with that Job.
-pub(super) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
+pub(crate) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
     let Some(end) = &job.end else {
         return EtcdBackupStatus {
             started_at: job.started.clone(),
@@ -116,7 +116,7 @@ mod tests {
     use muster_api::backup_result::{BackupFailure, SavedSnapshot};
 
     use super::*;
-    use crate::backup::observe::JobEnd;
+    use crate::backup::job::observe::JobEnd;
     use crate::k8s::diagnose::Obstacle;
 
     fn now() -> Time {

@@ -9,7 +9,7 @@ use muster_api::cluster::EtcdCluster;
 use muster_api::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::workload::replicas;
 
-use super::BackupCause;
+use crate::backup::BackupCause;
 use crate::k8s::template::{image, transport};
 
 /// The variable of a Job's container with the pod's own namespace. Arguments name no namespace themselves, so that a Job or

@@ -14,10 +14,11 @@ use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, E
 use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::{Value, json};
 
-use super::access::Reachability;
-use super::active::{self, BLOCKED};
-use super::feed::place;
-use super::{BackupCause, ScheduleKey, archiver, blocked, cron_job, observe, overdue, report};
+use super::job::access::Reachability;
+use super::job::observe;
+use super::report::schedules::{self, BLOCKED};
+use super::watch::place;
+use super::{BackupCause, ScheduleKey, archiver, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -25,6 +26,10 @@ use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::{as_operator, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
+
+mod blocked;
+pub(crate) mod cron_job;
+mod overdue;
 
 /// Bytes of an EtcdBackup's spec in a Job's annotation.
 const LONGEST_SPEC: usize = 64 << 10;
@@ -94,7 +99,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
         status["conditions"] = json!((!conditions.is_empty()).then_some(&conditions));
     }
     if status != json!({}) {
-        active::patch_status(context, &namespace, &name, status).await?;
+        schedules::patch_status(context, &namespace, &name, status).await?;
     }
     let cluster = key.labels().get(CLUSTER_LABEL).map_or("", String::as_str);
     report::blocked(context, &namespace, cluster, is_blocked).await?;
