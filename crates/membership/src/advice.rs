@@ -3,8 +3,7 @@
 //! Decisions never depend on them. They are the one place of the core that knows `kubectl`, and what a
 //! cluster's objects are called.
 
-use crate::ids::ClusterId;
-use crate::observed::Me;
+use crate::types::{ClusterId, Me};
 
 /// The namespace, if the peer URL names it.
 fn namespace(me: &Me) -> Option<&str> {
@@ -106,7 +105,7 @@ pub(crate) fn change_image() -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::Seat;
+    use crate::types::Seat;
 
     #[test]
     fn a_command_names_the_cluster_and_its_namespace() {

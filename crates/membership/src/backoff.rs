@@ -8,11 +8,8 @@ use std::mem::discriminant;
 
 use muster_reasons::Reason;
 
-use crate::decision::{Action, Draft, Phase};
-use crate::ids::Time;
-use crate::memory::{Memory, Wait};
-use crate::observed::Observed;
 use crate::timing::{BUSY_INTERVAL, LONGEST_PAUSE, PAUSE_PART, REST_INTERVAL};
+use crate::types::{Action, Draft, Memory, Observed, Phase, Time, Wait};
 
 /// Lengthens the interval of a draft that repeats the previous one. There is no backoff for a leaving seat, which
 /// others wait for, or for a draft that only requests reads.
@@ -74,11 +71,11 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::observed::Me;
+    use crate::types::Me;
 
     fn seat() -> Observed {
         let me = Me {
-            seat: crate::ids::Seat(1),
+            seat: crate::types::Seat(1),
             name: "c-1".into(),
             peer_url: String::new(),
             volume: String::new(),

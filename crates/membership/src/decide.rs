@@ -2,15 +2,12 @@
 
 use muster_reasons::Reason;
 
-use crate::decision::{Action, Decision, Draft, Need, Phase};
-use crate::ids::Time;
-use crate::memory::Memory;
-use crate::observed::{Launcher, Observed};
+use crate::backoff;
+use crate::recovery::rollback;
+use crate::running::{self, leave, refused_removals, replacement};
+use crate::starting::{adoption, bootstrap, bootstrap_claim, failed_starts, resume};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
-use crate::{
-    adoption, backoff, bootstrap, bootstrap_claim, failed_starts, leave, refused_removals, replacement, resume,
-    rollback, running,
-};
+use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Phase, Time};
 
 /// Decides what this seat's agent does next.
 ///

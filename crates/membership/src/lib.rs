@@ -47,52 +47,18 @@
 //!    never the newest copy of a member's data before the seat votes again. The operator deletes a PVC only on the answer to
 //!    an order ([`replacement`]).
 
-mod address;
-mod adoption;
 mod advice;
 mod backoff;
-mod birth_record;
-mod bootstrap;
-mod bootstrap_claim;
 mod decide;
-mod decision;
-mod deputy;
-mod etcdutl;
-mod failed_starts;
-mod housekeeping;
-mod ids;
-mod join;
-mod join_order;
-mod learner_restart;
-mod leave;
-mod memory;
-mod migration;
-mod observed;
-mod origin;
-mod outage;
-mod pending_work;
-mod progress;
-mod promote;
-mod publication;
 pub mod quorum;
 mod recovery;
-mod refused_removals;
-mod replacement;
-mod resume;
-mod rollback;
 mod running;
+mod starting;
 pub mod timing;
+mod types;
 
-pub use address::founding_urls;
 pub use decide::decide;
-pub use decision::{Action, Answer, ArchiveReason, Decision, Need, OrderState, Phase, StartPlan};
-pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id};
-pub use join_order::LEARNER_PLACES;
-pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
 pub use muster_reasons::Reason;
-pub use observed::{
-    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
-    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Preparation, Prepared, Published, Reading,
-    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
-};
-pub use rollback::step::RollbackStep;
+pub use running::address::founding_urls;
+pub use starting::join_order::LEARNER_PLACES;
+pub use types::*;

@@ -1,7 +1,6 @@
 //! The quorum arithmetic behind every removal and promotion.
 
-use crate::ids::{MemberId, Seat};
-use crate::observed::{Live, MemberList, Wanted};
+use crate::types::{Live, MemberId, MemberList, Seat, Wanted};
 
 /// The smallest majority of `voters` voters.
 #[must_use]
@@ -108,8 +107,7 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    use crate::ids::ClusterId;
-    use crate::observed::Member;
+    use crate::types::{ClusterId, Member};
 
     fn list(voters: u32, learners: u32) -> MemberList {
         let member = |i: u32, learner| {

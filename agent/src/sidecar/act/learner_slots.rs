@@ -1,7 +1,7 @@
 //! The number of learner slots that the local etcd is started with.
 //!
 //! Each member enforces the limit by itself, so all members keep the same number for the life of the cluster (see
-//! `crates/membership/src/join_order.rs`). The number is therefore recorded on the volume.
+//! `crates/membership/src/starting/join_order.rs`). The number is therefore recorded on the volume.
 //!
 //! ```text
 //!   founder   started with several ── its Status says 3.5 ──▶ records 1

@@ -1,0 +1,332 @@
+//! Leaving: only when the seat is certainly not wanted, and only so that the rest stays whole.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use muster_reasons::Reason;
+
+use crate::quorum;
+use crate::starting::resume;
+use crate::timing::{
+    BUSY_INTERVAL, LEAVE_INTERVAL, RETRY_INTERVAL, TIME_TO_DRAIN, TIME_TO_GO_FIRST, TIME_TO_HAND_OVER, TIME_TO_SETTLE,
+    TURN_INTERVAL,
+};
+use crate::types::{
+    Action, Demand, Draft, EtcdStatus, Freshness, Identity, Launcher, Live, MemberId, MemberList, Memory, Need,
+    Observed, Peer, Phase, Seat, Time, Wanted, Workload,
+};
+
+/// The steps of a seat whose member is removed.
+const GONE: [Action; 2] = [Action::Tombstone, Action::ReleaseHook { left: true }];
+
+/// Entries by which a member that has caught up may seem to be behind another: they are not read at the same instant.
+const MOST_LAG: u64 = 100;
+
+/// Decides while the hook waits, or while the seat seems not to be wanted. `None`: nothing of this
+/// kind is to be done.
+pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
+    let workload = match observed.workload.check(now) {
+        Freshness::Stale => return Some(Draft::look(needs(status))),
+        // With the EtcdCluster go the agents' rights, so that the read fails for good. Not to leave needs no certainty.
+        Freshness::Failed(_)
+            if observed.hook_waits && matches!(observed.hint, Some(Workload::Missing | Workload::Deleting)) =>
+        {
+            return Some(Draft::act(
+                serving_phase(status),
+                Reason::PodEnding,
+                "the StatefulSet was deleted: the pod can terminate, and its seat remains a member",
+                [Action::ReleaseHook { left: false }],
+            ));
+        }
+        Freshness::Failed(cause) if observed.hook_waits || memory.leaving_since.is_some() => {
+            let (reason, clause) = cause.of_api_server();
+            let why =
+                format!("{clause}; the seat remains a member until the agent can check whether it is still wanted");
+            let draft = Draft::wait(serving_phase(status), reason, why, RETRY_INTERVAL);
+            return Some(draft.reading([Need::Workload]));
+        }
+        Freshness::Failed(_) => return None,
+        Freshness::Fresh(workload) => *workload,
+    };
+    match workload.demand(observed.me.seat) {
+        Demand::Unwanted(wanted) => {
+            let mut draft = leave_now(observed, status, wanted, memory, now);
+            draft.drains = may_go(observed, status, wanted, now);
+            Some(draft)
+        }
+        Demand::Wanted(_) | Demand::Unsaid => {
+            memory.leaving_since = None;
+            memory.ended_to_leave = false;
+            observed
+                .hook_waits
+                .then(|| stay_member(observed, status, workload, memory, now))
+        }
+    }
+}
+
+/// Everything that leaving is decided from.
+pub(crate) fn needs(status: &EtcdStatus) -> [Need; 3] {
+    [Need::Workload, Need::Peers, list(status)]
+}
+
+fn list(status: &EtcdStatus) -> Need {
+    Need::List(Some(status.identity.cluster))
+}
+
+fn serving_phase(status: &EtcdStatus) -> Phase {
+    if status.learner { Phase::Learner } else { Phase::Voter }
+}
+
+/// The pod ends for another reason than scaling: hand leadership on, let clients go elsewhere, and let it end.
+fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, memory: &Memory, now: Time) -> Draft {
+    let lasted = memory.hook_since.map_or(Duration::ZERO, |since| now.since(since));
+    let others_serve = match others_serve(observed, status, workload, now) {
+        Ok(others_serve) => others_serve,
+        Err(look) => return look,
+    };
+    let drained = !others_serve || is_drained(observed, lasted);
+    let release = drained.then_some(Action::ReleaseHook { left: false });
+    let mut draft = match hand_over(observed, status, workload, lasted, now) {
+        Err(look) => return look,
+        Ok(Some(to)) => {
+            let why = "the pod is terminating: transferring leadership first";
+            let steps = std::iter::once(Action::MoveLeader { to }).chain(release);
+            Draft::act(Phase::Voter, Reason::MovingLeader, why, steps).reading([Need::Peers, list(status)])
+        }
+        Ok(None) if drained => {
+            let why = "the pod is terminating; its seat remains a member";
+            Draft::act(serving_phase(status), Reason::PodEnding, why, release)
+        }
+        Ok(None) => {
+            let why =
+                "the pod is terminating; its seat remains a member and serves until Services stop sending new clients";
+            Draft::wait(serving_phase(status), Reason::PodEnding, why, BUSY_INTERVAL).reading([Need::Peers])
+        }
+    };
+    draft.drains = others_serve;
+    draft
+}
+
+/// True if there is another pod that clients can go to, or may be. If there is none, because it is the only one or all of
+/// them end, Services go on sending clients to a pod that ends, as long as it is ready. An error: look first.
+fn others_serve(observed: &Observed, status: &EtcdStatus, workload: Workload, now: Time) -> Result<bool, Draft> {
+    let Some(wanted) = workload.seats().filter(|wanted| wanted.0 > 1) else {
+        return Ok(false);
+    };
+    let cluster = status.identity.cluster;
+    let serves = |(seat, peer): (&Seat, &Peer)| {
+        let votes = |answer: &EtcdStatus| answer.identity.cluster == cluster && !answer.learner;
+        wanted.wants(*seat) && !peer.terminating && peer.etcd.fresh(now).is_some_and(votes)
+    };
+    match observed.peers.check(now) {
+        Freshness::Stale => Err(Draft::look(needs(status))),
+        Freshness::Failed(_) => Ok(true),
+        Freshness::Fresh(peers) => Ok(peers.iter().any(serves)),
+    }
+}
+
+/// The member that is to lead instead of this one, if this one leads and its pod has not been ending for long. An error:
+/// look first.
+fn hand_over(
+    observed: &Observed,
+    status: &EtcdStatus,
+    workload: Workload,
+    lasted: Duration,
+    now: Time,
+) -> Result<Option<MemberId>, Draft> {
+    let leads = status.leader == Some(status.identity.member);
+    let (true, true, Workload::Wants(wanted)) = (leads, lasted < TIME_TO_HAND_OVER, workload) else {
+        return Ok(None);
+    };
+    if observed.list.is_stale(now) || observed.peers.is_stale(now) {
+        return Err(Draft::look(needs(status)));
+    }
+    let members = observed.list.fresh(now);
+    Ok(members.and_then(|members| successor(observed, status, members, wanted, now)))
+}
+
+/// True if this voter may be removed now, so that clients can go elsewhere: also while it waits for its turn. One that is
+/// needed goes on serving them.
+fn may_go(observed: &Observed, status: &EtcdStatus, wanted: Wanted, now: Time) -> bool {
+    let Identity { member: me, cluster } = status.identity;
+    let members = observed.list.fresh(now).filter(|list| list.cluster == cluster);
+    let known = members.filter(|_| !status.learner && observed.peers.fresh(now).is_some());
+    known
+        .is_some_and(|members| quorum::may_remove(members, &observed.staying(members, wanted, now), wanted, me).is_ok())
+}
+
+/// True if no new clients come any more, or if that was waited for long enough.
+fn is_drained(observed: &Observed, lasted: Duration) -> bool {
+    observed.drained || lasted >= TIME_TO_DRAIN
+}
+
+fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &mut Memory, now: Time) -> Draft {
+    let since = *memory.leaving_since.get_or_insert(now);
+    let me = status.identity.member;
+    let again = needs(status);
+    let retry = |reason, why: String| wait(reason, why).within(RETRY_INTERVAL).reading(again);
+    let members = match (observed.list.check(now), observed.peers.check(now)) {
+        (Freshness::Stale, _) | (_, Freshness::Stale) => return Draft::look(again),
+        (Freshness::Fresh(members), Freshness::Fresh(_)) if members.cluster == status.identity.cluster => members,
+        (_, Freshness::Failed(cause)) => {
+            let (reason, clause) = cause.of_api_server();
+            return retry(reason, format!("cannot list the other pods: {clause}; still serving"));
+        }
+        (members, _) => {
+            let why = "linearizable reads fail, so quorum may be lost; still serving";
+            let why = match members {
+                Freshness::Failed(cause) => cause.of_etcd(why),
+                Freshness::Fresh(_) | Freshness::Stale => why.into(),
+            };
+            return retry(Reason::NoMemberAnswers, why);
+        }
+    };
+    let live = observed.live(status.identity.cluster, now);
+    let Some(member) = members.members.get(&me) else {
+        let why = "the seat is not wanted, and its member was removed";
+        return Draft::act(Phase::Left, Reason::Left, why, GONE);
+    };
+    let first = go_first(observed, members, &live, wanted, now);
+    let patience = TIME_TO_GO_FIRST * (1 + u32::try_from(first.len()).unwrap_or(u32::MAX));
+    if let Some(first) = first.last().filter(|_| now.since(since) < patience) {
+        let imminent = observed.drained && now.since(since) < TIME_TO_DRAIN;
+        return wait(Reason::AwaitingTurn, format!("{first} leaves first"))
+            .within(if imminent { LEAVE_INTERVAL } else { TURN_INTERVAL })
+            .reading(again);
+    }
+    // Before the quorum is counted: if the removal has to wait for other members to go, the agent of a wanted seat
+    // beside the new leader looks after them; this one does not.
+    let leads = status.leader == Some(me);
+    if leads && !member.learner {
+        let why = "the seat is not wanted: transferring leadership before leaving";
+        return match successor(observed, status, members, wanted, now) {
+            Some(to) => Draft::act(Phase::Leaving, Reason::MovingLeader, why, [Action::MoveLeader { to }])
+                .within(TURN_INTERVAL)
+                .reading(again),
+            None => retry(
+                Reason::MovingLeader,
+                "no voter of a wanted seat is available to take over leadership".into(),
+            ),
+        };
+    }
+    let staying = observed.staying(members, wanted, now);
+    if let Err(why) = quorum::may_remove(members, &staying, wanted, me) {
+        return retry(Reason::QuorumAtRisk, why);
+    }
+    if !member.learner && !is_drained(observed, now.since(since)) {
+        return wait(Reason::Leaving, "serving until Services stop sending new clients")
+            .within(TURN_INTERVAL)
+            .reading([Need::Peers]);
+    }
+    let ends = !member.learner
+        && !memory.ended_to_leave
+        && settled(observed, members, now)
+        && quorum::may_end(members, &staying, wanted, me);
+    memory.ended_to_leave |= ends;
+    go(me, ends).reading(again)
+}
+
+/// The last steps of this member. With `ends`, its clients are sent away first: its removal would fail what it is asked.
+fn go(me: MemberId, ends: bool) -> Draft {
+    let why = if ends {
+        "the seat is not wanted: disconnecting its clients and removing its member"
+    } else {
+        "the seat is not wanted: removing its member"
+    };
+    let steps = ends.then_some(Action::End).into_iter();
+    let steps = steps.chain([Action::Remove { member: me }]).chain(GONE);
+    Draft::act(Phase::Leaving, Reason::Leaving, why, steps)
+}
+
+/// Decides while the hook waits and etcd was ended in order to leave, but its removal did not succeed. The others may have
+/// lost somebody meanwhile, and need this member: it serves on, and leaves while it runs. `None`: it is another case.
+pub(crate) fn cut_short(observed: &Observed, memory: &Memory, now: Time) -> Option<Draft> {
+    let wal = observed.disk.wal.filter(|_| memory.ended_to_leave)?;
+    if observed.disk.tombstone == Some(wal) || observed.disk.foreign || observed.disk.unreadable.is_some() {
+        return None;
+    }
+    let corrupt = match observed.launcher {
+        Launcher::AwaitingPlan { corrupt } => corrupt,
+        // Between the end of etcd and the question for the next plan.
+        Launcher::Absent => return Some(wait(Reason::Leaving, "the member removal failed")),
+        _ => return None,
+    };
+    let removed = |members: &MemberList| members.cluster == wal.cluster && !members.members.contains_key(&wal.member);
+    // If it did succeed, there is nothing to leave.
+    let stays = !observed.list.fresh(now).is_some_and(removed);
+    stays.then(|| resume::resume(observed, wal, corrupt, memory, now))
+}
+
+/// True if no voter is new that somebody may still take for a learner which has to be evicted. Its removal would be one
+/// voter too many beside an etcd that has ended.
+fn settled(observed: &Observed, members: &MemberList, now: Time) -> bool {
+    let shown = |id| {
+        observed
+            .local_list
+            .iter()
+            .flat_map(MemberList::voters)
+            .any(|(shown, _)| shown == id)
+    };
+    members.voters().all(|(id, _)| shown(id))
+        && observed
+            .voters_since
+            .is_some_and(|since| now.since(since) >= TIME_TO_SETTLE)
+}
+
+fn wait(reason: Reason, why: impl AsRef<str>) -> Draft {
+    Draft::wait(
+        Phase::Leaving,
+        reason,
+        format!("the seat is not wanted and is about to leave: {}", why.as_ref()),
+        BUSY_INTERVAL,
+    )
+}
+
+/// The unwanted seats above this one whose members are about to leave, lowest first: one at a time, from the top. One
+/// whose etcd has ended is on its way as long as its agent answers.
+fn go_first(observed: &Observed, list: &MemberList, live: &Live, wanted: Wanted, now: Time) -> BTreeSet<Seat> {
+    let agent_answers = |seat: Seat| {
+        let peer = observed.peers.fresh(now).and_then(|peers| peers.get(&seat));
+        peer.is_some_and(|peer| peer.agent.fresh(now).is_some())
+    };
+    list.members
+        .iter()
+        .filter_map(|(id, member)| Some((id, member.seat?)))
+        .filter(|(_, seat)| !wanted.wants(*seat) && *seat > observed.me.seat)
+        .filter(|(id, seat)| live.answering.contains(id) || agent_answers(*seat))
+        .map(|(_, seat)| seat)
+        .collect()
+}
+
+/// The live voter of a wanted seat that is to lead: of those that have caught up, the one with the youngest pod. When nodes
+/// are drained one after another, that pod has moved already. If none has told its age, the one furthest in the log.
+fn successor(
+    observed: &Observed,
+    status: &EtcdStatus,
+    list: &MemberList,
+    wanted: Wanted,
+    now: Time,
+) -> Option<MemberId> {
+    let Identity { member: me, cluster } = status.identity;
+    let ours = Some(list).filter(|list| list.cluster == cluster);
+    let candidates: Vec<(Seat, &EtcdStatus)> = (ours.into_iter())
+        .flat_map(MemberList::voters)
+        .filter(|(id, _)| **id != me)
+        .filter_map(|(id, member)| {
+            Some((
+                member.seat?,
+                observed.status_of(Identity { member: *id, cluster }, now)?,
+            ))
+        })
+        .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_ending(*seat, now) && !answer.learner)
+        .collect();
+    let furthest = candidates.iter().map(|(_, answer)| answer.applied).max()?;
+    let age = |seat: &Seat| observed.peers.fresh(now)?.get(seat)?.agent.fresh(now)?.uptime_seconds;
+    let best = candidates.iter().max_by_key(|(seat, answer)| {
+        let caught_up = answer.leader == Some(me) && furthest - answer.applied <= MOST_LAG;
+        let youth = age(seat).filter(|_| caught_up).map(Reverse);
+        (youth, answer.applied, Reverse(answer.identity.member))
+    });
+    best.map(|(_, answer)| answer.identity.member)
+}

@@ -1,0 +1,195 @@
+//! etcd runs: become a voter, leave when the seat is not wanted, look after the cluster, or rest.
+
+pub(crate) mod address;
+mod birth_record;
+pub(crate) mod fallback;
+pub(crate) mod housekeeping;
+mod learner_restart;
+pub(crate) mod leave;
+mod outage;
+mod pending_work;
+mod progress;
+mod promote;
+mod publication;
+pub(crate) mod refused_removals;
+pub(crate) mod replacement;
+
+use std::time::Duration;
+
+use muster_reasons::Reason;
+
+use crate::recovery::{self, etcdutl};
+use crate::starting::migration;
+use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
+use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
+
+/// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
+const TIME_TO_END: Duration = Duration::from_secs(15);
+
+/// Decides beside a running etcd.
+pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
+    let mut draft = match (recovery::beside_etcd(observed, now), observed.local.fresh(now)) {
+        (Some(draft), _) => draft,
+        (None, None) => without_answer(observed, memory, now),
+        (None, Some(status)) => answering(observed, status, memory, now),
+    };
+    if draft.reason == Some(Reason::NoQuorum) && recovery::is_refused(observed, now) {
+        etcdutl::tell_refused_recovery(&mut draft);
+    }
+    draft.actions.extend(learner_restart::restart(observed, now));
+    draft.needs.extend(recovery::needs(observed, now));
+    let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
+    memory.ended_for_successor =
+        !led && (memory.ended_for_successor || draft.actions.contains(&Action::EndForSuccessor));
+    // From here on a missing WAL means a lost volume, not a start that has not happened.
+    if observed.disk.wal.is_some() && !observed.disk.wal_seen {
+        draft.actions.insert(0, Action::NoteWal);
+    }
+    draft
+}
+
+/// etcd does not answer, so nothing can be asked of it; a hook that waits is not kept for long.
+fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
+    let stays = |workload: &Workload| !matches!(workload.demand(observed.me.seat), Demand::Unwanted(_));
+    if memory.hook_since.is_some_and(|since| now.since(since) > RETRY_INTERVAL)
+        && observed.workload.fresh(now).is_some_and(stays)
+    {
+        return Draft::act(
+            Phase::Waiting,
+            Reason::PodEnding,
+            "the pod is terminating; its seat remains a member",
+            [Action::ReleaseHook { left: false }],
+        );
+    }
+    // A member that starts for the first time also serves its peers first, and has a cluster to catch up with.
+    let draft = match outage::since_start(observed, now) {
+        Some(why) if observed.disk.wal_seen => Draft::wait(Phase::Waiting, Reason::NoQuorum, why, RETRY_INTERVAL),
+        _ => match &observed.local.seen {
+            None if observed.disk.snapshot.is_some() && observed.disk.wal.is_none() => Draft::wait(
+                Phase::Founding,
+                Reason::Restoring,
+                "restoring etcd's data from the snapshot",
+                BUSY_INTERVAL,
+            ),
+            None => Draft::wait(
+                Phase::Joining,
+                Reason::EtcdStarting,
+                "etcd is starting and not responding yet",
+                TURN_INTERVAL,
+            ),
+            Some((at, last)) => fallen_silent(observed, last, now.since(*at), memory),
+        },
+    };
+    if observed.hook_waits {
+        draft.reading([Need::Workload])
+    } else {
+        draft
+    }
+}
+
+/// etcd has answered since it started, and does not now. One that ends closes its port first, which is no fault.
+fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memory: &Memory) -> Draft {
+    let (reason, why) = if observed.disk.tombstone == Some(last.identity) {
+        (
+            Reason::Leaving,
+            "this seat's member was removed; waiting for etcd to exit",
+        )
+    } else if observed.container_ends && !observed.hook_waits && silence < TIME_TO_END {
+        (
+            Reason::PodEnding,
+            "waiting for etcd to exit, which gives watch clients about 7 s to disconnect",
+        )
+    } else {
+        (
+            Reason::EtcdNotAnswering,
+            "etcd is running but not responding: it is stuck or slow",
+        )
+    };
+    Draft::wait(last_phase(observed, last, memory), reason, why, RETRY_INTERVAL)
+}
+
+fn last_phase(observed: &Observed, last: &EtcdStatus, memory: &Memory) -> Phase {
+    if memory.leaving_since.is_some() || observed.disk.tombstone == Some(last.identity) {
+        Phase::Leaving
+    } else if last.learner {
+        Phase::Learner
+    } else {
+        Phase::Voter
+    }
+}
+
+fn answering(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {
+    let hinted = matches!(observed.hinted_demand(), Demand::Unwanted(_));
+    let may_leave = observed.hook_waits || memory.leaving_since.is_some() || hinted;
+    if may_leave && let Some(draft) = leave::leave(observed, status, memory, now) {
+        return leaving(observed, status, draft, memory, now);
+    }
+    if status.learner {
+        return promote::learner(observed, status, memory, now);
+    }
+    memory.held_since = None;
+    memory.ended_to_leave &= may_leave;
+    let due = !memory.pruned && memory.prune_attempts.is_none_or(|attempts| attempts.again(now));
+    let prune = due.then(|| {
+        Attempts::note(&mut memory.prune_attempts, now);
+        Action::PruneArchives
+    });
+    let mut draft = voter(observed, status, memory, now);
+    if may_leave && draft.phase.is_none() {
+        // With what leaving needs: read in turns, one would be stale when the other is there, without end.
+        draft.needs.extend(leave::needs(status));
+    } else if may_leave && observed.workload.fresh(now).is_none() {
+        draft.needs.insert(Need::Workload);
+    }
+    draft.actions.extend(prune);
+    draft
+}
+
+/// A voter that has to wait before it can leave goes on looking after the others: what it waits for may wait
+/// for that, if no voter of a wanted seat is there to do it.
+fn leaving(observed: &Observed, status: &EtcdStatus, mut leave: Draft, memory: &mut Memory, now: Time) -> Draft {
+    let waits = leave.phase == Some(Phase::Leaving) && leave.actions.is_empty();
+    let (true, false, Some(leader)) = (waits, status.learner, status.leader) else {
+        return leave;
+    };
+    match for_others(observed, status, leader == status.identity.member, memory, now) {
+        Some(mut draft) if !draft.actions.is_empty() => {
+            draft.drains = leave.drains;
+            draft
+        }
+        Some(draft) => {
+            leave.needs.extend(draft.needs);
+            leave.answer = draft.answer;
+            leave
+        }
+        None => leave,
+    }
+}
+
+fn for_others(observed: &Observed, status: &EtcdStatus, leads: bool, memory: &mut Memory, now: Time) -> Option<Draft> {
+    replacement::beside(observed, status, memory, now, |memory| {
+        birth_record::birth_record(observed, status, leads, memory, now)
+            .or_else(|| publication::publication(observed, status, leads, memory, now))
+            .or_else(|| housekeeping::housekeeping(observed, status, leads, memory, now))
+            .or_else(|| migration::retirement(observed, status, leads, now))
+    })
+}
+
+fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {
+    let Some(leader) = status.leader else {
+        let why = outage::no_leader(observed, now);
+        return Draft::wait(Phase::Voter, Reason::NoQuorum, why, REST_INTERVAL);
+    };
+    let leads = leader == status.identity.member;
+    let due = for_others(observed, status, leads, memory, now).or_else(|| address::address(observed, status, now));
+    if let Some(draft) = due {
+        return draft;
+    }
+    let members = observed.local_list.iter().flat_map(|list| list.members.values());
+    let why = match (members.filter(|member| member.seat.is_none()).count(), leads) {
+        (0, true) => "serving as the leader".into(),
+        (0, false) => "serving as a follower".into(),
+        (strangers, _) => format!("serving; ignoring {strangers} members that belong to no seat of this cluster"),
+    };
+    Draft::wait(Phase::Voter, Reason::Serving, why, REST_INTERVAL)
+}

@@ -1,0 +1,54 @@
+//! Sentences of a seat whose etcd has no leader. Nothing is done about it here: without a quorum nobody
+//! can agree to anything, and to force something can lose what was acknowledged.
+
+use crate::advice;
+use crate::quorum::quorum;
+use crate::timing::ELECTION_TIME;
+use crate::types::{MemberList, Observed, Time};
+
+/// The sentence that says what is missing, and, when it lasts, the next command that a person can give.
+pub(crate) fn no_leader(observed: &Observed, now: Time) -> String {
+    since_start(observed, now).unwrap_or_else(|| {
+        "etcd has no leader: too few members respond to form a quorum; it recovers when enough are back".into()
+    })
+}
+
+/// The same of an etcd that has found no leader since it started, and so serves no clients; `None` while
+/// that may only be its start.
+pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
+    let lasts = observed
+        .leaderless_since
+        .is_some_and(|since| now.since(since) >= ELECTION_TIME);
+    let list = observed.local_list.as_ref().filter(|_| lasts)?;
+    let voters = list.voters().count();
+    let need = quorum(voters);
+    Some(match (observed.replicas, replicas_for_quorum(list)) {
+        (Some(replicas), Some(enough)) if replicas < enough => format!(
+            "etcd has no leader: quorum needs {need} of {voters} voters, but the StatefulSet has too few pods; {}",
+            advice::scale_up(&observed.me, enough)
+        ),
+        _ => format!(
+            "etcd has no leader: fewer than {need} of {voters} voters respond; it recovers when enough are back; if \
+             they are permanently lost, {}",
+            match observed.lacks_etcdutl {
+                true => format!(
+                    "first {}, then {}",
+                    advice::change_image(),
+                    advice::recover(&observed.me)
+                ),
+                false => advice::recover(&observed.me),
+            }
+        ),
+    })
+}
+
+/// The replicas that bring back enough seats of voters for a quorum: those seats need not be the lowest.
+fn replicas_for_quorum(list: &MemberList) -> Option<u32> {
+    let mut seats: Vec<u32> = list
+        .voters()
+        .filter_map(|(_, member)| member.seat)
+        .map(|seat| seat.0)
+        .collect();
+    seats.sort_unstable();
+    seats.get(quorum(list.voters().count()) - 1).map(|seat| seat + 1)
+}

@@ -1,0 +1,32 @@
+//! Detects pending work for other members from the local etcd's member list and the watch. Both may be stale, so the
+//! result justifies a read and never an action.
+
+use crate::types::{Member, Observed, Wanted, Workload};
+
+/// Whether a wanted seat has no member yet.
+pub(crate) fn lacks_members(observed: &Observed) -> bool {
+    let (Some(wanted), Some(list)) = (hinted_seats(observed), &observed.local_list) else {
+        return false;
+    };
+    wanted.seats().any(|seat| list.of(seat).next().is_none())
+}
+
+/// Whether there is a learner or a member of an unwanted seat. A learner that belongs to no seat is left to an
+/// administrator.
+pub(crate) fn something_is_due(observed: &Observed) -> bool {
+    let (Some(wanted), Some(list)) = (hinted_seats(observed), &observed.local_list) else {
+        return false;
+    };
+    list.members
+        .values()
+        .any(|member| member.seat.is_some() && (member.learner || is_unwanted(member, wanted)))
+}
+
+/// Whether the member belongs to a seat that is not wanted.
+pub(crate) fn is_unwanted(member: &Member, wanted: Wanted) -> bool {
+    member.seat.is_some_and(|seat| !wanted.wants(seat))
+}
+
+fn hinted_seats(observed: &Observed) -> Option<Wanted> {
+    observed.hint.and_then(Workload::seats)
+}

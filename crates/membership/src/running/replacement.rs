@@ -1,0 +1,202 @@
+//! The order to replace a member whose node is lost: the removal, the answer, and the hold on the seat.
+//!
+//! The operator deletes the seat's PVC once the answer is [`OrderState::Removed`]. That answer stays true for as long
+//! as the order stands, whatever the timing. It comes from a list that was requested after the order was seen. A learner
+//! that this list lacks was added after the order, and its seat reads the StatefulSet again before it starts etcd.
+
+use muster_reasons::Reason;
+
+use crate::quorum;
+use crate::running::fallback;
+use crate::running::housekeeping::{busy, needs, scene};
+use crate::timing::{NOTES_LIFETIME, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONFIRM_LOSS};
+use crate::types::{
+    Action, Answer, Draft, EtcdStatus, Freshness, MemberList, Memory, Need, Observed, Order, OrderState, OrderWatch,
+    Peer, Phase, Time, Wanted,
+};
+
+/// The fewest voters of which one is removed by an order.
+const FEWEST_VOTERS: usize = 3;
+
+/// Returns `Ok` unless an order keeps this seat from joining. The caller has a fresh read of the StatefulSet.
+pub(crate) fn may_join(observed: &Observed) -> Result<(), Draft> {
+    if observed
+        .order
+        .as_ref()
+        .is_none_or(|order| order.seat != observed.me.seat)
+    {
+        return Ok(());
+    }
+    let why = "not joining: this seat's PVC is about to be deleted; waiting for the operator to replace it and to \
+               remove the StatefulSet's annotation etcd.etcd.io/replace";
+    Err(Draft::wait(Phase::Waiting, Reason::AwaitingNewVolume, why, REST_INTERVAL).reading([Need::Workload]))
+}
+
+/// Attends to the order, if there is one, and to the `other` duties of a voter. Neither may wait for the other: a
+/// promotion may need the removal, and the answer may need a learner's eviction.
+pub(crate) fn beside(
+    observed: &Observed,
+    status: &EtcdStatus,
+    memory: &mut Memory,
+    now: Time,
+    other: impl FnOnce(&mut Memory) -> Option<Draft>,
+) -> Option<Draft> {
+    if !observed.order_hinted {
+        return other(memory);
+    }
+    let own = attend(observed, status, memory, now);
+    if own
+        .as_ref()
+        .is_some_and(|own| own.phase.is_none() || !own.actions.is_empty())
+    {
+        return own;
+    }
+    let Some(mut draft) = other(memory) else { return own };
+    draft.answer = own.and_then(|own| own.answer);
+    Some(draft.reading(needs(status.identity.cluster)))
+}
+
+/// Restarts the wait after a decision that did not check the member, for example without a leader or the API server.
+pub(crate) fn forget_if_unchecked(draft: &Draft, memory: &mut Memory) {
+    if draft.phase.is_some() && draft.answer.is_none() {
+        memory.order = None;
+    }
+}
+
+fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
+    let cluster = status.identity.cluster;
+    let leads = status.leader == Some(status.identity.member);
+    let (wanted, list) = match scene(observed, cluster, now) {
+        Ok(scene) => scene,
+        Err(draft) => return (leads || draft.phase.is_none()).then_some(draft),
+    };
+    let order = observed.order.as_ref()?;
+    // An idle agent does not notice that it is cut off from the API server, so an order for the leader may never reach it.
+    let answers_for_leader = status.leader == Some(order.member) && fallback::is_deputy(observed, list, status, now);
+    // Elapsed time makes no deputy here: the leader's agent may be doing nothing because it reaches the member.
+    if !leads && !answers_for_leader && !fallback::stands_in(observed, list, status, now) {
+        return None;
+    }
+    let known = memory.order.take();
+    let known = known.filter(|watch| watch.order == order.text && now.since(watch.checked) <= NOTES_LIFETIME);
+    let seen = known.as_ref().map_or(now, |watch| watch.seen);
+    let verdict = match answers_for_leader {
+        true => Err((
+            OrderState::MemberAnswers,
+            format!("{} is not removed: it is the leader", name(order)),
+        )),
+        false => may_remove(observed, order, list, wanted, seen, now),
+    };
+    let silent_since = verdict
+        .is_ok()
+        .then(|| known.and_then(|watch| watch.silent_since).unwrap_or(now));
+    memory.order = Some(OrderWatch {
+        order: order.text.clone(),
+        seen,
+        checked: now,
+        silent_since,
+    });
+    let (name, seconds) = (name(order), TIME_TO_CONFIRM_LOSS.as_secs());
+    let due = silent_since.is_some_and(|since| now.since(since) >= TIME_TO_CONFIRM_LOSS);
+    let (state, why) = match verdict {
+        Ok(()) if due => waiting(format!("removing {name}, which has not responded for {seconds} s")),
+        Ok(()) => waiting(format!(
+            "{name} does not respond; it is removed after {seconds} s of silence"
+        )),
+        Err(answer) => answer,
+    };
+    let mut draft = busy(Reason::ReplacementOrdered, &why, needs(cluster));
+    if due {
+        draft.actions.push(Action::Remove { member: order.member });
+    }
+    draft.answer = Some(Box::new(Answer {
+        order: order.text.clone(),
+        state,
+        why,
+    }));
+    Some(draft.within(if state == OrderState::Waiting {
+        RETRY_INTERVAL
+    } else {
+        REST_INTERVAL
+    }))
+}
+
+/// Returns `Ok` if only time stands between the member and its removal, and otherwise the answer. The order was first
+/// `seen` at that time.
+fn may_remove(
+    observed: &Observed,
+    order: &Order,
+    list: &MemberList,
+    wanted: Wanted,
+    seen: Time,
+    now: Time,
+) -> Result<(), (OrderState, String)> {
+    let name = name(order);
+    let Some(member) = list.members.get(&order.member) else {
+        return Err(without_member(observed, order, list, seen));
+    };
+    if member.seat != Some(order.seat) {
+        let why = format!("member {} does not belong to {}", order.member, order.seat);
+        return Err((OrderState::Obsolete, why));
+    }
+    let live = observed.staying(list, wanted, now);
+    let pod = observed.peers.fresh(now).and_then(|peers| peers.get(&order.seat));
+    if order.seat == observed.me.seat
+        || live.answering.contains(&order.member)
+        || !pod.is_none_or(|pod| is_silent(pod, now))
+    {
+        let why = format!("{name} is not removed: it or its agent responds");
+        return Err((OrderState::MemberAnswers, why));
+    }
+    let held = |cause: &str| waiting(format!("{name} cannot be removed yet: {cause}"));
+    if member.learner {
+        return Err(held("it is a learner, which is removed once it counts as stalled"));
+    }
+    if list.voters().count() < FEWEST_VOTERS {
+        return Err(held(&format!("the cluster has fewer than {FEWEST_VOTERS} voters")));
+    }
+    let mut others = list.voters().filter(|(id, _)| **id != order.member);
+    if let Some((_, other)) = others.find(|(id, _)| !live.following_one_leader.contains(id)) {
+        return Err(held(&format!(
+            "the voter of {} is down or terminating too",
+            other.label()
+        )));
+    }
+    quorum::may_remove(list, &live, wanted, order.member).map_err(|why| held(&why))
+}
+
+/// Whether the pod's etcd and agent were both asked, and its agent did not respond. Whether the etcd that responds is the
+/// member is for the caller to check: another cluster's pod may have the address by now.
+fn is_silent(pod: &Peer, now: Time) -> bool {
+    matches!(pod.agent.check(now), Freshness::Failed(_)) && !pod.etcd.is_stale(now)
+}
+
+/// The answer if the list lacks the order's member.
+fn without_member(observed: &Observed, order: &Order, list: &MemberList, seen: Time) -> (OrderState, String) {
+    let (name, seat) = (name(order), order.seat);
+    if observed.list.seen.as_ref().is_none_or(|(asked, _)| *asked < seen) {
+        return waiting(format!("confirming that {name} is removed"));
+    }
+    match list.of(seat).next() {
+        None => (
+            OrderState::Removed,
+            format!("{name} is removed, and the seat has no other member"),
+        ),
+        Some((id, other)) if other.started() => (
+            OrderState::Obsolete,
+            format!("{seat} has another member, {id}, than the order names"),
+        ),
+        // Its request may have been under way when the order came. The order is not obsolete: it keeps it from starting.
+        Some((id, _)) => waiting(format!(
+            "{seat} has a learner, {id}, that has not started; it is removed once it counts as stalled"
+        )),
+    }
+}
+
+fn waiting(why: String) -> (OrderState, String) {
+    (OrderState::Waiting, why)
+}
+
+fn name(order: &Order) -> String {
+    format!("member {} of {}", order.member, order.seat)
+}

@@ -1,0 +1,106 @@
+//! Volumes that came from elsewhere, by a clone or a snapshot, and that the spec wants taken over: a new cluster begins with
+//! their data, and the original, which may still run, notices nothing.
+//!
+//! The data never starts as it is. The seat with the highest revision founds a cluster with its database, as after a lost quorum
+//! ([`recovery`]); the others set theirs aside and join.
+
+use muster_reasons::Reason;
+
+use crate::recovery::{self, etcdutl};
+use crate::starting::bootstrap::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
+use crate::timing::RETRY_INTERVAL;
+use crate::types::{
+    Action, ArchiveReason, BirthPhase, Draft, Identity, Need, Observed, Phase, Time, Wanted, either,
+    founding_cluster_id,
+};
+
+/// The source of the new cluster's data, in messages.
+const SOURCE: &str = "the data on this volume";
+
+/// Decides over data that is only good to begin another cluster with.
+pub(crate) fn foreign_data(observed: &Observed, wal: Identity, now: Time) -> Draft {
+    either(step(observed, wal, now))
+}
+
+fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
+    let all = [Need::Birth, Need::Workload, Need::Peers];
+    let wait = |reason, why: &str| Draft::wait(Phase::Waiting, reason, why, RETRY_INTERVAL).reading(all);
+    let record = observed.birth.need(now, &all, |cause| {
+        let (reason, clause) = cause.of_birth_record();
+        wait(
+            reason,
+            &format!("the volume holds another cluster's data, and the birth record cannot be read: {clause}"),
+        )
+    })?;
+    let why = "the volume holds another cluster's data; waiting for the operator to create the missing birth record";
+    let birth = record.as_ref().ok_or_else(|| wait(Reason::BirthRecordMissing, why))?;
+    let wanted = wanted_to_found(observed, &all, now)?;
+    if let Some(draft) = recovery::without_etcd(observed, wal, now) {
+        return Ok(draft);
+    }
+    let given_up = birth.is_given_up();
+    match (birth.phase, birth.cluster) {
+        (BirthPhase::Unclaimed, _) => found(observed, wanted, now),
+        _ if given_up => found(observed, wanted, now),
+        (BirthPhase::Formed, Some(cluster)) => {
+            let list = Need::List(Some(cluster));
+            let nobody = |clause: String| wait(Reason::NoMemberAnswers, &clause).reading([list]);
+            let text = format!("no member of cluster {cluster} responds to a linearizable read");
+            let members = observed
+                .list
+                .need(now, &[list, all[0], all[1]], |cause| nobody(cause.of_etcd(&text)))?;
+            if members.cluster != cluster {
+                return Err(nobody(text));
+            }
+            let why = format!(
+                "cluster {cluster} was bootstrapped from another volume: archiving this volume's data to join it"
+            );
+            let aside = Action::Archive(ArchiveReason::Superseded);
+            Ok(Draft::act(Phase::Joining, Reason::Superseded, why, [aside]))
+        }
+        (_, cluster) => {
+            if cluster.is_some() && observed.disk.claimed == cluster {
+                etcdutl::required(observed, SOURCE)?;
+            }
+            Err(wait_for_founder())
+        }
+    }
+}
+
+/// The seat with the highest revision founds, and of several the lowest: a volume may be of a member that was behind. A seat
+/// that has not reported may have more.
+fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft> {
+    let again = |reason, why: String| wait_to_bootstrap(reason, &why).reading([Need::Peers]);
+    let peers = observed
+        .peers
+        .need(now, &[Need::Peers, Need::Birth, Need::Workload], |cause| {
+            unread(cause, "cannot check whether a lower seat has data").reading([Need::Peers])
+        })?;
+    for seat in wanted.seats().filter(|seat| *seat != observed.me.seat) {
+        match peers.get(&seat).and_then(|peer| peer.agent.fresh(now)) {
+            None => {
+                return Err(again(
+                    Reason::OlderDataPossible,
+                    format!("{seat} has not reported whether its volume has data"),
+                ));
+            }
+            Some(report) if report.has_data => {
+                let Some(revision) = report.foreign_revision else {
+                    let why = format!("{seat} also has data, but has not reported its revision");
+                    return Err(again(Reason::OlderDataPossible, why));
+                };
+                if (revision, observed.me.seat) > (observed.disk.foreign_revision, seat) {
+                    let why = format!("{seat} has data up to revision {revision} and takes precedence");
+                    return Err(again(Reason::WaitingForFounder, why));
+                }
+            }
+            Some(_) => {}
+        }
+    }
+    etcdutl::required(observed, SOURCE).map_err(|refusal| refusal.reading([Need::Peers, Need::Workload]))?;
+    let token = observed.token.clone();
+    let cluster = founding_cluster_id(&observed.me.peer_url, &token);
+    let why = "bootstrapping from another cluster's data on this volume: claiming the birth record";
+    let claim = Action::ClaimRecovery { token, cluster };
+    Ok(Draft::act(Phase::Founding, Reason::Recovering, why, [claim]).reading([Need::Birth]))
+}

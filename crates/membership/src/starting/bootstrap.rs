@@ -1,0 +1,247 @@
+//! No WAL on the volume: start the cluster, or join it. The birth record decides which.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use muster_reasons::Reason;
+
+use crate::advice;
+use crate::recovery::{self, etcdutl};
+use crate::starting::{bootstrap_claim, join, migration};
+use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL};
+use crate::types::{
+    Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Memory, Need, Observed, Phase, Seat, StartPlan, Time,
+    Unread, Wanted, either, founding_cluster_id,
+};
+
+/// Decides over a volume without a WAL.
+pub(crate) fn without_data(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
+    if observed.disk.wal_seen {
+        return join::lost_wal();
+    }
+    either(by_birth_record(observed, memory, now))
+}
+
+fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Result<Draft, Draft> {
+    let record = observed.birth.need(now, &[Need::Birth], |cause| {
+        let (reason, clause) = cause.of_birth_record();
+        wait(
+            reason,
+            format!(
+                "the volume is empty, and the birth record, which shows whether the cluster exists, cannot be read: \
+                 {clause}"
+            ),
+            RETRY_INTERVAL,
+        )
+    })?;
+    let Some(birth) = record else {
+        return Err(wait(
+            Reason::BirthRecordMissing,
+            "the volume is empty and the birth record is missing: waiting for the operator or the leader's agent to \
+             write it",
+            RETRY_INTERVAL,
+        ));
+    };
+    let given_up = birth.is_given_up();
+    let founder_here = birth
+        .founder
+        .as_ref()
+        .filter(|(_, seat, volume)| *seat == observed.me.seat && volume.as_ref() == Some(&observed.me.volume));
+    match (birth.phase, founder_here) {
+        // The attestation is about the time before the cluster that was given up, and about volumes of its own.
+        (BirthPhase::Unclaimed, _) => {
+            let attested = birth.no_older_volumes && birth.abandoned.is_none() && !birth.adopts;
+            bootstrap(observed, birth, attested, now)
+        }
+        _ if observed.holds_abandoned_recovery() => {
+            let why = format!(
+                "this volume holds the data of an abandoned recovery: {}",
+                advice::resume_or_discard()
+            );
+            Err(wait_to_bootstrap(Reason::OlderDataPossible, &why))
+        }
+        _ if given_up => bootstrap(observed, birth, false, now),
+        (BirthPhase::Claimed, None) if bootstrap_claim::is_free(observed, birth) => {
+            bootstrap_claim::take_over(observed, birth, now)
+        }
+        (BirthPhase::Claimed, Some((token, ..))) if observed.disk.join.is_none() => {
+            recovery::may_found(observed, birth, now)?;
+            if let Some(snapshot) = &birth.snapshot {
+                etcdutl::required(observed, snapshot)?;
+            }
+            Ok(found(observed, birth, token))
+        }
+        // It has served, so there was a WAL, even if the note of it is gone too.
+        (BirthPhase::Formed, Some(_)) => Ok(join::lost_wal()),
+        _ => Ok(match birth.cluster {
+            Some(cluster) => join::join(observed, cluster, birth.phase == BirthPhase::Formed, memory, now),
+            None => Draft::wait(
+                Phase::Refused,
+                Reason::BirthRecordDamaged,
+                format!(
+                    "the birth record is claimed but has no cluster ID: {}",
+                    advice::complete_the_record()
+                ),
+                REST_INTERVAL,
+            )
+            .reading([Need::Birth]),
+        }),
+    }
+}
+
+/// Starts the first member of a cluster that this volume has claimed. One that is to begin with a snapshot never begins
+/// without it.
+fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
+    let start = |why: &str, from_snapshot| {
+        let token = token.to_owned();
+        let plan = StartPlan::New { token, from_snapshot };
+        Draft::act(Phase::Founding, Reason::Founding, why, [Action::Start(plan)])
+    };
+    match &birth.snapshot {
+        None => start(
+            "this volume holds the bootstrap claim: starting etcd as the first member",
+            false,
+        ),
+        Some(_) if observed.disk.snapshot.as_deref() == Some(token) => start(
+            "snapshot received: restoring it and starting etcd as the first member",
+            true,
+        ),
+        Some(snapshot) => wait(
+            Reason::WaitingForSnapshot,
+            match &observed.failed_starts {
+                Some(failed) => format!(
+                    "cannot restore from {snapshot}: {}; waiting for another snapshot",
+                    failed.words
+                ),
+                None => format!("restoring from {snapshot}: waiting for the snapshot to be uploaded"),
+            },
+            RETRY_INTERVAL,
+        ),
+    }
+}
+
+/// Claims the unclaimed record, if it is certain that no older data exists.
+fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> Result<Draft, Draft> {
+    let all = [Need::Birth, Need::Workload, Need::Peers, Need::StatusCluster];
+    let wanted = wanted_to_found(observed, &all, now)?;
+    if observed.me.seat != Seat(0) {
+        return Err(wait_for_founder());
+    }
+    etcdutl::required_to_claim(observed, birth)?;
+    // With a cluster that was to take another one's place, that one is given up, too.
+    let took_place = birth.is_given_up();
+    let given_up =
+        |known: &ClusterId| birth.abandoned == Some(*known) || (took_place && birth.predecessors.contains(known));
+    let in_status = observed.status_cluster.need(now, &all, |cause| {
+        unread(cause, "cannot check the EtcdCluster's status for an older cluster").reading([Need::StatusCluster])
+    })?;
+    if let Some(known) = in_status.filter(|known| !given_up(known)) {
+        let what = format!("the EtcdCluster's status names cluster {known}, but the birth record is unclaimed");
+        return Err(refuse_a_second_cluster(&what, known).reading([Need::StatusCluster]));
+    }
+    // What this volume itself remembers of a cluster: the record must have been lost and made anew.
+    let bound = observed.disk.join.or(observed.disk.tombstone);
+    if let Some(known) = bound.map(|identity| identity.cluster).filter(|known| !given_up(known)) {
+        let what = format!("this volume was registered in cluster {known}, but the birth record is unclaimed");
+        return Err(refuse_a_second_cluster(&what, known));
+    }
+    nobody_has_data(observed, wanted, attested, now)
+        .map_err(|(reason, why)| wait_to_bootstrap(reason, &why).reading([Need::Peers]))?;
+    // Only who gives the cluster up asks for an empty one.
+    if birth.adopts && !birth.is_given_up() {
+        let why = format!(
+            "it must start from existing data, but all volumes are empty: scale to 0, recreate PVC data-{} from the \
+             clone, and scale up again",
+            observed.me.name
+        );
+        return Err(wait_to_bootstrap(Reason::WaitingForVolume, &why).reading([Need::Peers]));
+    }
+    if !birth.joins.is_empty() {
+        return migration::join_elsewhere(observed, birth, now);
+    }
+    Ok(Draft::act(
+        Phase::Founding,
+        Reason::Founding,
+        "no existing data found: claiming the birth record to bootstrap",
+        [Action::ClaimBirth {
+            token: observed.token.clone(),
+            cluster: founding_cluster_id(&observed.me.peer_url, &observed.token),
+        }],
+    )
+    .within(Duration::ZERO)
+    .reading([Need::Birth]))
+}
+
+/// The wanted seats, if this one may be the founder; `needs` is everything that the founding reads.
+pub(crate) fn wanted_to_found(observed: &Observed, needs: &[Need], now: Time) -> Result<Wanted, Draft> {
+    observed.wanted_here(
+        now,
+        needs,
+        |cause| unread(cause, "cannot read the StatefulSet to choose the founder"),
+        || wait_to_bootstrap(Reason::SeatNotWanted, "this seat is not wanted by the StatefulSet"),
+    )
+}
+
+pub(crate) fn wait(reason: Reason, why: impl Into<String>, pause: Duration) -> Draft {
+    Draft::wait(Phase::Waiting, reason, why, pause).reading([Need::Birth])
+}
+
+pub(crate) fn wait_for_founder() -> Draft {
+    let why = "waiting for seat 0 to bootstrap the cluster";
+    wait(Reason::WaitingForFounder, why, ASK_INTERVAL)
+}
+
+/// Founding goes on when something changes; until then the sentence stands.
+pub(crate) fn wait_to_bootstrap(reason: Reason, why: &str) -> Draft {
+    wait(
+        reason,
+        format!("the cluster is not bootstrapped yet: {why}"),
+        ASK_INTERVAL,
+    )
+    .reading([Need::Workload])
+}
+
+pub(crate) fn unread(cause: &Unread, rest: &str) -> Draft {
+    let (reason, clause) = cause.of_api_server();
+    wait_to_bootstrap(reason, &format!("{clause}; {rest}"))
+}
+
+fn refuse_a_second_cluster(what: &str, known: ClusterId) -> Draft {
+    let why = format!(
+        "{what}: refusing to bootstrap a second cluster; {}",
+        advice::restore_or_give_up(known)
+    );
+    Draft::wait(Phase::Refused, Reason::SecondCluster, why, REST_INTERVAL).reading([Need::Birth])
+}
+
+fn nobody_has_data(observed: &Observed, wanted: Wanted, attested: bool, now: Time) -> Result<(), (Reason, String)> {
+    let possible = |why: String| Err((Reason::OlderDataPossible, why));
+    let peers = match observed.peers.check(now) {
+        Freshness::Fresh(peers) => peers,
+        Freshness::Stale => return possible("the other seats' pods are unknown".into()),
+        Freshness::Failed(cause) => {
+            let (reason, clause) = cause.of_api_server();
+            return Err((reason, format!("cannot list the other seats' pods: {clause}")));
+        }
+    };
+    for (seat, peer) in peers {
+        if peer.etcd.fresh(now).is_some() {
+            return possible(format!("{seat} is already a member of a cluster"));
+        }
+        if peer.agent.fresh(now).is_some_and(|report| report.has_data) {
+            return possible(format!("the volume of {seat} already holds etcd data"));
+        }
+    }
+    if attested {
+        return Ok(());
+    }
+    // Pods of seats that are not wanted too, as long as they are there: out of reach is not empty.
+    let others = wanted.seats().filter(|seat| *seat != observed.me.seat);
+    let asked: BTreeSet<_> = others.chain(peers.keys().copied()).collect();
+    for seat in asked {
+        if peers.get(&seat).and_then(|peer| peer.agent.fresh(now)).is_none() {
+            return possible(format!("{seat} has not reported that its volume is empty"));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,256 @@
+//! Joining a cluster that exists, with a volume that has no WAL: as a learner, when it is this seat's turn.
+
+use std::time::Duration;
+
+use muster_reasons::Reason;
+
+use crate::running::replacement;
+use crate::starting::join_order;
+use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
+use crate::types::{
+    Action, ArchiveReason, ClusterId, Draft, Endpoint, Freshness, Identity, Member, MemberId, MemberList, Memory, Need,
+    Observed, Phase, StartPlan, Time, Unread, Wanted, either,
+};
+use crate::{advice, quorum, recovery};
+
+/// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
+///
+/// Nobody joins a cluster before its record says that it has formed. Its founder notes its WAL before
+/// it marks the record, so until then the founder may start once more from nothing without harm.
+pub(crate) fn join(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memory, now: Time) -> Draft {
+    either(into(observed, cluster, formed, memory, now))
+}
+
+fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memory, now: Time) -> Result<Draft, Draft> {
+    let list = Need::List(Some(cluster));
+    let all = [Need::Birth, Need::Workload, Need::Peers, list];
+    let wanted = observed.wanted_here(
+        now,
+        &all,
+        |cause| unread(cause, "cannot check whether this seat is wanted").reading([Need::Workload]),
+        || {
+            let why = "this seat is not wanted by the StatefulSet";
+            wait(Reason::SeatNotWanted, why, REST_INTERVAL).reading([Need::Workload])
+        },
+    )?;
+    // A name that is looked up before it is published may be answered "no such name" from caches for
+    // 30 s, by everyone: nobody dials this seat before its name is there.
+    let endpoint = observed.endpoint.need(now, &all, |cause| {
+        unread(cause, "cannot check whether this pod's name is published").reading([Need::Peers])
+    })?;
+    if *endpoint == Endpoint::Unpublished {
+        let why = "waiting for this pod's name to be published in the EndpointSlice";
+        return Err(wait(Reason::NameNotPublished, why, TURN_INTERVAL).reading([Need::Peers]));
+    }
+    if matches!(observed.list.check(now), Freshness::Failed(_)) {
+        // What was on its way before may be carried out when there is a leader again.
+        memory.line = None;
+    }
+    let nobody = format!("no member of cluster {cluster} responds to a linearizable read");
+    let no_answer = |why: String| match recovery::outlived(observed, wanted, now) {
+        Some(refusal) => refusal.reading([Need::Birth, Need::Peers, list]),
+        None => wait(Reason::NoMemberAnswers, why, RETRY_INTERVAL).reading([Need::Peers, list]),
+    };
+    Ok(match observed.list.check(now) {
+        Freshness::Stale => Draft::look(all),
+        Freshness::Fresh(members) if members.cluster == cluster && formed => {
+            either(step(observed, members, wanted, memory, now))
+        }
+        // A cluster that runs elsewhere has volumes that nobody here knows.
+        Freshness::Failed(_) if !observed.moves_in() && every_volume_is_empty(observed, wanted, now) => {
+            lost(observed, cluster, formed).reading([Need::Birth, Need::Peers, list])
+        }
+        _ if !formed => wait(
+            Reason::WaitingForFounder,
+            format!("waiting for the founder to finish bootstrapping cluster {cluster}"),
+            TURN_INTERVAL,
+        )
+        .reading([Need::Birth, Need::Peers, list]),
+        // Another cluster answers at a re-used address.
+        Freshness::Fresh(_) => no_answer(nobody),
+        Freshness::Failed(cause) => no_answer(cause.of_etcd(&nobody)),
+    })
+}
+
+/// Every volume that could be asked is empty. Only a person can know that none is left elsewhere.
+fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
+    let restore = observed.known_record().and_then(|birth| birth.restore.as_deref());
+    let what = if formed { "was formed" } else { "began to bootstrap" };
+    Draft::wait(
+        Phase::Lost,
+        Reason::ClusterLost,
+        format!(
+            "cluster {cluster} {what}, but no wanted seat's volume holds its data: it is lost unless a volume comes \
+             back or a higher, unwanted seat has the data (if so, scale up to include it); {}",
+            advice::start_over(&observed.me, cluster, restore)
+        ),
+        REST_INTERVAL,
+    )
+}
+
+/// The WAL that was on this volume is gone: its member must never run again.
+pub(crate) fn lost_wal() -> Draft {
+    Draft::act(
+        Phase::Joining,
+        Reason::VolumeLost,
+        "the WAL on this volume is missing: archiving the remaining data to rejoin as a new member",
+        [Action::Archive(ArchiveReason::LostWal)],
+    )
+}
+
+fn wait(reason: Reason, why: impl Into<String>, pause: Duration) -> Draft {
+    Draft::wait(Phase::Waiting, reason, why, pause)
+}
+
+fn unread(cause: &Unread, rest: &str) -> Draft {
+    let (reason, clause) = cause.of_api_server();
+    wait(reason, format!("{clause}; {rest}"), RETRY_INTERVAL)
+}
+
+fn step(
+    observed: &Observed,
+    list: &MemberList,
+    wanted: Wanted,
+    memory: &mut Memory,
+    now: Time,
+) -> Result<Draft, Draft> {
+    let again = Need::List(Some(list.cluster));
+    let registered = observed
+        .disk
+        .join
+        .filter(|join| join.cluster == list.cluster && list.members.contains_key(&join.member));
+    // A member gets its name when it starts, after it has a WAL. The note of that WAL may be missing.
+    if registered.is_some_and(|join| list.members.get(&join.member).is_some_and(Member::started)) {
+        return Ok(lost_wal());
+    }
+    let stranger = list
+        .of(observed.me.seat)
+        .map(|(id, _)| *id)
+        .find(|id| registered.is_none_or(|join| join.member != *id));
+    if let Some(old) = stranger {
+        // Others have counted on it until now: this seat's time in the line begins after that.
+        memory.line = None;
+        return remove_old(observed, list, wanted, old, now);
+    }
+    replacement::may_join(observed).inspect_err(|_| memory.line = None)?;
+    // The leader is asked, and the other members know who that is, and how many may join at a time.
+    if observed.peers.is_stale(now) {
+        return Err(Draft::look([Need::Birth, Need::Workload, Need::Peers, again]));
+    }
+    if let Some(join) = registered {
+        memory.line = None;
+        let learner_places =
+            join_order::places_of_members(observed, list, now).ok_or_else(|| join_order::unknown(list))?;
+        join_order::wait_to_start(observed, list, memory, now)?;
+        return Ok(Draft::act(
+            Phase::Joining,
+            Reason::Joining,
+            "the member is registered: starting etcd to catch up",
+            [Action::Start(StartPlan::Existing {
+                initial_cluster: initial_cluster(observed, list, join),
+                learner_places,
+            })],
+        )
+        .reading([again]));
+    }
+    if observed.disk.leftovers {
+        return Ok(Draft::act(
+            Phase::Joining,
+            Reason::Joining,
+            "archiving files left behind by a removed member",
+            [Action::Archive(ArchiveReason::Leftovers)],
+        ));
+    }
+    // The old cluster's database may have grown since the first seat joined.
+    crate::starting::migration::limits_fit(observed)?;
+    join_order::wait_in_line(observed, list, wanted, memory, now)?;
+    Ok(add_learner(observed, again))
+}
+
+fn add_learner(observed: &Observed, list: Need) -> Draft {
+    let (reason, why) = match &observed.refusal {
+        Some(refusal) => (
+            Reason::RefusedByEtcd,
+            format!("requesting to join as a learner; last error from etcd: {refusal}"),
+        ),
+        None => (Reason::Joining, "requesting to join as a learner".into()),
+    };
+    Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
+        .within(pause(observed))
+        // While etcd refuses, the pod of a lower seat may come.
+        .reading(observed.refusal.as_ref().map(|_| Need::Peers))
+        // etcd starts only by a read that is newer than the learner: an order may have come meanwhile.
+        .reading([Need::Workload, list])
+}
+
+/// The pause after a step: none, unless the last one was refused.
+fn pause(observed: &Observed) -> Duration {
+    if observed.refusal.is_some() {
+        ASK_INTERVAL
+    } else {
+        Duration::ZERO
+    }
+}
+
+/// The seat's earlier member, whose volume is gone, makes way: its ID must never be used by an empty
+/// volume (with the same leader etcd panics; after a leader change it accepts, and loses data).
+fn remove_old(
+    observed: &Observed,
+    list: &MemberList,
+    wanted: Wanted,
+    old: MemberId,
+    now: Time,
+) -> Result<Draft, Draft> {
+    let again = [Need::Peers, Need::List(Some(list.cluster))];
+    let all = [Need::Birth, Need::Workload, again[0], again[1]];
+    observed.peers.need(now, &all, |cause| {
+        let (reason, clause) = cause.of_api_server();
+        let why = format!("this seat's member {old} lost its volume; cannot check the other members: {clause}");
+        wait(reason, why, RETRY_INTERVAL).reading(again)
+    })?;
+    quorum::may_remove(list, &observed.staying(list, wanted, now), wanted, old).map_err(|why| {
+        let why = format!("this seat's member {old} lost its volume but cannot be removed yet: {why}");
+        wait(Reason::QuorumAtRisk, why, RETRY_INTERVAL).reading(again)
+    })?;
+    Ok(Draft::act(
+        Phase::Joining,
+        Reason::ReplacingMember,
+        format!("this seat's member {old} lost its volume: removing it before rejoining"),
+        [Action::Remove { member: old }],
+    )
+    .within(pause(observed))
+    .reading(again))
+}
+
+/// The members as etcd compares them with its peers' list: every one, URLs byte for byte (unequal ones are
+/// resolved by DNS, for up to 30 s), one unique name each, its own among them.
+fn initial_cluster(observed: &Observed, list: &MemberList, join: Identity) -> Vec<(String, String)> {
+    list.members
+        .iter()
+        .flat_map(|(id, member)| {
+            let name = if *id == join.member {
+                observed.me.name.clone()
+            } else {
+                format!("m{id}")
+            };
+            member.peer_urls.iter().map(move |url| (name.clone(), url.clone()))
+        })
+        .collect()
+}
+
+fn every_volume_is_empty(observed: &Observed, wanted: Wanted, now: Time) -> bool {
+    let Some(peers) = observed.peers.fresh(now) else {
+        return false;
+    };
+    let empty = |seat| {
+        peers
+            .get(&seat)
+            .and_then(|peer| peer.agent.fresh(now))
+            .is_some_and(|report| !report.has_data)
+    };
+    peers.values().all(|peer| peer.etcd.fresh(now).is_none())
+        && peers
+            .values()
+            .all(|peer| peer.agent.fresh(now).is_some_and(|report| !report.has_data))
+        && wanted.seats().filter(|seat| *seat != observed.me.seat).all(empty)
+}

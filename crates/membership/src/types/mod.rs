@@ -1,0 +1,19 @@
+//! The inputs and outputs of [`decide`](crate::decide()).
+
+mod decision;
+mod ids;
+mod memory;
+mod observed;
+mod rollback_step;
+
+pub use decision::{Action, Answer, ArchiveReason, Decision, Need, OrderState, Phase, StartPlan};
+pub(crate) use decision::{Draft, either};
+pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id};
+pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
+pub(crate) use observed::Demand;
+pub use observed::{
+    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
+    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Preparation, Prepared, Published, Reading,
+    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
+};
+pub use rollback_step::RollbackStep;
