@@ -5,7 +5,7 @@ use muster_reasons::Reason;
 use crate::backoff;
 use crate::recovery::rollback;
 use crate::running::{self, leave, refused_removals, replacement};
-use crate::starting::{adoption, bootstrap, bootstrap_claim, failed_starts, resume};
+use crate::starting::{self, bootstrap_claim, failed_starts};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
 use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Phase, Time};
 
@@ -58,7 +58,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
                 // What makes way now is one archive more when the seat votes again.
                 memory.pruned = false;
                 memory.prune_attempts = None;
-                awaiting_plan(observed, *corrupt, &mut memory, now)
+                starting::awaiting_plan(observed, *corrupt, &mut memory, now)
             }
         }
     };
@@ -84,22 +84,6 @@ fn nothing_to_leave(observed: &Observed) -> Draft {
             left: observed.disk.tombstone.is_some(),
         }],
     )
-}
-
-/// Decides while etcd waits for a plan.
-fn awaiting_plan(observed: &Observed, corrupt: bool, memory: &mut Memory, now: Time) -> Draft {
-    match observed.disk.wal {
-        Some(wal) if observed.disk.foreign => adoption::foreign_data(observed, wal, now),
-        Some(wal) => resume::resume(observed, wal, corrupt, memory, now),
-        // Between the hook's answer and the end of the container: a learner added now would be left behind.
-        None if observed.container_ends => Draft::wait(
-            Phase::Waiting,
-            Reason::PodEnding,
-            "the pod is terminating: the seat will join after it restarts",
-            REST_INTERVAL,
-        ),
-        None => bootstrap::without_data(observed, memory, now),
-    }
 }
 
 fn lock_fails(why: &str) -> Draft {

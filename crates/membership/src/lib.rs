@@ -52,6 +52,7 @@ mod backoff;
 mod decide;
 pub mod quorum;
 mod recovery;
+mod rejoin;
 mod running;
 mod starting;
 pub mod timing;
@@ -59,6 +60,5 @@ mod types;
 
 pub use decide::decide;
 pub use muster_reasons::Reason;
-pub use running::address::founding_urls;
 pub use starting::join_order::LEARNER_PLACES;
 pub use types::*;

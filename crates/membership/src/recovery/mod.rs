@@ -135,7 +135,7 @@ pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Opt
 /// may have come back days after its data was taken here.
 pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result<(), Draft> {
     // A rollback has stopped it for good, and a member list of it can only be from before that.
-    let Some(before) = birth.predecessors.last().filter(|_| rollback::begun(birth).is_none()) else {
+    let Some(before) = birth.predecessors.last().filter(|_| birth.begun_rollback().is_none()) else {
         return Ok(());
     };
     match observed.list.check(now) {

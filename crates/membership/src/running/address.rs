@@ -8,20 +8,6 @@ use muster_reasons::Reason;
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{Action, Draft, EtcdStatus, Freshness, MemberList, Need, Observed, Phase, Time};
 
-/// The host in a URL with a port.
-pub(crate) fn host_of(url: &str) -> Option<&str> {
-    let (host, _port) = url.split_once("://")?.1.rsplit_once(':')?;
-    Some(host)
-}
-
-/// The URLs with which the founder of a seat may have begun: the cluster's ID follows from the scheme, too. The port is the
-/// usual one, as in `peer_url`.
-#[must_use]
-pub fn founding_urls(peer_url: &str) -> [String; 2] {
-    let rest = peer_url.split_once("://").map_or(peer_url, |(_, rest)| rest);
-    ["http", "https"].map(|scheme| format!("{scheme}://{rest}"))
-}
-
 /// Decides whether the member gets another URL. `None`: it keeps the one that it has.
 pub(crate) fn address(observed: &Observed, status: &EtcdStatus, now: Time) -> Option<Draft> {
     let wanted = observed.listed_at.as_ref()?;

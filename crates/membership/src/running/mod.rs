@@ -1,9 +1,9 @@
 //! etcd runs: become a voter, leave when the seat is not wanted, look after the cluster, or rest.
 
-pub(crate) mod address;
+mod address;
 mod birth_record;
-pub(crate) mod fallback;
-pub(crate) mod housekeeping;
+mod fallback;
+mod housekeeping;
 mod learner_restart;
 pub(crate) mod leave;
 mod outage;
@@ -13,13 +13,13 @@ mod promote;
 mod publication;
 pub(crate) mod refused_removals;
 pub(crate) mod replacement;
+mod retirement;
 
 use std::time::Duration;
 
 use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
-use crate::starting::migration;
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
 
@@ -171,7 +171,7 @@ fn for_others(observed: &Observed, status: &EtcdStatus, leads: bool, memory: &mu
         birth_record::birth_record(observed, status, leads, memory, now)
             .or_else(|| publication::publication(observed, status, leads, memory, now))
             .or_else(|| housekeeping::housekeeping(observed, status, leads, memory, now))
-            .or_else(|| migration::retirement(observed, status, leads, now))
+            .or_else(|| retirement::retirement(observed, status, leads, now))
     })
 }
 

@@ -11,26 +11,12 @@ use crate::running::fallback;
 use crate::running::housekeeping::{busy, needs, scene};
 use crate::timing::{NOTES_LIFETIME, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONFIRM_LOSS};
 use crate::types::{
-    Action, Answer, Draft, EtcdStatus, Freshness, MemberList, Memory, Need, Observed, Order, OrderState, OrderWatch,
-    Peer, Phase, Time, Wanted,
+    Action, Answer, Draft, EtcdStatus, Freshness, MemberList, Memory, Observed, Order, OrderState, OrderWatch, Peer,
+    Time, Wanted,
 };
 
 /// The fewest voters of which one is removed by an order.
 const FEWEST_VOTERS: usize = 3;
-
-/// Returns `Ok` unless an order keeps this seat from joining. The caller has a fresh read of the StatefulSet.
-pub(crate) fn may_join(observed: &Observed) -> Result<(), Draft> {
-    if observed
-        .order
-        .as_ref()
-        .is_none_or(|order| order.seat != observed.me.seat)
-    {
-        return Ok(());
-    }
-    let why = "not joining: this seat's PVC is about to be deleted; waiting for the operator to replace it and to \
-               remove the StatefulSet's annotation etcd.etcd.io/replace";
-    Err(Draft::wait(Phase::Waiting, Reason::AwaitingNewVolume, why, REST_INTERVAL).reading([Need::Workload]))
-}
 
 /// Attends to the order, if there is one, and to the `other` duties of a voter. Neither may wait for the other: a
 /// promotion may need the removal, and the answer may need a learner's eviction.

@@ -7,7 +7,7 @@
 use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
-use crate::starting::bootstrap::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
+use crate::starting::founder::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{
     Action, ArchiveReason, BirthPhase, Draft, Identity, Need, Observed, Phase, Time, Wanted, either,

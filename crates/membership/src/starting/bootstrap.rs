@@ -7,11 +7,12 @@ use muster_reasons::Reason;
 
 use crate::advice;
 use crate::recovery::{self, etcdutl};
+use crate::starting::founder::{unread, wait, wait_for_founder, wait_to_bootstrap, wanted_to_found};
 use crate::starting::{bootstrap_claim, join, migration};
-use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL};
+use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 use crate::types::{
     Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Memory, Need, Observed, Phase, Seat, StartPlan, Time,
-    Unread, Wanted, either, founding_cluster_id,
+    Wanted, either, founding_cluster_id,
 };
 
 /// Decides over a volume without a WAL.
@@ -170,40 +171,6 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     )
     .within(Duration::ZERO)
     .reading([Need::Birth]))
-}
-
-/// The wanted seats, if this one may be the founder; `needs` is everything that the founding reads.
-pub(crate) fn wanted_to_found(observed: &Observed, needs: &[Need], now: Time) -> Result<Wanted, Draft> {
-    observed.wanted_here(
-        now,
-        needs,
-        |cause| unread(cause, "cannot read the StatefulSet to choose the founder"),
-        || wait_to_bootstrap(Reason::SeatNotWanted, "this seat is not wanted by the StatefulSet"),
-    )
-}
-
-pub(crate) fn wait(reason: Reason, why: impl Into<String>, pause: Duration) -> Draft {
-    Draft::wait(Phase::Waiting, reason, why, pause).reading([Need::Birth])
-}
-
-pub(crate) fn wait_for_founder() -> Draft {
-    let why = "waiting for seat 0 to bootstrap the cluster";
-    wait(Reason::WaitingForFounder, why, ASK_INTERVAL)
-}
-
-/// Founding goes on when something changes; until then the sentence stands.
-pub(crate) fn wait_to_bootstrap(reason: Reason, why: &str) -> Draft {
-    wait(
-        reason,
-        format!("the cluster is not bootstrapped yet: {why}"),
-        ASK_INTERVAL,
-    )
-    .reading([Need::Workload])
-}
-
-pub(crate) fn unread(cause: &Unread, rest: &str) -> Draft {
-    let (reason, clause) = cause.of_api_server();
-    wait_to_bootstrap(reason, &format!("{clause}; {rest}"))
 }
 
 fn refuse_a_second_cluster(what: &str, known: ClusterId) -> Draft {

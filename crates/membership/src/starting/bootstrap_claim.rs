@@ -14,7 +14,7 @@
 
 use muster_reasons::Reason;
 
-use crate::starting::bootstrap::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
+use crate::starting::founder::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
 use crate::timing::{ASK_INTERVAL, RETRY_INTERVAL, TIME_TO_RETURN_CLAIM};
 use crate::types::{
     Action, Birth, BirthPhase, Draft, Endpoint, Freshness, Launcher, Memory, Need, Observed, Phase, Seat, Time,

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
-use crate::running::replacement;
-use crate::starting::join_order;
+use crate::starting::{join_order, migration};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Endpoint, Freshness, Identity, Member, MemberId, MemberList, Memory, Need,
@@ -132,7 +131,7 @@ fn step(
         memory.line = None;
         return remove_old(observed, list, wanted, old, now);
     }
-    replacement::may_join(observed).inspect_err(|_| memory.line = None)?;
+    may_join(observed).inspect_err(|_| memory.line = None)?;
     // The leader is asked, and the other members know who that is, and how many may join at a time.
     if observed.peers.is_stale(now) {
         return Err(Draft::look([Need::Birth, Need::Workload, Need::Peers, again]));
@@ -162,9 +161,23 @@ fn step(
         ));
     }
     // The old cluster's database may have grown since the first seat joined.
-    crate::starting::migration::limits_fit(observed)?;
+    migration::limits_fit(observed)?;
     join_order::wait_in_line(observed, list, wanted, memory, now)?;
     Ok(add_learner(observed, again))
+}
+
+/// Returns `Ok` unless an order keeps this seat from joining. The caller has a fresh read of the StatefulSet.
+fn may_join(observed: &Observed) -> Result<(), Draft> {
+    if observed
+        .order
+        .as_ref()
+        .is_none_or(|order| order.seat != observed.me.seat)
+    {
+        return Ok(());
+    }
+    let why = "not joining: this seat's PVC is about to be deleted; waiting for the operator to replace it and to \
+               remove the StatefulSet's annotation etcd.etcd.io/replace";
+    Err(Draft::wait(Phase::Waiting, Reason::AwaitingNewVolume, why, REST_INTERVAL).reading([Need::Workload]))
 }
 
 fn add_learner(observed: &Observed, list: Need) -> Draft {

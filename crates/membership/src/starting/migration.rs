@@ -11,14 +11,9 @@ use std::collections::BTreeSet;
 
 use muster_reasons::Reason;
 
-use crate::quorum;
-use crate::running::fallback::is_deputy;
-use crate::running::housekeeping;
-use crate::starting::bootstrap::wait_to_bootstrap;
-use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
-use crate::types::{
-    Action, Birth, Draft, EtcdStatus, Freshness, LimitGap, MemberList, Need, Observed, Phase, Time, Unread, VersionGap,
-};
+use crate::starting::founder::wait_to_bootstrap;
+use crate::timing::REST_INTERVAL;
+use crate::types::{Action, Birth, Draft, Freshness, LimitGap, Need, Observed, Phase, Time, Unread, VersionGap};
 
 /// Writes the external cluster's ID to the birth record, once all its members respond: they count for the quorum, and
 /// one of them leads.
@@ -128,71 +123,5 @@ fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
     match observed.elsewhere.get(url).map(|status| status.check(now)) {
         Some(Freshness::Failed(cause)) => cause.of_etcd(&clause),
         _ => clause,
-    }
-}
-
-/// Removes the external members one by one, once `retire` is set and all wanted seats vote. `None` if there is nothing
-/// to do, or another agent does it.
-pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, now: Time) -> Option<Draft> {
-    let elsewhere = |list: &MemberList| list.members.values().any(|member| member.seat.is_none());
-    if !observed.retires || !observed.local_list.as_ref().is_some_and(elsewhere) {
-        return None;
-    }
-    if !leads && !observed.is_led_from_elsewhere(status) {
-        return None;
-    }
-    let (wanted, list) = match housekeeping::scene(observed, status.identity.cluster, now) {
-        Ok(scene) => scene,
-        Err(draft) => return Some(draft),
-    };
-    let all = housekeeping::needs(list.cluster);
-    let live = observed.staying(list, wanted, now);
-    let votes = |seat| {
-        let mut members = list.of(seat);
-        members.any(|(id, member)| !member.learner && live.following_one_leader.contains(id))
-    };
-    if let Some(seat) = wanted.seats().find(|seat| !votes(*seat)) {
-        let why = format!("keeping the external members until {seat} is a voter");
-        return Some(housekeeping::busy(Reason::AwaitingMembers, &why, all));
-    }
-    if !leads {
-        let me = status.identity.member;
-        let why = "serving; transferring leadership from an external member to this seat";
-        let lead = Draft::act(Phase::Voter, Reason::MovingLeader, why, [Action::MoveLeader { to: me }]);
-        return is_deputy(observed, list, status, now).then(|| lead.within(RETRY_INTERVAL).reading(all));
-    }
-    // Those first that are no loss.
-    let mut others: Vec<_> = list
-        .members
-        .iter()
-        .filter(|(_, member)| member.seat.is_none())
-        .collect();
-    others.sort_by_key(|(id, _)| live.answering.contains(id));
-    let mut blocked = None;
-    for (id, member) in others {
-        match quorum::may_remove(list, &live, wanted, *id) {
-            Ok(()) => {
-                let why = format!("serving; removing external member {}", member.label());
-                let remove = [Action::Remove { member: *id }];
-                let draft = Draft::act(Phase::Voter, Reason::RemovingMember, why, remove);
-                return Some(draft.within(RETRY_INTERVAL).reading(all));
-            }
-            Err(why) => _ = blocked.get_or_insert(format!("{} cannot be removed yet: {why}", member.label())),
-        }
-    }
-    blocked.map(|why| housekeeping::busy(Reason::QuorumAtRisk, &why, all))
-}
-
-impl Observed {
-    /// Whether the birth record, as last read, asks the seats to join an external cluster.
-    pub(crate) fn moves_in(&self) -> bool {
-        self.known_record().is_some_and(|birth| !birth.joins.is_empty())
-    }
-
-    /// Whether the leader is an external member, which has no agent.
-    pub(crate) fn is_led_from_elsewhere(&self, status: &EtcdStatus) -> bool {
-        let members = self.local_list.as_ref().map(|list| &list.members);
-        let leader = status.leader.and_then(|leader| members?.get(&leader));
-        leader.is_some_and(|leader| leader.seat.is_none())
     }
 }

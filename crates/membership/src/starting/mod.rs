@@ -1,11 +1,33 @@
 //! Decisions while etcd is not running.
 
-pub(crate) mod adoption;
-pub(crate) mod bootstrap;
+mod adoption;
+mod bootstrap;
 pub(crate) mod bootstrap_claim;
 pub(crate) mod failed_starts;
+mod founder;
 mod join;
 pub(crate) mod join_order;
-pub(crate) mod migration;
+mod migration;
 mod origin;
 pub(crate) mod resume;
+
+use muster_reasons::Reason;
+
+use crate::timing::REST_INTERVAL;
+use crate::types::{Draft, Memory, Observed, Phase, Time};
+
+/// Decides while etcd waits for a plan.
+pub(crate) fn awaiting_plan(observed: &Observed, corrupt: bool, memory: &mut Memory, now: Time) -> Draft {
+    match observed.disk.wal {
+        Some(wal) if observed.disk.foreign => adoption::foreign_data(observed, wal, now),
+        Some(wal) => resume::resume(observed, wal, corrupt, memory, now),
+        // Between the hook's answer and the end of the container: a learner added now would be left behind.
+        None if observed.container_ends => Draft::wait(
+            Phase::Waiting,
+            Reason::PodEnding,
+            "the pod is terminating: the seat will join after it restarts",
+            REST_INTERVAL,
+        ),
+        None => bootstrap::without_data(observed, memory, now),
+    }
+}

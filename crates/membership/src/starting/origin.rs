@@ -7,9 +7,10 @@
 use muster_reasons::Reason;
 
 use crate::advice;
-use crate::running::address::founding_urls;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
-use crate::types::{Birth, Draft, Freshness, Identity, MemberList, Need, Observed, Phase, Time, founding_cluster_id};
+use crate::types::{
+    Birth, Draft, Freshness, Identity, MemberList, Need, Observed, Phase, Time, founding_cluster_id, founding_urls,
+};
 
 /// Returns only if the data of `wal` belongs to this seat for certain, or is of a member that was removed.
 pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(), Draft> {

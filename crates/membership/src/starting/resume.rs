@@ -1,23 +1,21 @@
 //! A WAL is on the volume: start from it, unless it is certain that it must not start.
 
-use std::time::Duration;
-
 use muster_reasons::Reason;
 
 use crate::quorum::quorum;
-use crate::recovery;
 use crate::starting::origin;
-use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
+use crate::timing::REST_INTERVAL;
 use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Freshness, Identity, MemberList, Memory, Need, Observed, Phase, StartPlan,
     Time, either,
 };
+use crate::{recovery, rejoin};
 
 /// Decides over data that is there. Only certain knowledge stops a start: nobody answering is the
 /// normal case of a cold start, and etcd itself ends a member that was removed.
 pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: &Memory, now: Time) -> Draft {
     if observed.disk.tombstone == Some(wal) {
-        return either(removed(observed, wal, now));
+        return either(rejoin::removed(observed, wal, now));
     }
     if observed.disk.nameless
         && let Err(draft) = origin::certain(observed, wal, now)
@@ -45,7 +43,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         ),
         Freshness::Fresh(list) if list.cluster == wal.cluster => {
             if !list.members.contains_key(&wal.member) {
-                either(removed(observed, wal, now))
+                either(rejoin::removed(observed, wal, now))
             } else if corrupt && !observed.disk.corrupt_before {
                 set_corrupt_data_aside(observed, wal, list, now)
             } else {
@@ -63,58 +61,13 @@ fn start(reason: Reason, why: &str) -> Draft {
     Draft::act(Phase::Joining, reason, why, [Action::Start(StartPlan::Resume)])
 }
 
-/// The member is gone from its cluster for certain (a fenced list, or the tombstone of its own leave).
-fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
-    wanted_again(observed, wal, "the member on this volume was removed", now)?;
-    Ok(Draft::act(
-        Phase::Joining,
-        Reason::MemberRemoved,
-        format!(
-            "member {} was removed: archiving its data to rejoin as a new member",
-            wal.member
-        ),
-        [Action::Archive(ArchiveReason::Removed)],
-    )
-    .within(Duration::ZERO)
-    .reading([Need::Birth, Need::Workload, Need::Peers, Need::List(Some(wal.cluster))]))
-}
-
 /// The cluster on this volume goes on as another one, by the order of a person: this seat joins that.
 fn superseded(observed: &Observed, wal: Identity, successor: ClusterId, now: Time) -> Result<Draft, Draft> {
     let gone = format!(
         "cluster {} was recovered on request from another seat's data, as {successor}",
         wal.cluster
     );
-    make_way(observed, wal, &gone, now)
-}
-
-/// Archives the data of a cluster that is `gone` for a successor.
-pub(crate) fn make_way(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<Draft, Draft> {
-    wanted_again(observed, wal, gone, now)?;
-    Ok(Draft::act(
-        Phase::Joining,
-        Reason::Superseded,
-        format!("{gone}: archiving this seat's data to rejoin"),
-        [Action::Archive(ArchiveReason::Superseded)],
-    ))
-}
-
-/// Returns only if the seat is wanted: else the data of a member that is `gone` is in nobody's way.
-fn wanted_again(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<(), Draft> {
-    observed.wanted_here(
-        now,
-        &[Need::Workload, Need::List(Some(wal.cluster))],
-        |cause| {
-            let (reason, clause) = cause.of_api_server();
-            let why = format!("{gone}; cannot check whether the seat is wanted again: {clause}");
-            Draft::wait(Phase::Left, reason, why, RETRY_INTERVAL).reading([Need::Workload])
-        },
-        || {
-            let why = format!("{gone}, and its seat is not wanted");
-            Draft::wait(Phase::Left, Reason::SeatNotWanted, why, REST_INTERVAL).reading([Need::Workload])
-        },
-    )?;
-    Ok(())
+    rejoin::make_way(observed, wal, &gone, now)
 }
 
 /// Data that etcd cannot open makes way once per volume, and only while the others can do without it.

@@ -98,6 +98,14 @@ pub fn founding_cluster_id(peer_url: &str, token: &str) -> ClusterId {
     ClusterId(first_eight_bytes(&[&member.0.to_be_bytes()]))
 }
 
+/// The URLs with which the founder of a seat may have begun: the cluster's ID follows from the scheme, too. The port is the
+/// usual one, as in `peer_url`.
+#[must_use]
+pub fn founding_urls(peer_url: &str) -> [String; 2] {
+    let rest = peer_url.split_once("://").map_or(peer_url, |(_, rest)| rest);
+    ["http", "https"].map(|scheme| format!("{scheme}://{rest}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

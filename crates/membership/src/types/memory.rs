@@ -7,7 +7,7 @@ use std::time::Duration;
 use muster_reasons::Reason;
 
 use crate::timing::{BUSY_INTERVAL, LONGEST_ATTEMPT_PAUSE};
-use crate::types::decision::{Action, Phase};
+use crate::types::action::{Action, Phase};
 use crate::types::ids::{MemberId, Time};
 
 /// The last progress of a learner.

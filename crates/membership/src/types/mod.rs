@@ -1,14 +1,16 @@
 //! The inputs and outputs of [`decide`](crate::decide()).
 
+mod action;
 mod decision;
 mod ids;
 mod memory;
 mod observed;
 mod rollback_step;
 
-pub use decision::{Action, Answer, ArchiveReason, Decision, Need, OrderState, Phase, StartPlan};
+pub use action::{Action, ArchiveReason, Phase, StartPlan};
+pub use decision::{Answer, Decision, Need, OrderState};
 pub(crate) use decision::{Draft, either};
-pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id};
+pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id, founding_urls};
 pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
 pub(crate) use observed::Demand;
 pub use observed::{

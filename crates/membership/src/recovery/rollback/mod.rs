@@ -70,10 +70,3 @@ fn switching(birth: &Birth) -> Option<&RollbackProgress> {
     let progress = birth.rollback.progress.as_ref();
     progress.filter(|progress| progress.state == RollbackState::Switching)
 }
-
-/// The rollback that has begun the cluster that the record names, unless an administrator has given that cluster up.
-pub(crate) fn begun(birth: &Birth) -> Option<&RollbackProgress> {
-    let progress = birth.rollback.progress.as_ref().filter(|_| !birth.is_given_up())?;
-    let has_begun = matches!(progress.state, RollbackState::Begun | RollbackState::Done);
-    (has_begun && progress.successor.is_some() && progress.successor == birth.cluster).then_some(progress)
-}

@@ -1,6 +1,6 @@
 //! The seat that a request names, before the switch: it takes a snapshot and prepares a data directory from it, or refuses.
 
-use super::{OUTRUN, begun, standing, switching};
+use super::{OUTRUN, standing, switching};
 use crate::advice;
 use crate::recovery::{claims, is_left_alone};
 use crate::types::RollbackStep;
@@ -112,7 +112,7 @@ pub(super) fn is_obsolete(observed: &Observed, birth: Option<&Birth>) -> bool {
     let is_needed = |birth: &Birth| {
         new_request(observed, birth).is_some_and(|request| request.id == *id)
             || switching(birth).is_some_and(|progress| progress.id == *id)
-            || (begun(birth).is_some() && claims(observed, birth) && observed.disk.wal.is_some())
+            || (birth.begun_rollback().is_some() && claims(observed, birth) && observed.disk.wal.is_some())
     };
     !birth.is_some_and(is_needed)
 }

@@ -5,16 +5,15 @@ use std::time::Duration;
 use muster_reasons::Reason;
 
 use super::staging::{prepared, unfit};
-use super::{OUTRUN, begun, standing, switching};
+use super::{OUTRUN, standing, switching};
 use crate::quorum::quorum;
-use crate::recovery;
-use crate::starting::resume;
 use crate::timing::{BUSY_INTERVAL, RETRY_INTERVAL, TIME_TO_SWITCH};
 use crate::types::RollbackStep;
 use crate::types::{
     Action, Birth, BirthPhase, ClusterId, Draft, Identity, Launcher, Memory, Need, Observed, Phase, RollbackProgress,
     RollbackState, Time, either, founding_cluster_id,
 };
+use crate::{recovery, rejoin};
 
 /// Decides in place of everything else while a rollback stops this seat. `None` if none does.
 pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> Option<Draft> {
@@ -49,7 +48,7 @@ pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> 
         Some(progress) => cancellation(observed, birth, progress, memory, now)
             .is_none()
             .then_some(progress),
-        None => begun(birth),
+        None => birth.begun_rollback(),
     };
     progress.filter(|progress| progress.cluster == wal.cluster)?;
     let hold = (!held).then_some(Action::Rollback(RollbackStep::Hold));
@@ -100,7 +99,7 @@ fn stopped(observed: &Observed, wal: Identity, memory: &mut Memory, now: Time) -
         });
     }
     let successor = recovery::successor(birth, wal.cluster).ok_or_else(|| outcome_unknown(wal))?;
-    if begun(birth).is_some() && recovery::claims(observed, birth) {
+    if birth.begun_rollback().is_some() && recovery::claims(observed, birth) {
         let why =
             format!("rolling back: archiving this seat's data to bootstrap cluster {successor} from the snapshot");
         return Ok(step(Phase::Founding, why, RollbackStep::Replace));
@@ -110,7 +109,7 @@ fn stopped(observed: &Observed, wal: Identity, memory: &mut Memory, now: Time) -
         return Ok(wait(why).reading([Need::Peers]));
     }
     let gone = format!("cluster {} was rolled back, and continues as {successor}", wal.cluster);
-    resume::make_way(observed, wal, &gone, now)
+    rejoin::make_way(observed, wal, &gone, now)
 }
 
 fn in_the_switch(observed: &Observed, birth: &Birth, progress: &RollbackProgress, wal: Identity) -> Draft {

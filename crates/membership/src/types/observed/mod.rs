@@ -15,8 +15,7 @@ pub use members::{Member, MemberList};
 pub use reading::{Freshness, Reading, Unread};
 pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
-use crate::running::address::host_of;
-use crate::types::decision::Action;
+use crate::types::action::Action;
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
 /// The seat that this agent looks after.
@@ -49,6 +48,12 @@ impl Me {
     pub fn is_reached_at(&self, url: &str) -> bool {
         host_of(url).is_some_and(|host| Some(host) == host_of(&self.peer_url))
     }
+}
+
+/// The host in a URL with a port.
+fn host_of(url: &str) -> Option<&str> {
+    let (host, _port) = url.split_once("://")?.1.rsplit_once(':')?;
+    Some(host)
 }
 
 /// An etcd identity: a member of a cluster.
@@ -167,6 +172,13 @@ impl Birth {
     /// True if a person has given up the cluster that it names.
     pub(crate) fn is_given_up(&self) -> bool {
         self.cluster.is_some() && self.cluster == self.abandoned
+    }
+
+    /// The rollback that has begun the cluster that the record names, unless an administrator has given that cluster up.
+    pub(crate) fn begun_rollback(&self) -> Option<&RollbackProgress> {
+        let progress = self.rollback.progress.as_ref().filter(|_| !self.is_given_up())?;
+        let has_begun = matches!(progress.state, RollbackState::Begun | RollbackState::Done);
+        (has_begun && progress.successor.is_some() && progress.successor == self.cluster).then_some(progress)
     }
 }
 
@@ -371,6 +383,18 @@ impl Observed {
     pub fn known_record(&self) -> Option<&Birth> {
         let (_, record) = self.birth.seen.as_ref()?;
         record.as_ref()
+    }
+
+    /// Whether the birth record, as last read, asks the seats to join an external cluster.
+    pub(crate) fn moves_in(&self) -> bool {
+        self.known_record().is_some_and(|birth| !birth.joins.is_empty())
+    }
+
+    /// Whether the leader is an external member, which has no agent.
+    pub(crate) fn is_led_from_elsewhere(&self, status: &EtcdStatus) -> bool {
+        let members = self.local_list.as_ref().map(|list| &list.members);
+        let leader = status.leader.and_then(|leader| members?.get(&leader));
+        leader.is_some_and(|leader| leader.seat.is_none())
     }
 
     /// The observation before anything was looked at.

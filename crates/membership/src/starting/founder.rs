@@ -1,0 +1,42 @@
+//! Checks and waits that all ways of bootstrapping a cluster share.
+
+use std::time::Duration;
+
+use muster_reasons::Reason;
+
+use crate::timing::ASK_INTERVAL;
+use crate::types::{Draft, Need, Observed, Phase, Time, Unread, Wanted};
+
+/// The wanted seats, if this one may be the founder; `needs` is everything that the founding reads.
+pub(crate) fn wanted_to_found(observed: &Observed, needs: &[Need], now: Time) -> Result<Wanted, Draft> {
+    observed.wanted_here(
+        now,
+        needs,
+        |cause| unread(cause, "cannot read the StatefulSet to choose the founder"),
+        || wait_to_bootstrap(Reason::SeatNotWanted, "this seat is not wanted by the StatefulSet"),
+    )
+}
+
+pub(crate) fn wait(reason: Reason, why: impl Into<String>, pause: Duration) -> Draft {
+    Draft::wait(Phase::Waiting, reason, why, pause).reading([Need::Birth])
+}
+
+pub(crate) fn wait_for_founder() -> Draft {
+    let why = "waiting for seat 0 to bootstrap the cluster";
+    wait(Reason::WaitingForFounder, why, ASK_INTERVAL)
+}
+
+/// Founding goes on when something changes; until then the sentence stands.
+pub(crate) fn wait_to_bootstrap(reason: Reason, why: &str) -> Draft {
+    wait(
+        reason,
+        format!("the cluster is not bootstrapped yet: {why}"),
+        ASK_INTERVAL,
+    )
+    .reading([Need::Workload])
+}
+
+pub(crate) fn unread(cause: &Unread, rest: &str) -> Draft {
+    let (reason, clause) = cause.of_api_server();
+    wait_to_bootstrap(reason, &format!("{clause}; {rest}"))
+}
