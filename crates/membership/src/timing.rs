@@ -60,6 +60,13 @@ pub const TIME_TO_SWITCH: Duration = Duration::from_secs(30);
 pub const TIME_TO_RETURN_CLAIM: Duration = Duration::from_secs(5);
 /// Time that a hook gives the launcher of an agent that has just started to call.
 pub const TIME_TO_CONNECT: Duration = Duration::from_secs(5);
+/// How long an etcd that should exit may be unresponsive before it is reported as stuck. Being stuck is also a reason why the
+/// kubelet stops one.
+pub(crate) const TIME_TO_END: Duration = Duration::from_secs(15);
+/// Time after which a leader should count the members that follow it as connected.
+pub(crate) const TIME_TO_COUNT_AS_CONNECTED: Duration = Duration::from_secs(15);
+/// Time that the restart of a new learner gets to take effect before another agent may promote the learner.
+pub(crate) const LEARNER_RESTART_MARGIN: Duration = Duration::from_millis(200);
 
 /// Pause after the second failed start of etcd in a row; it doubles with each further one.
 pub const FIRST_START_PAUSE: Duration = Duration::from_secs(1);

@@ -8,13 +8,8 @@
 //! To the rest of the cluster this is a learner that crashed. It has no vote and cannot be about to get one: it has never
 //! responded to its own agent, and any other agent first waits for [`TIME_TO_PROMOTE`].
 
-use std::time::Duration;
-
-use crate::timing::TIME_TO_PROMOTE;
+use crate::timing::{LEARNER_RESTART_MARGIN, TIME_TO_PROMOTE};
 use crate::types::{Action, Launcher, Observed, Time};
-
-/// Time that the restart gets to take effect before another agent may promote the learner.
-const MARGIN: Duration = Duration::from_millis(200);
 
 /// Returns the restart if the new learner has applied the leader's snapshot and still does not respond.
 pub(crate) fn restart(observed: &Observed, now: Time) -> Option<Action> {
@@ -28,7 +23,7 @@ impl Observed {
     pub fn is_new_learner(&self, now: Time) -> bool {
         let young = self
             .first_start
-            .is_some_and(|start| now.since(start.at) < TIME_TO_PROMOTE - MARGIN);
+            .is_some_and(|start| now.since(start.at) < TIME_TO_PROMOTE - LEARNER_RESTART_MARGIN);
         young && self.launcher == Launcher::Running && self.local.seen.is_none() && !self.container_ends
     }
 }

@@ -20,11 +20,8 @@ use std::time::Duration;
 use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
-use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
+use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
-
-/// Silence after which an etcd that is to end counts as stuck. The kubelet also ends one because it is stuck.
-const TIME_TO_END: Duration = Duration::from_secs(15);
 
 /// Decides beside a running etcd.
 pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {

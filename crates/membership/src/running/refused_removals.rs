@@ -4,13 +4,8 @@
 //! another address, the leader may count it as disconnected for as long as it runs (etcd-io/etcd#14523). If every voter
 //! responds and follows that leader, the leader is wrong, and another one is asked instead.
 
-use std::time::Duration;
-
-use crate::timing::NOTES_LIFETIME;
+use crate::timing::{NOTES_LIFETIME, TIME_TO_COUNT_AS_CONNECTED};
 use crate::types::{Action, Draft, Launcher, MemberId, Memory, Observed, Time};
-
-/// Time after which a leader should count the members that follow it as connected.
-const TIME_TO_COUNT_AS_CONNECTED: Duration = Duration::from_secs(15);
 
 /// Replaces the draft's removal with a leadership transfer if the leader has refused removals for too long. The message and
 /// the interval stay those of the removal, which the next decision retries.
