@@ -1,17 +1,16 @@
-//! Advice to people: the sentences that name a command, a file, or an entry to write.
+//! The parts of messages that tell an administrator what to do: a command to run, a file to read or a key to set.
 //!
-//! Decisions never depend on them. They are the one place of the core that knows `kubectl`, and what a
-//! cluster's objects are called.
+//! No decision depends on them. This is the only module that knows `kubectl` and the names of a cluster's objects.
 
 use crate::types::{ClusterId, Me};
 
-/// The namespace, if the peer URL names it.
+/// The namespace, if the peer URL contains it.
 fn namespace(me: &Me) -> Option<&str> {
     let host = me.peer_url.split("://").nth(1).and_then(|rest| rest.split(':').next());
     host.and_then(|host| host.split('.').nth(2))
 }
 
-/// The beginning of a command that a person can give.
+/// `kubectl`, with the namespace if it is known.
 fn kubectl(me: &Me) -> String {
     match namespace(me) {
         Some(namespace) => format!("kubectl --namespace {namespace}"),
@@ -19,8 +18,8 @@ fn kubectl(me: &Me) -> String {
     }
 }
 
-/// The command that gives a lost cluster up, so that its seats bootstrap another: from `restore`, the snapshot in the
-/// spec, or empty.
+/// The command that abandons a lost cluster, so that its seats bootstrap a new one: from the snapshot `restore` of the
+/// spec if there is one, and otherwise empty.
 pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> String {
     let aim = match restore {
         Some(snapshot) => format!("to restore from {snapshot}"),
@@ -33,7 +32,7 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
     )
 }
 
-/// The command that says that data without a name is this cluster's.
+/// The command that confirms that data without a recorded owner belongs to this cluster.
 pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
     format!(
         "if this is the original cluster and not a copy: {} patch configmap {}-birth --type merge -p \
@@ -44,7 +43,7 @@ pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
     )
 }
 
-/// The command that makes the record name `cluster`, as the successor of `predecessors`. The founder in the record is another
+/// The command that records `cluster` as the successor of `predecessors`. The founder in the birth record is another
 /// cluster's, so the patch removes its token.
 pub(crate) fn continue_with(me: &Me, cluster: ClusterId, predecessors: impl Iterator<Item = ClusterId>) -> String {
     let predecessors: Vec<_> = predecessors.map(|id| id.to_string()).collect();
@@ -58,23 +57,23 @@ pub(crate) fn continue_with(me: &Me, cluster: ClusterId, predecessors: impl Iter
     )
 }
 
-/// The entry of a patch by which a record without a founder shows that it is no copy.
+/// The patch entry that shows that a birth record without a founder was not copied from another namespace.
 fn namespace_entry(me: &Me) -> String {
     namespace(me).map_or_else(String::new, |name| format!(",\"namespace\":\"{name}\""))
 }
 
-/// The two ways out when something knows of an older cluster and the birth record does not.
+/// The two remedies if there is evidence of an older cluster that the birth record does not name.
 pub(crate) fn restore_or_give_up(cluster: ClusterId) -> String {
     format!("restore the birth record, or set abandoned={cluster} in it to abandon the old cluster")
 }
 
-/// The two ways out if the last copy of the data is that of an abandoned recovery.
+/// The two remedies if the last copy of the data belongs to an abandoned recovery.
 pub(crate) fn resume_or_discard() -> &'static str {
     "if no member is left, remove the key abandoned from the birth record to resume it, or delete this seat's PVC \
      and pod to start without the data"
 }
 
-/// The two ways out of a record that is claimed and names no cluster.
+/// The two remedies for a birth record that is claimed but has no cluster ID.
 pub(crate) fn complete_the_record() -> &'static str {
     "restore its clusterID, or set phase to unclaimed if the cluster never formed"
 }
@@ -88,7 +87,7 @@ pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
     )
 }
 
-/// The command that goes on from one seat's data.
+/// The command that recovers the cluster from one seat's data.
 pub(crate) fn recover(me: &Me) -> String {
     format!(
         "recover the cluster from one seat's data: {} muster recover {}",

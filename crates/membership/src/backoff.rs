@@ -33,7 +33,7 @@ pub(crate) fn pace(draft: &mut Draft, observed: &Observed, memory: &mut Memory, 
     }
     let first = match draft.actions.is_empty() {
         true => draft.pause,
-        // It was tried before.
+        // The action is being retried, so it must not run in a tight loop.
         false => draft.pause.max(BUSY_INTERVAL),
     };
     draft.pause = (wait.lasted(now) / PAUSE_PART).clamp(first, LONGEST_PAUSE);
@@ -48,7 +48,7 @@ fn cause(reason: Reason) -> Reason {
 }
 
 /// Appends the error of the action's last failed attempt to the message.
-pub(crate) fn tell_setback(draft: &mut Draft, observed: &Observed, memory: &Memory) {
+pub(crate) fn append_last_error(draft: &mut Draft, observed: &Observed, memory: &Memory) {
     let Some((failed, words)) = &observed.setback else {
         return;
     };
@@ -83,11 +83,11 @@ mod tests {
         Observed::nothing_yet(me, String::new())
     }
 
-    /// The times of the decisions in `seconds` of one wait, without the time that looks take.
+    /// The times of the decisions during a wait of `seconds`, assuming that reads take no time.
     fn decisions(seconds: u64, draft: impl Fn() -> Draft) -> Vec<Time> {
         let (mut now, mut memory, mut times) = (Time(1_000), Memory::default(), vec![]);
         let end = now.after(Duration::from_secs(seconds));
-        // Without growing pauses there would be no end.
+        // The bound ends the loop if the interval never grows.
         while now < end && times.len() < 10_000 {
             times.push(now);
             let mut draft = draft();
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_looked_at_as_often_as_ever_at_first_and_seldom_later() {
+    fn a_wait_is_polled_quickly_at_first_and_then_backs_off() {
         let wait = || Draft::wait(Phase::Waiting, Reason::NameNotPublished, "", BUSY_INTERVAL);
         assert_eq!(decisions(2, wait).len(), 20);
         assert!(decisions(60, wait).len() < 100, "{}", decisions(60, wait).len());
@@ -107,16 +107,16 @@ mod tests {
     }
 
     #[test]
-    fn a_step_that_fails_is_never_tried_at_full_speed() {
+    fn a_failing_action_is_not_retried_in_a_tight_loop() {
         let claim = || Draft::act(Phase::Founding, Reason::Founding, "", [Action::MarkFormed]).within(Duration::ZERO);
         let times = decisions(60, claim);
-        // The first attempt may be a success, and the next look comes at once.
+        // The first attempt may have succeeded, so the next decision follows at once.
         assert_eq!(times[0], times[1]);
         assert!(times.len() < 100, "{}", times.len());
     }
 
     #[test]
-    fn a_change_begins_anew_and_a_leaving_seat_stays_quick() {
+    fn a_new_phase_resets_the_backoff_and_a_leaving_seat_has_none() {
         let mut memory = Memory::default();
         let mut paused = |phase, at, observed: &Observed| {
             let mut draft = Draft::wait(phase, Reason::QuorumAtRisk, "", BUSY_INTERVAL);

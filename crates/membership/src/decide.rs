@@ -1,4 +1,4 @@
-//! The one entry: the situation, and the module that decides in it.
+//! The entry point: dispatches on the state of the etcd container, then applies the rules common to all decisions.
 
 use muster_reasons::Reason;
 
@@ -11,9 +11,11 @@ use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Ph
 
 /// Decides what this seat's agent does next.
 ///
-/// Total and deterministic: every observation has a decision, and the same one every time. Carry out
-/// [`Decision::actions`] in order, stopping at the first that did not surely succeed; read
-/// [`Decision::needs`]; then decide again, at [`Decision::next_check`] at the latest.
+/// The function is total and deterministic. The caller must:
+///
+/// 1. run [`Decision::actions`] in order, and stop at the first that did not certainly succeed;
+/// 2. read [`Decision::needs`];
+/// 3. call again with [`Decision::memory`], no later than [`Decision::next_check`].
 #[must_use]
 pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     let mut memory = memory.clone();
@@ -22,11 +24,11 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     } else {
         memory.hook_since = None;
     }
-    // A volume that cannot be read forbids to start etcd. An etcd that runs goes on, and a pod without etcd may end,
-    // whatever its volume is.
+    // An unreadable volume only prevents etcd from starting. A running etcd continues, and a pod without etcd may
+    // terminate.
     let forbids = observed.launcher != Launcher::Running && !observed.hook_waits;
     let mut draft = if let Some(problem) = observed.disk.unreadable.as_ref().filter(|_| forbids) {
-        // The record says whether volumes that came from elsewhere are to be taken over.
+        // The birth record says whether another cluster's volumes are to be adopted.
         let record = observed.disk.of_another.then_some(Need::Birth);
         Draft::wait(Phase::Refused, Reason::VolumeUnreadable, problem.clone(), REST_INTERVAL).reading(record)
     } else if let Some(draft) = rollback::interrupt(observed, &mut memory, now) {
@@ -34,7 +36,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     } else {
         match &observed.launcher {
             Launcher::Running => running::running(observed, &mut memory, now),
-            // An agent that has just started cannot tell yet whether etcd runs.
+            // An agent that has just started does not know whether etcd runs until the launcher connects.
             Launcher::Absent
                 if memory
                     .hook_since
@@ -42,8 +44,8 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             {
                 wait_for_container("the pod is terminating; waiting for the etcd container to report its state")
             }
-            _ if observed.hook_waits => leave::cut_short(observed, &memory, now)
-                .or_else(|| bootstrap_claim::give_back(observed, &memory, now))
+            _ if observed.hook_waits => leave::after_failed_removal(observed, &memory, now)
+                .or_else(|| bootstrap_claim::release(observed, &memory, now))
                 .unwrap_or_else(|| nothing_to_leave(observed)),
             Launcher::Absent => wait_for_container("waiting for the etcd container to start"),
             Launcher::Blocked => Draft::wait(
@@ -55,7 +57,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             Launcher::LockFails { why } => lock_fails(why),
             Launcher::AwaitingPlan { corrupt } => {
                 memory.leaving_since = None;
-                // What makes way now is one archive more when the seat votes again.
+                // Data may be archived now, so prune again once the seat votes.
                 memory.pruned = false;
                 memory.prune_attempts = None;
                 starting::awaiting_plan(observed, *corrupt, &mut memory, now)
@@ -64,8 +66,8 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     };
     rollback::beside(&mut draft, observed, &mut memory, now);
     replacement::forget_if_unchecked(&draft, &mut memory);
-    failed_starts::tell(&mut draft, observed, now);
-    backoff::tell_setback(&mut draft, observed, &memory);
+    failed_starts::report(&mut draft, observed, now);
+    backoff::append_last_error(&mut draft, observed, &memory);
     backoff::pace(&mut draft, observed, &mut memory, now);
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)

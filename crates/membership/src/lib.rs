@@ -1,51 +1,68 @@
-//! The membership core: it decides what one seat's agent does next, from what that agent saw.
+//! The membership core: a pure function, [`decide()`], that chooses the next actions of one agent from its
+//! observations.
 //!
 //! ```text
-//!   shell (agent crate)                      this crate
-//!   ───────────────────                      ──────────
-//!   look: disk, launcher, API server,
-//!         local etcd, peers      ──────▶  decide(&Observed, &Memory, now)
-//!   act, then look again         ◀──────     -> Decision { actions, needs, phase, reason, why, … }
+//!   agent crate                               this crate
+//!   ───────────                               ──────────
+//!   observe: volume, launcher, API server,
+//!            local etcd, peers      ──────▶  decide(&Observed, &Memory, now)
+//!   act, then observe again         ◀──────     -> Decision { actions, needs, phase, reason, why, … }
 //! ```
 //!
-//! No I/O, no clock, no randomness, no type or client of Kubernetes: the same observation always gives the
-//! same decision, so the function that ships is also the one that the model checker explores. Sentences name
-//! Kubernetes' objects, as people know them; the commands among them are all in [`advice`].
+//! The crate has no I/O, clock or randomness, and no Kubernetes types or clients. The same input always gives the same
+//! decision, so the model checker explores the very function that ships. Messages do name Kubernetes objects, and the
+//! commands that they suggest are all in `advice`.
+//!
+//! # Terms
+//!
+//! - A **seat** is a StatefulSet ordinal. It is **wanted** if the ordinal is below the desired size.
+//! - The **birth record** is a ConfigMap that says whether the cluster was bootstrapped, and with which ID. The
+//!   **founder** is the seat that **claims** it, by compare-and-swap, to bootstrap the cluster.
+//! - The **launcher** is PID 1 of the etcd container, and starts etcd with the agent's [`StartPlan`]. The **hook** is
+//!   that container's preStop hook, which blocks until the agent releases it.
+//! - A **fenced** member list was read after a linearizable read on the same endpoint, so it does not come from a
+//!   lagging or partitioned member. A member is **live** if it responds now, with this cluster's ID.
+//! - To **archive** data is to move it to `archive/` on the same volume. The manual says *set aside*.
+//!
+//! # Modules
 //!
 //! ```text
-//!   decide ─┬─ rollback                                           its switch stops etcd
-//!           ├─ no WAL ────▶ bootstrap (claim) ──▶ join (line)     etcd does not run yet
-//!           ├─ a WAL ─────▶ resume (origin: whose it is)
-//!           └─ etcd runs ─▶ running ─┬─ leave                     the seat is not wanted
-//!                                    ├─ learner_restart, promote  a learner
-//!                                    ├─ address                   its own URL in the member list
-//!                                    ├─ replacement               an order to replace a lost member
-//!                                    ├─ birth_record, publication,
-//!                                    │  housekeeping (due, deputy)          for the other members
-//!                                    └─ outage                    no leader
+//!   types/        the input (Observed), the output (Decision, Action), and the state between calls (Memory)
+//!   decide ─┬─ starting/  etcd is not running ─┬─ bootstrap, join           no WAL
+//!           │                                  ├─ resume                    a WAL
+//!           │                                  └─ adoption, migration       data or members of another cluster
+//!           ├─ running/   etcd is running ─────┬─ leave                     the seat is unwanted, or its pod terminates
+//!           │                                  ├─ promote, learner_restart  the member is a learner
+//!           │                                  ├─ address                   its peer URL must change
+//!           │                                  ├─ housekeeping, replacement, retirement,
+//!           │                                  │  birth_record, publication work on behalf of other members
+//!           │                                  └─ outage                    there is no leader
+//!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback/
+//!   quorum, rejoin, backoff, advice, timing    shared by these
 //! ```
 //!
-//! Each stage reads as a list of conditions: [`Reading`] gives a value that is fresh, or returns early with what
-//! to look at, or with the sentence that says why the value is not there.
+//! Most stages are a list of preconditions that returns `Result<Draft, Draft>`. `Err` is not a failure but an early
+//! decision: to read a stale [`Reading`] again, or to wait with a message that names the missing precondition.
 //!
-//! The invariants that every action keeps, whatever crashes, restarts, or is cut off meanwhile:
+//! # Guarantees
 //!
-//! 1. **One cluster.** After the birth record is claimed nothing starts etcd as `new`, except the
-//!    very volume that the record names, while it never had a WAL ([`bootstrap`], [`bootstrap_claim`]).
-//! 2. **No amnesia.** An empty volume never starts under a member ID that an earlier volume used:
-//!    the old member is removed and a new learner is added ([`join`]).
-//! 3. **Quorum.** Joining is always as a learner; a voter is removed, or a learner promoted, only
-//!    if the voters that answer right now are a quorum of the configuration that results
-//!    ([`quorum`]).
-//! 4. **A healthy member of a wanted seat is never removed** ([`quorum`], [`leave`],
-//!    [`housekeeping`]).
+//! Every action keeps these invariants through any crash, restart or partition. `docs/design/invariants.md` has their
+//! exceptions and limits.
+//!
+//! 1. **One cluster.** Once the birth record is claimed, only the volume that it names starts etcd as a new cluster,
+//!    and only if that volume never had a WAL (`starting::bootstrap`, `starting::bootstrap_claim`).
+//! 2. **No amnesia.** An empty volume never starts under a member ID that an earlier volume used. The old member is
+//!    removed and a new learner is added (`starting::join`).
+//! 3. **Quorum.** A seat always joins as a learner. A voter is removed, or a learner promoted, only if the live voters
+//!    are a quorum of the resulting configuration ([`quorum`]).
+//! 4. **A healthy member of a wanted seat is never removed** ([`quorum`], `running::leave`, `running::housekeeping`).
 //! 5. **A live voter of a wanted seat remains** after every removal ([`quorum`]).
-//! 6. **Uncertainty never acts.** What could not be read, or was read too long ago, moves nothing. Silence removes a
-//!    voter of a wanted seat only together with an order ([`replacement`]).
-//! 7. **The data plane stands alone.** Nothing here stops a serving etcd, except an ordered [`rollback`].
-//! 8. **Nothing is deleted to make room**: data that must give way is archived ([`resume`]). Only older archives go, and
-//!    never the newest copy of a member's data before the seat votes again. The operator deletes a PVC only on the answer to
-//!    an order ([`replacement`]).
+//! 6. **Uncertainty never acts.** A failed or stale read justifies no change. An unresponsive voter of a wanted seat is
+//!    removed only if a replacement order names it (`running::replacement`).
+//! 7. **Data comes first.** Only a requested rollback stops a cluster that is serving (`recovery::rollback`).
+//! 8. **Nothing is deleted in order to join.** Data that blocks a join is archived (`rejoin`, `starting::resume`). Only
+//!    older archives are deleted, and never the newest copy of a member's data before the seat votes again. The
+//!    operator deletes a PVC only after an agent has answered its order (`running::replacement`).
 
 mod advice;
 mod backoff;

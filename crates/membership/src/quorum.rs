@@ -1,4 +1,7 @@
-//! The quorum arithmetic behind every removal and promotion.
+//! The quorum checks behind every removal and promotion.
+//!
+//! They judge what the agent observed. etcd has no compare-and-swap on its membership, so a voter can still fail
+//! between the check and the commit.
 
 use crate::types::{Live, MemberId, MemberList, Seat, Wanted};
 
@@ -8,16 +11,16 @@ pub fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// Allows `target` to be removed from the members listed, given the members that answer right
-/// now and the seats that are wanted (invariants 3 and 5).
+/// Checks that removing `target` leaves a live quorum and, if `target` is live, a live voter of a wanted seat
+/// (invariants 3 and 5).
 ///
 /// # Errors
-/// A sentence that says what is missing.
+/// A message that names the unmet condition.
 pub fn may_remove(list: &MemberList, live: &Live, wanted: Wanted, target: MemberId) -> Result<(), String> {
     let Some(member) = list.members.get(&target) else {
         return Err(format!("member {target} is not in the member list"));
     };
-    // A learner carries no vote: its removal changes no quorum.
+    // Removing a learner does not change the quorum.
     if member.learner {
         return Ok(());
     }
@@ -26,8 +29,8 @@ pub fn may_remove(list: &MemberList, live: &Live, wanted: Wanted, target: Member
         .iter()
         .filter(|(id, _)| live.following_one_leader.contains(id))
         .count();
-    // Nothing is lost with a voter that does not answer. If it had to wait for a live voter of a
-    // wanted seat, a wanted seat whose volume is gone could never join again beside unwanted ones.
+    // Only a live target needs a live voter of a wanted seat to remain: removing a dead one loses nothing. Otherwise a
+    // wanted seat that lost its volume could never rejoin a cluster whose other voters are all unwanted.
     let wanted_stays = stay.iter().any(|(id, member)| {
         live.following_one_leader.contains(id) && member.seat.is_some_and(|seat| wanted.wants(seat))
     });
@@ -44,11 +47,12 @@ pub fn may_remove(list: &MemberList, live: &Live, wanted: Wanted, target: Member
     Ok(())
 }
 
-/// Allows the live voter `me` of an unwanted seat to end its etcd before its removal (invariant 3).
+/// Whether `me`, a live voter of an unwanted seat, may stop its etcd before its member is removed (invariant 3).
 ///
-/// From the end until the removal it is a voter that is down. So the others that follow the leader must be a quorum of
-/// the present configuration, and also of each one that they may bring about meanwhile: other unwanted voters may
-/// remove themselves, or be removed, by what was seen before. And only one voter at a time may do it: the highest.
+/// Between the stop and the removal, `me` is a voter that is down. The other voters that follow the leader must
+/// therefore be a quorum of the current configuration, and of every configuration that can arise meanwhile: other
+/// unwanted voters may be removed on the basis of earlier observations. Only the highest unwanted voter may stop early,
+/// so that two never do so at once.
 #[must_use]
 pub fn may_end(list: &MemberList, live: &Live, wanted: Wanted, me: MemberId) -> bool {
     let unwanted = |seat: Option<Seat>| seat.is_some_and(|seat| !wanted.wants(seat));
@@ -67,14 +71,14 @@ pub fn may_end(list: &MemberList, live: &Live, wanted: Wanted, me: MemberId) -> 
     highest && others.len() >= quorum(voters) && others.len() - leaving >= quorum(voters - leaving)
 }
 
-/// Allows the learner `target`, which answers right now, to be promoted (invariant 3).
+/// Checks that the learner `target` is live and can be promoted without risk to the quorum (invariant 3).
 ///
-/// Stricter than "the live voters and the learner are a quorum of the result": the learner may die
-/// between this check and the promotion, so the present voters must carry the result without it,
-/// except where all of them answer (1→2 and 2→… could otherwise never grow).
+/// The learner may die between this check and the promotion, so the current live voters must be a quorum of the
+/// resulting configuration without it. The check also passes if all voters are live, or a single voter could never grow
+/// to two.
 ///
 /// # Errors
-/// A sentence that says what is missing.
+/// A message that names the unmet condition.
 pub fn may_promote(list: &MemberList, live: &Live, target: MemberId) -> Result<(), String> {
     if !list
         .members
@@ -144,44 +148,44 @@ mod tests {
     }
 
     #[test]
-    fn a_live_voter_may_go_only_while_the_rest_keeps_quorum() {
+    fn a_live_voter_is_removed_only_if_the_rest_has_quorum() {
         let l = list(3, 0);
         assert!(may_remove(&l, &live(&[0, 1, 2]), Wanted(2), MemberId(2)).is_ok());
         assert!(may_remove(&l, &live(&[0, 2]), Wanted(2), MemberId(2)).is_err());
     }
 
     #[test]
-    fn a_voter_that_is_cut_off_from_the_others_is_no_quorum_with_them() {
+    fn a_partitioned_voter_does_not_count_toward_quorum() {
         let l = list(3, 0);
         assert!(may_remove(&l, &apart(live(&[0, 1, 2]), &[1]), Wanted(2), MemberId(2)).is_err());
         assert!(may_promote(&list(3, 1), &apart(live(&[0, 1, 2, 3]), &[2]), MemberId(3)).is_err());
     }
 
     #[test]
-    fn a_dead_voter_may_be_removed_when_the_others_answer() {
+    fn a_dead_voter_may_be_removed_when_the_others_are_live() {
         assert!(may_remove(&list(3, 0), &live(&[0, 1]), Wanted(2), MemberId(2)).is_ok());
         assert!(may_remove(&list(2, 0), &live(&[0]), Wanted(1), MemberId(1)).is_ok());
     }
 
     #[test]
     fn the_last_live_voter_of_a_wanted_seat_stays() {
-        // Seats 1 and 2 answer and would be a quorum of two, but only seat 0 is wanted and it is down.
+        // Seats 1 and 2 are live, but only seat 0 is wanted, and it is down.
         assert!(may_remove(&list(3, 0), &live(&[1, 2]), Wanted(1), MemberId(2)).is_err());
         assert!(may_remove(&list(1, 0), &live(&[0]), Wanted(1), MemberId(0)).is_err());
     }
 
     #[test]
-    fn a_dead_voter_of_the_only_wanted_seat_may_go() {
+    fn a_dead_voter_of_the_only_wanted_seat_may_be_removed() {
         assert!(may_remove(&list(3, 0), &live(&[1, 2]), Wanted(1), MemberId(0)).is_ok());
     }
 
     #[test]
-    fn an_etcd_ends_before_its_removal_only_while_the_others_are_a_quorum_with_it_down() {
+    fn etcd_stops_before_its_removal_only_if_the_others_have_quorum_without_it() {
         let ends = |voters, up: &[u64], wanted, me| may_end(&list(voters, 0), &live(up), Wanted(wanted), MemberId(me));
         assert!(ends(3, &[0, 1, 2], 2, 2));
         assert!(ends(5, &[0, 1, 2, 3, 4], 3, 4));
         assert!(ends(4, &[0, 1, 2, 3], 3, 3));
-        // Of two, one is no quorum; of three, one that is down is one too many.
+        // One voter is not a quorum of two, nor of three when another is already down.
         assert!(!ends(2, &[0, 1], 1, 1));
         assert!(!ends(3, &[0, 2], 2, 2));
         assert!(!may_end(
@@ -193,26 +197,26 @@ mod tests {
     }
 
     #[test]
-    fn an_etcd_does_not_end_while_another_voter_that_goes_could_cost_the_quorum() {
+    fn etcd_does_not_stop_early_if_a_concurrent_removal_could_break_quorum() {
         let ends = |voters, up: &[u64], wanted, me| may_end(&list(voters, 0), &live(up), Wanted(wanted), MemberId(me));
-        // Seat 1 may be removing itself: of seats 0 and 2 then only one is up.
+        // Seat 1 may be removing itself, which leaves seats 0 and 2 with only one of them up.
         assert!(!ends(3, &[0, 1, 2], 1, 2));
         assert!(!ends(5, &[0, 1, 3, 4], 3, 4));
-        // One at a time, from the top, also if the higher one is silent: it may have ended a moment ago.
+        // Only the highest may stop, even if it is unresponsive: it may have stopped a moment ago.
         assert!(!ends(5, &[0, 1, 2, 3, 4], 3, 3));
         assert!(!ends(5, &[0, 1, 2, 3], 3, 3));
     }
 
     #[test]
-    fn a_learner_goes_without_regard_to_quorum_of_voters() {
+    fn removing_a_learner_needs_no_quorum_check() {
         assert!(may_remove(&list(3, 1), &live(&[0]), Wanted(3), MemberId(3)).is_ok());
     }
 
     #[test]
-    fn promotion_needs_voters_that_carry_the_result_without_the_learner() {
+    fn promotion_needs_a_quorum_of_the_new_configuration_without_the_learner() {
         assert!(may_promote(&list(1, 1), &live(&[0, 1]), MemberId(1)).is_ok());
         assert!(may_promote(&list(2, 1), &live(&[0, 1, 2]), MemberId(2)).is_ok());
-        // Three voters, one down: a fourth that dies at once would cost the quorum.
+        // With one of three voters down, a fourth that dies at once would break the quorum.
         assert!(may_promote(&list(3, 1), &live(&[0, 1, 3]), MemberId(3)).is_err());
         assert!(may_promote(&list(4, 1), &live(&[0, 1, 2, 4]), MemberId(4)).is_ok());
         assert!(may_promote(&list(3, 1), &live(&[0, 1, 2]), MemberId(3)).is_err());

@@ -7,9 +7,9 @@ use muster_reasons::Reason;
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 use crate::types::{Action, ArchiveReason, Draft, Identity, Need, Observed, Phase, Time};
 
-/// The member is gone from its cluster for certain (a fenced list, or the tombstone of its own leave).
+/// Archives the data of a member that was certainly removed, according to a fenced list or the tombstone on its volume.
 pub(crate) fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
-    wanted_again(observed, wal, "the member on this volume was removed", now)?;
+    require_wanted(observed, wal, "the member on this volume was removed", now)?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::MemberRemoved,
@@ -23,9 +23,9 @@ pub(crate) fn removed(observed: &Observed, wal: Identity, now: Time) -> Result<D
     .reading([Need::Birth, Need::Workload, Need::Peers, Need::List(Some(wal.cluster))]))
 }
 
-/// Archives the data of a cluster that is `gone` for a successor.
-pub(crate) fn make_way(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<Draft, Draft> {
-    wanted_again(observed, wal, gone, now)?;
+/// Archives the data of a cluster that a successor has replaced. `gone` says so in the message.
+pub(crate) fn superseded_cluster(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<Draft, Draft> {
+    require_wanted(observed, wal, gone, now)?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::Superseded,
@@ -34,8 +34,8 @@ pub(crate) fn make_way(observed: &Observed, wal: Identity, gone: &str, now: Time
     ))
 }
 
-/// Returns only if the seat is wanted: else the data of a member that is `gone` is in nobody's way.
-fn wanted_again(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<(), Draft> {
+/// Returns `Ok` only if the seat is wanted. An unwanted seat does not join, so its data can stay where it is.
+fn require_wanted(observed: &Observed, wal: Identity, gone: &str, now: Time) -> Result<(), Draft> {
     observed.wanted_here(
         now,
         &[Need::Workload, Need::List(Some(wal.cluster))],

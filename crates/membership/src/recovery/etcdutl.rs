@@ -1,7 +1,7 @@
-//! Refusals of a seat whose etcd image has no `etcdutl`, the program that makes a data directory from a database.
+//! Refusals for an etcd image without `etcdutl`, which builds a data directory from a database.
 //!
-//! A recovery, a restore and an adoption all end with that step. They are refused before their first one, so the birth
-//! record, etcd and its data stay as they are.
+//! Recovery, restore and adoption all need `etcdutl` as their last step. They are refused before their first step, so
+//! that the birth record, etcd and its data remain unchanged.
 
 use muster_reasons::Reason;
 
@@ -9,8 +9,8 @@ use crate::advice;
 use crate::timing::REST_INTERVAL;
 use crate::types::{Birth, BirthPhase, Draft, Need, Observed, Phase};
 
-/// Replaces the message of a seat without quorum by the refusal of the recovery that was requested for it.
-pub(crate) fn tell_refused_recovery(draft: &mut Draft) {
+/// Replaces the "no quorum" message with the refusal of the recovery that was requested for this seat.
+pub(crate) fn report_refused_recovery(draft: &mut Draft) {
     draft.phase = Some(Phase::Refused);
     draft.reason = Some(Reason::EtcdutlMissing);
     draft.why = format!(
@@ -32,12 +32,13 @@ pub(crate) fn required(observed: &Observed, source: &str) -> Result<(), Draft> {
     Err(Draft::wait(Phase::Refused, Reason::EtcdutlMissing, why, REST_INTERVAL).reading([Need::Birth]))
 }
 
-/// The same for the snapshot that the next bootstrap claim is for, if there is one. A founder with ephemeral storage is
-/// not evicted once it has the claim, so a corrected image would not reach it.
+/// Like [`required`], for the snapshot that the next bootstrap claim would restore, if any. This is checked before the
+/// claim: a founder with ephemeral storage is not evicted once it holds the claim, so it would never get a corrected
+/// image.
 pub(crate) fn required_to_claim(observed: &Observed, birth: &Birth) -> Result<(), Draft> {
     // The snapshot of an abandoned cluster counts only if that cluster was still waiting for it.
     let awaited = birth.phase == BirthPhase::Claimed && birth.predecessors.is_empty();
-    let snapshot = match birth.is_given_up() {
+    let snapshot = match birth.is_abandoned() {
         true => birth.restore.as_ref().or(birth.snapshot.as_ref().filter(|_| awaited)),
         false => birth.snapshot.as_ref(),
     };

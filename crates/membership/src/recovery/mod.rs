@@ -1,18 +1,31 @@
-//! Going on from one seat's data when the quorum is lost for good. Only a person can order that.
+//! Recovery from permanent quorum loss, at an administrator's request: a new cluster, the *successor*, is bootstrapped
+//! from one seat's database. [`rollback`] replaces a cluster that is still serving, and ends in the same bootstrap.
 //!
-//! A seat whose etcd has had no leader for a while gives this outage a name, which its status shows. The order is that name,
-//! written into the birth record. So it counts for one seat and for one outage: when the quorum comes back the name is gone,
-//! and an order that was forgotten cannot strike years later.
+//! # Flow
+//!
+//! 1. When a seat's etcd has had no leader for a while, its agent generates a name for the outage and reports it.
+//! 2. The administrator writes that name to the birth record.
+//! 3. The seat claims the record for the successor, stops etcd, and archives its data except for the database.
+//! 4. It checks once more that the old cluster has no quorum, records `begun`, and bootstraps the successor.
+//! 5. Once the successor has formed and responds, the other seats archive their data and join it.
 //!
 //! ```text
-//!   formed c ── the seat claims ──▶ claimed n after c ── etcd ends, its database is kept ──▶ begun ──▶ n is founded with it
-//!      ▲                                  │                                │
-//!      └────── c has a leader after all ──┴────────────────────────────────┘
+//!   formed (old) ── claim ──▶ claimed (new) ── etcd stops, database kept ──▶ begun ──▶ formed (new)
+//!       ▲                          │                        │
+//!       └── the old cluster elects a leader after all ──────┘
 //! ```
 //!
-//! Until it has begun, every agent beside a leader of c may take the claim back: its seat may never return.
+//! # Guarantees
 //!
-//! The other seats go on as they are until n has formed and answers. Then their data of c makes way, and they join.
+//! - A request applies to one seat and one outage. The name is discarded when the quorum returns, so a forgotten
+//!   request cannot trigger a recovery years later.
+//! - Until `begun`, any agent whose member of the old cluster has a leader may withdraw the claim, because the claiming
+//!   seat may never return.
+//! - No other member is stopped before step 5.
+//!
+//! # Assumptions
+//!
+//! Only the administrator can know that the quorum is lost permanently. No agent starts a recovery by itself.
 
 pub(crate) mod etcdutl;
 pub(crate) mod rollback;
@@ -26,24 +39,26 @@ use crate::types::{
     founding_cluster_id,
 };
 
-/// The reads of a seat without a leader.
+/// The reads of a seat that has no leader.
 const NEEDS: [Need; 2] = [Need::Birth, Need::Peers];
 
-/// The reads beside an etcd that runs: for an order of a person, for a claim that may have to be withdrawn, and for a successor that
-/// the record names. Every few seconds, since an outage can last.
+/// The reads that recovery needs while etcd runs: to find a request, a claim that may have to be withdrawn, or a
+/// successor. An outage can be long, so they are repeated only when stale.
 pub(crate) fn needs(observed: &Observed, now: Time) -> impl Iterator<Item = Need> + use<> {
     let own = observed.disk.wal.map(|wal| wal.cluster);
     let record = observed.known_record();
     let succeeded = own
         .zip(record)
         .is_some_and(|(own, birth)| successor(birth, own).is_some());
-    let concerns = (observed.outage.is_some() && is_left_alone(observed, now)) || has_claimed(observed) || succeeded;
+    let concerns = (observed.outage.is_some() && is_leaderless(observed, now)) || has_claimed(observed) || succeeded;
     let due = observed.birth.is_stale(now) || observed.peers.is_stale(now);
     NEEDS.into_iter().filter(move |_| concerns && due)
 }
 
-/// The cluster that has taken the place of `cluster`, or is about to, by the order of a person. It may be the one before: when its
-/// quorum came back, and the successor was given up, that may have begun while nobody saw it.
+/// The cluster that has replaced `cluster`, or is about to, according to the birth record.
+///
+/// The result can be the older of the two. If the old quorum returned and the successor was abandoned, the record lists
+/// the successor as a predecessor, because it may have started unnoticed.
 pub(crate) fn successor(birth: &Birth, cluster: ClusterId) -> Option<ClusterId> {
     let present = birth
         .cluster
@@ -51,16 +66,17 @@ pub(crate) fn successor(birth: &Birth, cluster: ClusterId) -> Option<ClusterId> 
     present.filter(|_| birth.predecessors.contains(&cluster))
 }
 
-/// The successor of `cluster`, if it has formed and one of its members answers: the record alone ends nobody.
+/// The successor of `cluster`, if it has formed and one of its members responds. The birth record alone stops no
+/// member.
 pub(crate) fn serving_successor(observed: &Observed, cluster: ClusterId, now: Time) -> Option<ClusterId> {
     let birth = observed.birth.fresh(now)?.as_ref()?;
     let successor = successor(birth, cluster).filter(|_| birth.phase == BirthPhase::Formed)?;
     (!observed.live(successor, now).answering.is_empty()).then_some(successor)
 }
 
-/// Decides beside an etcd that runs. `None` if it is to go on.
-pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
-    // Data that came from elsewhere never runs.
+/// Decides the next recovery step while etcd runs. `None` if there is none.
+pub(crate) fn while_running(observed: &Observed, now: Time) -> Option<Draft> {
+    // Data from another cluster is never started, so it is not the running etcd's.
     let own = observed.disk.wal.filter(|_| !observed.disk.foreign)?.cluster;
     let birth = observed
         .birth
@@ -75,7 +91,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
     }
     if has_leader {
         let open = birth.phase == BirthPhase::Claimed && !birth.begun;
-        let after = birth.predecessors.last() == Some(&own) && (open || birth.is_given_up());
+        let after = birth.predecessors.last() == Some(&own) && (open || birth.is_abandoned());
         return (has_claimed(observed) || after).then(|| {
             recovering(
                 "the cluster has quorum: canceling the recovery and keeping the existing cluster",
@@ -83,7 +99,7 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
             )
         });
     }
-    if !is_left_alone(observed, now) || observed.lacks_etcdutl {
+    if !is_leaderless(observed, now) || observed.lacks_etcdutl {
         return None;
     }
     if successor(birth, own).is_some() && claims(observed, birth) {
@@ -102,44 +118,46 @@ pub(crate) fn beside_etcd(observed: &Observed, now: Time) -> Option<Draft> {
     })
 }
 
-/// True if this seat is asked for a recovery that it could not finish. Only messages depend on this, so the record may be of
-/// any age: the refusal stays while the record is read again.
+/// Whether a recovery was requested from this seat, which lacks `etcdutl` to finish it. Only messages depend on this,
+/// so a stale birth record is accepted: the refusal stays visible while the record is read again.
 pub(crate) fn is_refused(observed: &Observed, now: Time) -> bool {
     let Some((wal, birth)) = observed.disk.wal.zip(observed.known_record()) else {
         return false;
     };
     let claimed = successor(birth, wal.cluster).is_some() && claims(observed, birth);
     let asked = claimed || is_ordered(observed, birth, wal.cluster);
-    observed.lacks_etcdutl && asked && is_left_alone(observed, now)
+    observed.lacks_etcdutl && asked && is_leaderless(observed, now)
 }
 
-/// Decides over the data of a cluster that this volume has claimed to succeed. `None` if etcd is to start from it.
+/// Archives the old cluster's data, keeping its database, if this volume holds the claim for the successor. `None` if
+/// etcd should start from that data instead.
 pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Option<Draft> {
     if !has_claimed(observed) || observed.lacks_etcdutl {
         return None;
     }
     match observed.birth.check(now) {
-        Freshness::Stale => Some(Draft::look([Need::Birth, Need::List(Some(wal.cluster))])),
+        Freshness::Stale => Some(Draft::read([Need::Birth, Need::List(Some(wal.cluster))])),
         Freshness::Fresh(Some(birth)) if successor(birth, wal.cluster).is_some() && claims(observed, birth) => {
             Some(recovering(
                 "archiving this seat's data and keeping its database for the new cluster",
                 Action::KeepDatabase,
             ))
         }
-        // Nothing is lost: etcd starts from its data, and ends again when the record can be read.
+        // This is safe even if the record is unreadable: etcd starts from its data, and is stopped again once the
+        // record can be read.
         _ => None,
     }
 }
 
-/// Makes sure, before the claimed cluster is founded, that the one before it does not serve again and cannot take the claim back. It
-/// may have come back days after its data was taken here.
-pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result<(), Draft> {
-    // A rollback has stopped it for good, and a member list of it can only be from before that.
+/// Returns `Ok` if the claimed cluster may be bootstrapped: its predecessor, if any, has no quorum and can no longer
+/// withdraw the claim. The predecessor may have come back in the days since this seat archived its data.
+pub(crate) fn may_bootstrap(observed: &Observed, birth: &Birth, now: Time) -> Result<(), Draft> {
+    // A rollback has stopped the predecessor permanently, so any member list of it is outdated.
     let Some(before) = birth.predecessors.last().filter(|_| birth.begun_rollback().is_none()) else {
         return Ok(());
     };
     match observed.list.check(now) {
-        Freshness::Stale => Err(Draft::look([Need::Birth, Need::List(Some(*before))])),
+        Freshness::Stale => Err(Draft::read([Need::Birth, Need::List(Some(*before))])),
         Freshness::Fresh(list) if list.cluster == *before => Err(recovering(
             "the previous cluster regained quorum: canceling the recovery and rejoining it",
             Action::WithdrawRecovery,
@@ -152,8 +170,9 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
     }
 }
 
-/// The refusal of a seat without data, if a predecessor of the record's cluster serves and every other volume is empty. No recovery
-/// can be ordered beside a leader, and only an administrator can know that no volume of the record's cluster will come back.
+/// Refuses to join if a predecessor has outlived the recorded cluster: the predecessor serves, and every other volume
+/// is empty. The message has the patch that records the predecessor again. A recovery cannot be requested while there
+/// is a leader, and only an administrator can know that no volume of the recorded cluster will come back.
 pub(crate) fn outlived(observed: &Observed, wanted: Wanted, now: Time) -> Option<Draft> {
     let (birth, peers) = (observed.birth.fresh(now)?.as_ref()?, observed.peers.fresh(now)?);
     let mut statuses = peers.values().filter_map(|peer| peer.etcd.fresh(now));
@@ -178,39 +197,39 @@ pub(crate) fn outlived(observed: &Observed, wanted: Wanted, now: Time) -> Option
 }
 
 impl Observed {
-    /// Whether this volume claimed a recovery that has been given up, and that no other one has replaced. Even without a WAL,
-    /// the volume then has the database that was kept for it, which may be the last copy of the data.
+    /// Whether this volume claimed a recovery that was abandoned and not replaced by another. Even without a WAL, the
+    /// volume then has the database that was kept for the recovery, which may be the last copy of the data.
     #[must_use]
     pub fn holds_abandoned_recovery(&self) -> bool {
         self.known_record().is_some_and(|birth| {
             let is_recovery = birth.phase == BirthPhase::Claimed && !birth.predecessors.is_empty();
-            is_recovery && birth.is_given_up() && self.disk.claimed == birth.cluster
+            is_recovery && birth.is_abandoned() && self.disk.claimed == birth.cluster
         })
     }
 }
 
-/// True if etcd has had no leader for a while. What it has applied is in its database within a tenth of a second, and nothing new is
-/// agreed to without a leader. One that has just started may yet find one.
-pub(crate) fn is_left_alone(observed: &Observed, now: Time) -> bool {
+/// Whether etcd has had no leader for [`TIME_TO_APPLY`]. Its database is then final: etcd flushes applied entries
+/// within 100 ms, and commits nothing without a leader. An etcd that has only just started may still find one.
+pub(crate) fn is_leaderless(observed: &Observed, now: Time) -> bool {
     let since = observed.leaderless_since;
     since.is_some_and(|since| now.since(since) >= TIME_TO_APPLY)
 }
 
-/// The order counts for this outage.
+/// Whether the birth record requests a recovery for this seat's current outage.
 fn is_ordered(observed: &Observed, birth: &Birth, own: ClusterId) -> bool {
     let names_it = birth.recover.is_some() && birth.recover == observed.outage;
-    // The second: another seat had claimed or founded, and a person has given that up.
-    let is_back = birth.is_given_up() && birth.predecessors.last() == Some(&own);
+    // Another seat claimed or bootstrapped a successor, which an administrator has since abandoned.
+    let is_back = birth.is_abandoned() && birth.predecessors.last() == Some(&own);
     names_it && (birth.cluster == Some(own) || is_back)
 }
 
-/// True if the volume notes a claim to found another cluster than that of its data.
+/// Whether the volume records a claim for a cluster other than the one in its WAL.
 fn has_claimed(observed: &Observed) -> bool {
     let data = observed.disk.wal.map(|wal| wal.cluster);
     data.is_some() && observed.disk.claimed.is_some() && observed.disk.claimed != data
 }
 
-/// True if this volume has the claim in the record.
+/// Whether the birth record names this volume as the holder of its claim.
 pub(crate) fn claims(observed: &Observed, birth: &Birth) -> bool {
     let mine = |(_, seat, volume): &(_, _, Option<String>)| {
         *seat == observed.me.seat && volume.as_ref() == Some(&observed.me.volume)

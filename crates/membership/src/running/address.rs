@@ -1,18 +1,18 @@
-//! The URL at which the other members reach this one.
+//! Updates this member's peer URL in the member list.
 //!
-//! It is in the member list, and changes when a running cluster is switched between plain text and TLS. A pod listens at
-//! the old place and at the new one meanwhile, so that nothing has to happen at the same moment.
+//! The URL changes when a running cluster switches between plain text and TLS. Pods listen on both the old and the new
+//! URL meanwhile, so the members need not switch at the same time.
 
 use muster_reasons::Reason;
 
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{Action, Draft, EtcdStatus, Freshness, MemberList, Need, Observed, Phase, Time};
 
-/// Decides whether the member gets another URL. `None`: it keeps the one that it has.
+/// Decides whether to change the member's peer URL. `None` if it stays.
 pub(crate) fn address(observed: &Observed, status: &EtcdStatus, now: Time) -> Option<Draft> {
     let wanted = observed.listed_at.as_ref()?;
     let cluster = status.identity.cluster;
-    // etcd would forget that a learner is one.
+    // Only for a voter: etcd's update would drop a learner's flag.
     let moves = |list: &MemberList| {
         let own = list.members.get(&status.identity.member);
         own.is_some_and(|own| !own.learner && own.peer_urls != [wanted.clone()])
@@ -20,14 +20,14 @@ pub(crate) fn address(observed: &Observed, status: &EtcdStatus, now: Time) -> Op
     if !observed.local_list.as_ref().is_some_and(moves) {
         return None;
     }
-    // The leader is asked, and found among the peers.
+    // The request goes to the leader, which is found among the peers.
     let needs = [Need::Peers, Need::List(Some(cluster))];
     let list = match (observed.list.check(now), observed.peers.check(now)) {
-        (Freshness::Stale, _) | (_, Freshness::Stale) => return Some(Draft::look(needs)),
+        (Freshness::Stale, _) | (_, Freshness::Stale) => return Some(Draft::read(needs)),
         (Freshness::Fresh(list), _) if list.cluster == cluster && moves(list) => list,
         _ => return None,
     };
-    // It compares the whole list with the one that it was started with.
+    // A joining learner compares the whole member list with the one that it was started with.
     if list.learners().next().is_some() {
         return None;
     }

@@ -1,19 +1,19 @@
-//! Keeping the birth record: it must say that the cluster is formed.
+//! Keeps the birth record in the phase `formed`, and recreates it if it was deleted.
 
 use muster_reasons::Reason;
 
-use crate::running::fallback::is_deputy;
+use crate::running::fallback::is_fallback;
 use crate::running::{fallback, pending_work, publication};
 use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, TIME_TO_DEPUTISE};
 use crate::types::{
     Action, Attempts, Birth, BirthPhase, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase, Time,
 };
 
-/// Decides what this agent does about the record. `None`: nothing.
+/// Decides whether this agent reads or writes the birth record. `None` if neither.
 ///
-/// The founder's agent writes "formed" once; the leader's agent writes it again if the record is gone, and
-/// looks for that often only while somebody is known to need it. The other agents look half a minute later, and the
-/// deputy writes.
+/// The founder's agent writes `formed` once. The leader's agent rewrites a record that is gone, and checks often only
+/// while a seat is known to need it. The followers' agents check [`TIME_TO_DEPUTISE`] later, and of them only the
+/// fallback agent writes.
 pub(crate) fn birth_record(
     observed: &Observed,
     status: &EtcdStatus,
@@ -26,7 +26,7 @@ pub(crate) fn birth_record(
     }
     let formed = |record: &Option<Birth>| record.as_ref().is_some_and(|birth| birth.phase == BirthPhase::Formed);
     let written = observed.birth.fresh(now).is_some_and(formed);
-    // A record that cannot be written is tried again later, and holds up nothing else.
+    // A failed write is retried with backoff, and blocks nothing else.
     if memory.record_attempts.is_some_and(|attempts| !attempts.again(now)) && !written {
         return None;
     }
@@ -37,13 +37,14 @@ pub(crate) fn birth_record(
         fallback::needs(cluster).to_vec()
     };
     let record = match observed.birth.check(now) {
-        // With what housekeeping needs: read in turns, one would be stale when the other is there, without end.
-        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::look(all)),
+        // Read together with housekeeping's needs. Read alternately, each could be stale when the other arrives,
+        // forever.
+        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::read(all)),
         Freshness::Stale if !leads && publication::is_due(observed, memory) => {
-            return Some(Draft::look(fallback::RECORDS));
+            return Some(Draft::read(fallback::RECORDS));
         }
-        Freshness::Stale => return Some(Draft::look([Need::Birth])),
-        // The record is for others; this seat's own work goes on.
+        Freshness::Stale => return Some(Draft::read([Need::Birth])),
+        // Only other seats need the record, so this seat continues its own work.
         Freshness::Failed(_) => return None,
         Freshness::Fresh(record) => record,
     };
@@ -61,9 +62,9 @@ pub(crate) fn birth_record(
     if !leads {
         let list = match fallback::members(observed, cluster, now) {
             Ok(list) => list,
-            Err(look) => return look,
+            Err(read) => return read,
         };
-        if list.cluster != cluster || !is_deputy(observed, list, status, now) {
+        if list.cluster != cluster || !is_fallback(observed, list, status, now) {
             return None;
         }
     }
@@ -79,9 +80,9 @@ pub(crate) fn birth_record(
     )
 }
 
-/// True if it is time to look at the record.
+/// Whether it is time to read the birth record.
 fn is_due(observed: &Observed, leads: bool, memory: &mut Memory, now: Time) -> bool {
-    // A seat whose volume is gone needs it too, and its old member is still listed: hence the second pace.
+    // A seat that lost its volume needs the record too, but its old member is still listed. The slow check covers it.
     let interval = if pending_work::lacks_members(observed) {
         BIRTH_RECORD_INTERVAL
     } else {

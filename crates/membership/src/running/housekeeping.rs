@@ -1,13 +1,18 @@
-//! Housekeeping, by the agent beside the leader or, when that fails, by a deputy:
-//! what the members concerned should have done themselves and did not.
+//! Housekeeping: the membership changes that other seats should have made themselves, but did not.
+//!
+//! The leader's agent, or the fallback agent after a delay, takes the first of these steps that the quorum allows:
+//!
+//! 1. Remove a member of an unwanted seat whose pod is gone, or that has not left within [`TIME_TO_LEAVE`].
+//! 2. Promote a learner that has been caught up for [`TIME_TO_PROMOTE`].
+//! 3. Evict a stalled learner (see [`progress`]). Its seat can join again.
 
 use std::cmp::Reverse;
 
 use muster_reasons::Reason;
 
 use crate::quorum;
-use crate::running::fallback::is_deputy;
-use crate::running::progress::{self, Look};
+use crate::running::fallback::is_fallback;
+use crate::running::progress::{self, Sample};
 use crate::running::{fallback, pending_work, promote};
 use crate::timing::{BUSY_INTERVAL, NOTES_LIFETIME, RETRY_INTERVAL, TIME_TO_LEAVE, TIME_TO_PROMOTE};
 use crate::types::{
@@ -15,7 +20,7 @@ use crate::types::{
     Observed, Phase, Time, Wanted,
 };
 
-/// Decides what is to be done for other members. `None`: nothing.
+/// Decides the next change on behalf of other members. `None` if there is none for this agent.
 pub(crate) fn housekeeping(
     observed: &Observed,
     status: &EtcdStatus,
@@ -28,8 +33,8 @@ pub(crate) fn housekeeping(
         memory.due_since = None;
         return None;
     }
-    // What happened while this agent did not look is not known, and does not count as time in which
-    // somebody had their chance.
+    // Restart the timers after a gap: what happened while this agent was not watching is unknown, and must not count
+    // against a member.
     if memory.noted_at.is_some_and(|at| now.since(at) > NOTES_LIFETIME) {
         forget_notes(memory);
     }
@@ -37,15 +42,15 @@ pub(crate) fn housekeeping(
     if !leads && now.since(due_since) < fallback::patience(observed, status) {
         return None;
     }
-    let (wanted, list) = match scene(observed, status.identity.cluster, now) {
-        Ok(scene) => scene,
+    let (wanted, list) = match fresh_membership(observed, status.identity.cluster, now) {
+        Ok(fresh) => fresh,
         Err(draft) => return Some(draft),
     };
     let live = observed.live(list.cluster, now);
-    if !leads && !is_deputy(observed, list, status, now) {
+    if !leads && !is_fallback(observed, list, status, now) {
         return None;
     }
-    let household = Household {
+    let view = ClusterView {
         observed,
         me: status.identity.member,
         list,
@@ -53,17 +58,22 @@ pub(crate) fn housekeeping(
         live,
         now,
     };
-    household.update_notes(memory);
-    Some(household.next_step(memory))
+    view.update_notes(memory);
+    Some(view.next_step(memory))
 }
 
-/// Everything that a step for others is decided from.
+/// All reads that a change on behalf of another member depends on.
 pub(crate) fn needs(cluster: ClusterId) -> [Need; 3] {
     [Need::Workload, Need::Peers, Need::List(Some(cluster))]
 }
 
-/// The wanted seats and the members, by fresh reads; else what is decided without them.
-pub(crate) fn scene(observed: &Observed, cluster: ClusterId, now: Time) -> Result<(Wanted, &MemberList), Draft> {
+/// The wanted seats and the fenced member list, if they and the peers are fresh. Otherwise the decision to read or
+/// wait.
+pub(crate) fn fresh_membership(
+    observed: &Observed,
+    cluster: ClusterId,
+    now: Time,
+) -> Result<(Wanted, &MemberList), Draft> {
     let all = needs(cluster);
     let workload = observed.workload.need(now, &all, |cause| {
         let (reason, clause) = cause.of_api_server();
@@ -73,7 +83,7 @@ pub(crate) fn scene(observed: &Observed, cluster: ClusterId, now: Time) -> Resul
         .seats()
         .ok_or_else(|| busy(Reason::Serving, "the StatefulSet gives no desired size", all))?;
     match (observed.list.check(now), observed.peers.check(now)) {
-        (Freshness::Stale, _) | (_, Freshness::Stale) => Err(Draft::look(all)),
+        (Freshness::Stale, _) | (_, Freshness::Stale) => Err(Draft::read(all)),
         (Freshness::Fresh(list), Freshness::Fresh(_)) if list.cluster == cluster => Ok((wanted, list)),
         (_, Freshness::Failed(cause)) => {
             let (reason, clause) = cause.of_api_server();
@@ -94,23 +104,23 @@ fn forget_notes(memory: &mut Memory) {
     memory.learners.clear();
 }
 
-/// A wait of a member that serves meanwhile.
+/// A wait during which this member keeps serving.
 pub(crate) fn busy(reason: Reason, why: &str, needs: impl IntoIterator<Item = Need>) -> Draft {
     Draft::wait(Phase::Voter, reason, format!("serving; {why}"), RETRY_INTERVAL).reading(needs)
 }
 
-/// A step for another member.
+/// An action on behalf of another member.
 struct Duty {
     reason: Reason,
     why: String,
     action: Action,
 }
 
-/// A duty, or the sentence that says why the one that is due has to wait.
+/// A duty, or the message that says why it is blocked.
 type DueDuty = Result<Duty, String>;
 
-/// The cluster as the agent that looks after it sees it, all of it fresh.
-struct Household<'a> {
+/// A fresh view of the cluster, for the agent that does the housekeeping.
+struct ClusterView<'a> {
     observed: &'a Observed,
     me: MemberId,
     list: &'a MemberList,
@@ -119,11 +129,11 @@ struct Household<'a> {
     now: Time,
 }
 
-impl Household<'_> {
-    /// The first duty that is possible; a duty that has to wait holds up no other.
+impl ClusterView<'_> {
+    /// Takes the first duty that is possible, so that a blocked duty delays no other.
     fn next_step(&self, memory: &mut Memory) -> Draft {
         let all = needs(self.list.cluster);
-        // An agent that has begun to leave promotes nobody.
+        // An agent that has begun to leave promotes no learner.
         let promote = if memory.leaving_since.is_none() {
             self.promote(memory)
         } else {
@@ -143,11 +153,11 @@ impl Household<'_> {
         }
     }
 
-    /// Others are still expected to act themselves.
+    /// Waits for the other seats to act themselves.
     fn await_members(&self) -> Draft {
         let draft = busy(Reason::AwaitingMembers, &self.awaited(), []).within(BUSY_INTERVAL);
-        // The local etcd's list is looked at each time, and shows first who has left: the others need not be asked
-        // that often.
+        // The local member list is polled for every decision and shows a removal first, so the peers are polled less
+        // often.
         let read = self.observed.list.seen.as_ref();
         if read.is_some_and(|(at, _)| self.now.since(*at) < RETRY_INTERVAL) {
             draft
@@ -169,7 +179,7 @@ impl Household<'_> {
         }
     }
 
-    /// Notes since when each member has been unwanted, ready, or without progress.
+    /// Records since when each member has been unwanted, promotable, or without progress.
     fn update_notes(&self, memory: &mut Memory) {
         let now = self.now;
         let listed = |id: &MemberId| self.list.members.get(id);
@@ -189,8 +199,8 @@ impl Household<'_> {
                 if self.is_ready(*id) {
                     memory.ready_since.entry(*id).or_insert(now);
                 }
-                let look = self.look_at(*id, member);
-                let watch = progress::note(memory.learners.get(id).copied(), look, now);
+                let sample = self.sample_of(*id, member);
+                let watch = progress::note(memory.learners.get(id).copied(), sample, now);
                 memory.learners.insert(*id, watch);
             }
         }
@@ -204,24 +214,24 @@ impl Household<'_> {
         self.observed.status_of(identity, self.now)
     }
 
-    /// A look at a learner: by its etcd, and by its agent while etcd is silent.
-    fn look_at(&self, id: MemberId, member: &Member) -> Look {
+    /// Samples a learner's progress from its etcd, and from its agent while etcd does not respond.
+    fn sample_of(&self, id: MemberId, member: &Member) -> Sample {
         let peers = self.observed.peers.fresh(self.now);
         let report = member
             .seat
             .zip(peers)
             .and_then(|(seat, peers)| peers.get(&seat))
             .and_then(|peer| peer.agent.fresh(self.now));
-        Look {
+        Sample {
             applied: self.status(id).map(|status| status.applied),
             bytes: report.map(|report| report.snapshot_bytes),
             join_attempts: report.map(|report| report.join_attempts),
-            // A learner that has caught up has nothing left to make progress with.
+            // A learner that has caught up may have nothing left to apply, which is not a stall.
             caught_up: self.has_caught_up(id),
         }
     }
 
-    /// True for a learner of a wanted seat that answers, has caught up, and does not end.
+    /// Whether `id` is a live learner of a wanted seat that has caught up, and whose pod is not terminating.
     fn is_ready(&self, id: MemberId) -> bool {
         let Some(member) = self.list.members.get(&id).filter(|member| member.learner) else {
             return false;
@@ -238,8 +248,8 @@ impl Household<'_> {
             .is_some_and(|status| promote::has_caught_up(self.observed, status, self.now))
     }
 
-    /// Members of unwanted seats whose pod is gone, or that had their time: dead ones first, then
-    /// from the top.
+    /// Removes a member of an unwanted seat whose pod is gone or whose time to leave is over: dead members first, then
+    /// the highest seat.
     fn remove_unwanted(&self, memory: &Memory) -> Option<DueDuty> {
         let overdue = |id: &MemberId, member: &Member| {
             let gone = member
@@ -296,16 +306,17 @@ impl Household<'_> {
         })
     }
 
-    /// A learner that is silent and makes no progress, or stands still while another seat waits for the learner slot.
+    /// Evicts a learner without progress that is unresponsive, or that lags while another seat waits for a learner
+    /// slot.
     fn evict(&self, memory: &Memory) -> Option<DueDuty> {
         let another_waits = self.wanted.seats().any(|seat| self.list.of(seat).next().is_none());
         let (id, label) = self.list.learners().find_map(|(id, member)| {
             let watch = memory.learners.get(id)?;
             let answers = self.live.answering.contains(id);
             let stuck = !answers || (another_waits && !self.has_caught_up(*id));
-            let tried = progress::had_its_time(*watch, answers, self.now);
+            let timed_out = progress::has_timed_out(*watch, answers, self.now);
             let of_wanted_seat = member.seat.is_some() && !pending_work::is_unwanted(member, self.wanted);
-            (stuck && tried && of_wanted_seat).then(|| (*id, member.label()))
+            (stuck && timed_out && of_wanted_seat).then(|| (*id, member.label()))
         })?;
         Some(match quorum::may_remove(self.list, &self.live, self.wanted, id) {
             Ok(()) => Ok(Duty {

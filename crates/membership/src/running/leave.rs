@@ -1,4 +1,29 @@
-//! Leaving: only when the seat is certainly not wanted, and only so that the rest stays whole.
+//! Decides whether a member leaves the cluster, and what happens when its pod terminates.
+//!
+//! # Flow
+//!
+//! [`leave`] runs while the preStop hook waits, or when the watch suggests that the seat is unwanted. It first reads
+//! the StatefulSet. If the seat is unwanted, [`leave_now`] takes these steps:
+//!
+//! 1. Wait for higher unwanted seats to leave first, for a limited time.
+//! 2. Transfer leadership to a voter of a wanted seat.
+//! 3. Check that the remaining voters are a live quorum ([`quorum::may_remove`]).
+//! 4. Fail the readiness probe, and wait until Services send no new clients.
+//! 5. Stop etcd gracefully if the quorum allows it ([`quorum::may_end`]), so that no client request fails.
+//! 6. Remove the member, write a tombstone to the volume, and release the hook.
+//!
+//! On any other termination, [`stay_member`] transfers leadership, drains clients and keeps the member.
+//!
+//! # Guarantees
+//!
+//! - A member leaves only if a fresh read shows that its seat is unwanted. A failed read does not show that, and
+//!   neither does a StatefulSet that is missing, being deleted or scaled to 0.
+//! - A member that cannot leave safely keeps serving.
+//! - If the removal fails after step 5, etcd restarts ([`after_failed_removal`]) and the next attempt skips that step.
+//!
+//! # Caveats
+//!
+//! The pod can be killed before its member has left. The leader's agent then removes the member in `housekeeping`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -17,18 +42,19 @@ use crate::types::{
     Observed, Peer, Phase, Seat, Time, Wanted, Workload,
 };
 
-/// The steps of a seat whose member is removed.
+/// The actions that follow the removal of this seat's member.
 const GONE: [Action; 2] = [Action::Tombstone, Action::ReleaseHook { left: true }];
 
-/// Entries by which a member that has caught up may seem to be behind another: they are not read at the same instant.
+/// The number of entries by which a caught-up member may appear to lag, because the members are not read at the same
+/// instant.
 const MOST_LAG: u64 = 100;
 
-/// Decides while the hook waits, or while the seat seems not to be wanted. `None`: nothing of this
-/// kind is to be done.
+/// Decides while the hook waits or the seat appears to be unwanted. `None` if there is nothing to do about either.
 pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
     let workload = match observed.workload.check(now) {
-        Freshness::Stale => return Some(Draft::look(needs(status))),
-        // With the EtcdCluster go the agents' rights, so that the read fails for good. Not to leave needs no certainty.
+        Freshness::Stale => return Some(Draft::read(needs(status))),
+        // Deleting the EtcdCluster also deletes the agents' RBAC permissions, so the read will never succeed. The watch
+        // is enough here, because staying a member is always safe.
         Freshness::Failed(_)
             if observed.hook_waits && matches!(observed.hint, Some(Workload::Missing | Workload::Deleting)) =>
         {
@@ -52,10 +78,10 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
     match workload.demand(observed.me.seat) {
         Demand::Unwanted(wanted) => {
             let mut draft = leave_now(observed, status, wanted, memory, now);
-            draft.drains = may_go(observed, status, wanted, now);
+            draft.drains = is_removable(observed, status, wanted, now);
             Some(draft)
         }
-        Demand::Wanted(_) | Demand::Unsaid => {
+        Demand::Wanted(_) | Demand::Unspecified => {
             memory.leaving_since = None;
             memory.ended_to_leave = false;
             observed
@@ -65,7 +91,7 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
     }
 }
 
-/// Everything that leaving is decided from.
+/// All reads that leaving depends on.
 pub(crate) fn needs(status: &EtcdStatus) -> [Need; 3] {
     [Need::Workload, Need::Peers, list(status)]
 }
@@ -78,17 +104,17 @@ fn serving_phase(status: &EtcdStatus) -> Phase {
     if status.learner { Phase::Learner } else { Phase::Voter }
 }
 
-/// The pod ends for another reason than scaling: hand leadership on, let clients go elsewhere, and let it end.
+/// Handles a termination that is not a scale-down: transfers leadership, drains clients, and releases the hook.
 fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, memory: &Memory, now: Time) -> Draft {
     let lasted = memory.hook_since.map_or(Duration::ZERO, |since| now.since(since));
     let others_serve = match others_serve(observed, status, workload, now) {
         Ok(others_serve) => others_serve,
-        Err(look) => return look,
+        Err(read) => return read,
     };
     let drained = !others_serve || is_drained(observed, lasted);
     let release = drained.then_some(Action::ReleaseHook { left: false });
-    let mut draft = match hand_over(observed, status, workload, lasted, now) {
-        Err(look) => return look,
+    let mut draft = match transfer_target(observed, status, workload, lasted, now) {
+        Err(read) => return read,
         Ok(Some(to)) => {
             let why = "the pod is terminating: transferring leadership first";
             let steps = std::iter::once(Action::MoveLeader { to }).chain(release);
@@ -108,8 +134,9 @@ fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, mem
     draft
 }
 
-/// True if there is another pod that clients can go to, or may be. If there is none, because it is the only one or all of
-/// them end, Services go on sending clients to a pod that ends, as long as it is ready. An error: look first.
+/// Whether clients can, or may be able to, move to another pod. If this is the only pod or all are terminating, it
+/// should stay ready: Services then keep sending clients to a terminating pod as long as it is ready. `Err` requests
+/// reads.
 fn others_serve(observed: &Observed, status: &EtcdStatus, workload: Workload, now: Time) -> Result<bool, Draft> {
     let Some(wanted) = workload.seats().filter(|wanted| wanted.0 > 1) else {
         return Ok(false);
@@ -120,15 +147,15 @@ fn others_serve(observed: &Observed, status: &EtcdStatus, workload: Workload, no
         wanted.wants(*seat) && !peer.terminating && peer.etcd.fresh(now).is_some_and(votes)
     };
     match observed.peers.check(now) {
-        Freshness::Stale => Err(Draft::look(needs(status))),
+        Freshness::Stale => Err(Draft::read(needs(status))),
         Freshness::Failed(_) => Ok(true),
         Freshness::Fresh(peers) => Ok(peers.iter().any(serves)),
     }
 }
 
-/// The member that is to lead instead of this one, if this one leads and its pod has not been ending for long. An error:
-/// look first.
-fn hand_over(
+/// The member to transfer leadership to, if this one leads and [`TIME_TO_HAND_OVER`] has not passed. `Err` requests
+/// reads.
+fn transfer_target(
     observed: &Observed,
     status: &EtcdStatus,
     workload: Workload,
@@ -140,15 +167,15 @@ fn hand_over(
         return Ok(None);
     };
     if observed.list.is_stale(now) || observed.peers.is_stale(now) {
-        return Err(Draft::look(needs(status)));
+        return Err(Draft::read(needs(status)));
     }
     let members = observed.list.fresh(now);
     Ok(members.and_then(|members| successor(observed, status, members, wanted, now)))
 }
 
-/// True if this voter may be removed now, so that clients can go elsewhere: also while it waits for its turn. One that is
-/// needed goes on serving them.
-fn may_go(observed: &Observed, status: &EtcdStatus, wanted: Wanted, now: Time) -> bool {
+/// Whether this voter could be removed now. If so, it starts to drain, even while it waits for its turn. A voter that
+/// is still needed keeps serving clients.
+fn is_removable(observed: &Observed, status: &EtcdStatus, wanted: Wanted, now: Time) -> bool {
     let Identity { member: me, cluster } = status.identity;
     let members = observed.list.fresh(now).filter(|list| list.cluster == cluster);
     let known = members.filter(|_| !status.learner && observed.peers.fresh(now).is_some());
@@ -156,7 +183,7 @@ fn may_go(observed: &Observed, status: &EtcdStatus, wanted: Wanted, now: Time) -
         .is_some_and(|members| quorum::may_remove(members, &observed.staying(members, wanted, now), wanted, me).is_ok())
 }
 
-/// True if no new clients come any more, or if that was waited for long enough.
+/// Whether Services have stopped sending new clients, or the wait for that has timed out.
 fn is_drained(observed: &Observed, lasted: Duration) -> bool {
     observed.drained || lasted >= TIME_TO_DRAIN
 }
@@ -167,7 +194,7 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     let again = needs(status);
     let retry = |reason, why: String| wait(reason, why).within(RETRY_INTERVAL).reading(again);
     let members = match (observed.list.check(now), observed.peers.check(now)) {
-        (Freshness::Stale, _) | (_, Freshness::Stale) => return Draft::look(again),
+        (Freshness::Stale, _) | (_, Freshness::Stale) => return Draft::read(again),
         (Freshness::Fresh(members), Freshness::Fresh(_)) if members.cluster == status.identity.cluster => members,
         (_, Freshness::Failed(cause)) => {
             let (reason, clause) = cause.of_api_server();
@@ -187,7 +214,7 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
         let why = "the seat is not wanted, and its member was removed";
         return Draft::act(Phase::Left, Reason::Left, why, GONE);
     };
-    let first = go_first(observed, members, &live, wanted, now);
+    let first = higher_leaving_seats(observed, members, &live, wanted, now);
     let patience = TIME_TO_GO_FIRST * (1 + u32::try_from(first.len()).unwrap_or(u32::MAX));
     if let Some(first) = first.last().filter(|_| now.since(since) < patience) {
         let imminent = observed.drained && now.since(since) < TIME_TO_DRAIN;
@@ -195,8 +222,8 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
             .within(if imminent { LEAVE_INTERVAL } else { TURN_INTERVAL })
             .reading(again);
     }
-    // Before the quorum is counted: if the removal has to wait for other members to go, the agent of a wanted seat
-    // beside the new leader looks after them; this one does not.
+    // Transfer leadership before checking the quorum. If this removal must wait for other members to be removed, the
+    // new leader's agent, on a wanted seat, sees to that.
     let leads = status.leader == Some(me);
     if leads && !member.learner {
         let why = "the seat is not wanted: transferring leadership before leaving";
@@ -224,11 +251,12 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
         && settled(observed, members, now)
         && quorum::may_end(members, &staying, wanted, me);
     memory.ended_to_leave |= ends;
-    go(me, ends).reading(again)
+    remove_self(me, ends).reading(again)
 }
 
-/// The last steps of this member. With `ends`, its clients are sent away first: its removal would fail what it is asked.
-fn go(me: MemberId, ends: bool) -> Draft {
+/// Removes this member. With `ends`, etcd first stops gracefully, because the removal would fail its in-flight
+/// requests.
+fn remove_self(me: MemberId, ends: bool) -> Draft {
     let why = if ends {
         "the seat is not wanted: disconnecting its clients and removing its member"
     } else {
@@ -239,27 +267,28 @@ fn go(me: MemberId, ends: bool) -> Draft {
     Draft::act(Phase::Leaving, Reason::Leaving, why, steps)
 }
 
-/// Decides while the hook waits and etcd was ended in order to leave, but its removal did not succeed. The others may have
-/// lost somebody meanwhile, and need this member: it serves on, and leaves while it runs. `None`: it is another case.
-pub(crate) fn cut_short(observed: &Observed, memory: &Memory, now: Time) -> Option<Draft> {
+/// Restarts etcd if it was stopped in order to leave but the removal failed, while the hook still waits. The cluster
+/// may have lost another voter and need this one, so it serves again and leaves while running. `None` in any other
+/// case.
+pub(crate) fn after_failed_removal(observed: &Observed, memory: &Memory, now: Time) -> Option<Draft> {
     let wal = observed.disk.wal.filter(|_| memory.ended_to_leave)?;
     if observed.disk.tombstone == Some(wal) || observed.disk.foreign || observed.disk.unreadable.is_some() {
         return None;
     }
     let corrupt = match observed.launcher {
         Launcher::AwaitingPlan { corrupt } => corrupt,
-        // Between the end of etcd and the question for the next plan.
+        // etcd has exited, and the launcher has not asked for the next plan yet.
         Launcher::Absent => return Some(wait(Reason::Leaving, "the member removal failed")),
         _ => return None,
     };
     let removed = |members: &MemberList| members.cluster == wal.cluster && !members.members.contains_key(&wal.member);
-    // If it did succeed, there is nothing to leave.
+    // The removal may have succeeded after all.
     let stays = !observed.list.fresh(now).is_some_and(removed);
     stays.then(|| resume::resume(observed, wal, corrupt, memory, now))
 }
 
-/// True if no voter is new that somebody may still take for a learner which has to be evicted. Its removal would be one
-/// voter too many beside an etcd that has ended.
+/// Whether no voter was promoted so recently that another agent may still take it for a stalled learner and evict it.
+/// Losing that voter while this etcd is stopped could break the quorum.
 fn settled(observed: &Observed, members: &MemberList, now: Time) -> bool {
     let shown = |id| {
         observed
@@ -283,9 +312,15 @@ fn wait(reason: Reason, why: impl AsRef<str>) -> Draft {
     )
 }
 
-/// The unwanted seats above this one whose members are about to leave, lowest first: one at a time, from the top. One
-/// whose etcd has ended is on its way as long as its agent answers.
-fn go_first(observed: &Observed, list: &MemberList, live: &Live, wanted: Wanted, now: Time) -> BTreeSet<Seat> {
+/// The higher unwanted seats that are about to leave, in ascending order. Members leave one at a time, highest first. A
+/// seat whose etcd has stopped still counts as long as its agent responds.
+fn higher_leaving_seats(
+    observed: &Observed,
+    list: &MemberList,
+    live: &Live,
+    wanted: Wanted,
+    now: Time,
+) -> BTreeSet<Seat> {
     let agent_answers = |seat: Seat| {
         let peer = observed.peers.fresh(now).and_then(|peers| peers.get(&seat));
         peer.is_some_and(|peer| peer.agent.fresh(now).is_some())
@@ -299,8 +334,8 @@ fn go_first(observed: &Observed, list: &MemberList, live: &Live, wanted: Wanted,
         .collect()
 }
 
-/// The live voter of a wanted seat that is to lead: of those that have caught up, the one with the youngest pod. When nodes
-/// are drained one after another, that pod has moved already. If none has told its age, the one furthest in the log.
+/// Chooses the next leader among the live voters of wanted seats: the youngest pod among those that have caught up.
+/// When nodes are drained in turn, that pod has already moved. If none reports its age, the highest applied index wins.
 fn successor(
     observed: &Observed,
     status: &EtcdStatus,
@@ -319,7 +354,7 @@ fn successor(
                 observed.status_of(Identity { member: *id, cluster }, now)?,
             ))
         })
-        .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_ending(*seat, now) && !answer.learner)
+        .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_terminating(*seat, now) && !answer.learner)
         .collect();
     let furthest = candidates.iter().map(|(_, answer)| answer.applied).max()?;
     let age = |seat: &Seat| observed.peers.fresh(now)?.get(seat)?.agent.fresh(now)?.uptime_seconds;

@@ -1,4 +1,15 @@
-//! etcd runs: become a voter, leave when the seat is not wanted, look after the cluster, or rest.
+//! Decisions while etcd is running.
+//!
+//! A step of a [`recovery`] comes first. Otherwise, if etcd responds, the first of these that applies decides:
+//!
+//! 1. [`leave`]: the seat is unwanted, or its pod is terminating.
+//! 2. [`promote`]: the member is a learner.
+//! 3. [`outage`]: there is no leader.
+//! 4. Work on behalf of the cluster: [`replacement`], [`birth_record`], [`publication`], [`housekeeping`] and
+//!    [`retirement`]. The leader's agent does it, or else the [`fallback`] agent.
+//! 5. [`address`]: the member's peer URL must change.
+//!
+//! If none applies, the seat is idle.
 
 mod address;
 mod birth_record;
@@ -23,29 +34,30 @@ use crate::recovery::{self, etcdutl};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
 
-/// Decides beside a running etcd.
+/// Decides while etcd is running.
 pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
-    let mut draft = match (recovery::beside_etcd(observed, now), observed.local.fresh(now)) {
+    let mut draft = match (recovery::while_running(observed, now), observed.local.fresh(now)) {
         (Some(draft), _) => draft,
         (None, None) => without_answer(observed, memory, now),
         (None, Some(status)) => answering(observed, status, memory, now),
     };
     if draft.reason == Some(Reason::NoQuorum) && recovery::is_refused(observed, now) {
-        etcdutl::tell_refused_recovery(&mut draft);
+        etcdutl::report_refused_recovery(&mut draft);
     }
     draft.actions.extend(learner_restart::restart(observed, now));
     draft.needs.extend(recovery::needs(observed, now));
     let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     memory.ended_for_successor =
         !led && (memory.ended_for_successor || draft.actions.contains(&Action::EndForSuccessor));
-    // From here on a missing WAL means a lost volume, not a start that has not happened.
+    // From now on, a missing WAL means that data was lost, not that etcd has yet to start.
     if observed.disk.wal.is_some() && !observed.disk.wal_seen {
         draft.actions.insert(0, Action::NoteWal);
     }
     draft
 }
 
-/// etcd does not answer, so nothing can be asked of it; a hook that waits is not kept for long.
+/// Decides while etcd does not respond. It cannot transfer leadership then, so the hook is released soon unless the
+/// seat is unwanted.
 fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     let stays = |workload: &Workload| !matches!(workload.demand(observed.me.seat), Demand::Unwanted(_));
     if memory.hook_since.is_some_and(|since| now.since(since) > RETRY_INTERVAL)
@@ -58,7 +70,8 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
             [Action::ReleaseHook { left: false }],
         );
     }
-    // A member that starts for the first time also serves its peers first, and has a cluster to catch up with.
+    // Without an earlier WAL this is not an outage: a new member also serves its peers before its clients, while it
+    // catches up.
     let draft = match outage::since_start(observed, now) {
         Some(why) if observed.disk.wal_seen => Draft::wait(Phase::Waiting, Reason::NoQuorum, why, RETRY_INTERVAL),
         _ => match &observed.local.seen {
@@ -84,7 +97,8 @@ fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     }
 }
 
-/// etcd has answered since it started, and does not now. One that ends closes its port first, which is no fault.
+/// Reports an etcd that responded earlier in this run, but no longer does. That is normal during shutdown, because etcd
+/// closes its client port first.
 fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memory: &Memory) -> Draft {
     let (reason, why) = if observed.disk.tombstone == Some(last.identity) {
         (
@@ -133,7 +147,7 @@ fn answering(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now:
     });
     let mut draft = voter(observed, status, memory, now);
     if may_leave && draft.phase.is_none() {
-        // With what leaving needs: read in turns, one would be stale when the other is there, without end.
+        // Read together with what leaving needs. Read alternately, each could be stale when the other arrives, forever.
         draft.needs.extend(leave::needs(status));
     } else if may_leave && observed.workload.fresh(now).is_none() {
         draft.needs.insert(Need::Workload);
@@ -142,8 +156,8 @@ fn answering(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now:
     draft
 }
 
-/// A voter that has to wait before it can leave goes on looking after the others: what it waits for may wait
-/// for that, if no voter of a wanted seat is there to do it.
+/// A voter that has to wait before it can leave keeps working on behalf of the others. Its own removal may depend on
+/// that work, and there may be no voter of a wanted seat to do it.
 fn leaving(observed: &Observed, status: &EtcdStatus, mut leave: Draft, memory: &mut Memory, now: Time) -> Draft {
     let waits = leave.phase == Some(Phase::Leaving) && leave.actions.is_empty();
     let (true, false, Some(leader)) = (waits, status.learner, status.leader) else {

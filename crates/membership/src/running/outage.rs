@@ -1,20 +1,20 @@
-//! Sentences of a seat whose etcd has no leader. Nothing is done about it here: without a quorum nobody
-//! can agree to anything, and to force something can lose what was acknowledged.
+//! Messages for a seat whose etcd has no leader. No action is taken: nothing can be committed without a quorum, and
+//! forcing a change could lose acknowledged writes.
 
 use crate::advice;
 use crate::quorum::quorum;
 use crate::timing::ELECTION_TIME;
 use crate::types::{MemberList, Observed, Time};
 
-/// The sentence that says what is missing, and, when it lasts, the next command that a person can give.
+/// Says that there is no quorum and, once that has lasted, which command an administrator can run.
 pub(crate) fn no_leader(observed: &Observed, now: Time) -> String {
     since_start(observed, now).unwrap_or_else(|| {
         "etcd has no leader: too few members respond to form a quorum; it recovers when enough are back".into()
     })
 }
 
-/// The same of an etcd that has found no leader since it started, and so serves no clients; `None` while
-/// that may only be its start.
+/// The message with the command. It also serves for an etcd that has had no leader since it started, and so serves no
+/// clients. `None` while this may still be an ordinary start or election.
 pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
     let lasts = observed
         .leaderless_since
@@ -42,7 +42,7 @@ pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
     })
 }
 
-/// The replicas that bring back enough seats of voters for a quorum: those seats need not be the lowest.
+/// The number of replicas that brings back a quorum of the voters, whose seats need not be the lowest ones.
 fn replicas_for_quorum(list: &MemberList) -> Option<u32> {
     let mut seats: Vec<u32> = list
         .voters()

@@ -1,12 +1,13 @@
-//! The progress of a learner, and the patience with one that makes none.
+//! Tracks a learner's progress, and decides when it counts as stalled.
 //!
-//! etcd serves no client before it has received the leader's snapshot, restored it, and applied its own name. Until
-//! then a learner is silent, and its progress is what its agent reports: the bytes of snapshot and log files.
+//! A learner serves no clients until it has received the leader's snapshot, restored it, and applied the entry that
+//! publishes its name. Until then, the only sign of progress is the size of its snapshot and WAL files, which its agent
+//! reports.
 //!
 //! ```text
-//!   receives ─────────────▶ restores ──────────▶ replays the log ─────▶ promoted
-//!   bytes grow              nothing moves:        the applied index
-//!                           time by their number  grows, Status answers
+//!   receiving ────────────▶ restoring ─────────────────▶ replaying the log ──────▶ promoted
+//!   the files grow          no visible progress: the     Status responds, and
+//!                           timeout depends on the size  the applied index grows
 //! ```
 
 use std::time::Duration;
@@ -14,37 +15,37 @@ use std::time::Duration;
 use crate::timing::{EVICTION_PATIENCE, LONGEST_RESTORE, PATIENCE_DOUBLINGS, RECEIVED_ANEW, RESTORE_RATE};
 use crate::types::{LearnerWatch, Time};
 
-/// A look at a learner.
+/// One observation of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Look {
-    /// Its applied index, if its etcd answers.
+pub(crate) struct Sample {
+    /// Its applied index, if its etcd responds.
     pub(crate) applied: Option<u64>,
-    /// The bytes of its snapshot and log files, if its agent answers.
+    /// The size of its snapshot and WAL files, if its agent responds.
     pub(crate) bytes: Option<u64>,
-    /// The learners of its seat until now, if its agent answers.
+    /// The number of times that its seat has tried to join, if its agent responds.
     pub(crate) join_attempts: Option<u32>,
-    /// True if it has nothing left to make progress with.
+    /// Whether it has caught up, which counts as progress.
     pub(crate) caught_up: bool,
 }
 
-/// Notes a look at a learner. What is not known at this look stays as it was: silence is no progress.
-pub(crate) fn note(before: Option<LearnerWatch>, look: Look, now: Time) -> LearnerWatch {
+/// Updates the watch with a sample. Missing values keep their previous state, so no response is no progress.
+pub(crate) fn note(before: Option<LearnerWatch>, sample: Sample, now: Time) -> LearnerWatch {
     let Some(mut watch) = before else {
         return LearnerWatch {
-            progress: (look.applied.unwrap_or(0), look.bytes.unwrap_or(0)),
+            progress: (sample.applied.unwrap_or(0), sample.bytes.unwrap_or(0)),
             since: now,
-            heard: look.bytes.filter(|bytes| *bytes > 0).map(|_| now),
+            heard: sample.bytes.filter(|bytes| *bytes > 0).map(|_| now),
             anew: 0,
-            join_attempts: look.join_attempts.unwrap_or(0),
+            join_attempts: sample.join_attempts.unwrap_or(0),
         };
     };
     let (applied, bytes) = &mut watch.progress;
-    let mut moved = look.caught_up;
-    if let Some(index) = look.applied {
+    let mut moved = sample.caught_up;
+    if let Some(index) = sample.applied {
         moved |= index != *applied;
         *applied = index;
     }
-    if let Some(reported) = look.bytes {
+    if let Some(reported) = sample.bytes {
         if reported > *bytes {
             moved = true;
             *bytes = reported;
@@ -59,13 +60,13 @@ pub(crate) fn note(before: Option<LearnerWatch>, look: Look, now: Time) -> Learn
     if moved {
         watch.since = now;
     }
-    watch.join_attempts = look.join_attempts.unwrap_or(watch.join_attempts);
+    watch.join_attempts = sample.join_attempts.unwrap_or(watch.join_attempts);
     watch
 }
 
-/// True if a learner that made no progress had the time that it gets. `answers` says whether its etcd does: one that is
-/// silent while its agent reports bytes may be restoring them.
-pub(crate) fn had_its_time(watch: LearnerWatch, answers: bool, now: Time) -> bool {
+/// Whether the learner has gone without progress for longer than its timeout. `answers` says whether its etcd responds.
+/// If it does not, but its agent reports files, it may be restoring them and gets extra time.
+pub(crate) fn has_timed_out(watch: LearnerWatch, answers: bool, now: Time) -> bool {
     let (still, patience) = (now.since(watch.since), patience(watch.join_attempts));
     match watch.heard {
         Some(heard) if !answers => {
@@ -76,13 +77,13 @@ pub(crate) fn had_its_time(watch: LearnerWatch, answers: bool, now: Time) -> boo
     }
 }
 
-/// The time in which that many bytes are restored.
+/// The time allowed for restoring a snapshot of this size.
 fn restore_time(bytes: u64) -> Duration {
     Duration::from_secs(bytes / RESTORE_RATE).min(LONGEST_RESTORE)
 }
 
-/// The patience with a learner without progress, the last of that many. The seat keeps the count on its volume: whoever
-/// leads, and however often the agents are restarted, each learner gets twice the time of the one before.
+/// The timeout for a seat's learner, which doubles with each join attempt. The seat keeps the count on its volume, so
+/// it survives leader changes and agent restarts.
 fn patience(attempts: u32) -> Duration {
     EVICTION_PATIENCE * 2_u32.pow(attempts.saturating_sub(1).min(PATIENCE_DOUBLINGS))
 }
@@ -98,8 +99,8 @@ mod tests {
         START.after(Duration::from_secs(seconds))
     }
 
-    fn look(bytes: Option<u64>) -> Look {
-        Look {
+    fn sample(bytes: Option<u64>) -> Sample {
+        Sample {
             applied: None,
             bytes,
             join_attempts: None,
@@ -108,76 +109,76 @@ mod tests {
     }
 
     fn over(watch: LearnerWatch, seconds: u64) -> bool {
-        had_its_time(watch, false, at(seconds))
+        has_timed_out(watch, false, at(seconds))
     }
 
     #[test]
-    fn a_silent_learner_whose_snapshot_arrives_at_any_rate_is_never_out_of_time() {
-        let mut watch = note(None, look(Some(0)), START);
+    fn a_learner_never_times_out_while_its_snapshot_grows() {
+        let mut watch = note(None, sample(Some(0)), START);
         for second in 1..10_000 {
-            // A report that is missed now and then is no progress, and no loss.
+            // An occasional missed report neither counts as progress nor resets it.
             let bytes = (second % 7 != 0).then_some(second * 500_000);
-            watch = note(Some(watch), look(bytes), at(second));
+            watch = note(Some(watch), sample(bytes), at(second));
             assert!(!over(watch, second), "after {second} s");
         }
     }
 
     #[test]
-    fn a_restore_gets_time_by_its_bytes_while_the_agent_is_heard() {
-        let mut watch = note(None, look(Some(8 * GIB)), START);
+    fn the_restore_timeout_grows_with_the_snapshot_while_the_agent_responds() {
+        let mut watch = note(None, sample(Some(8 * GIB)), START);
         for second in 1..=970 {
-            watch = note(Some(watch), look(Some(8 * GIB)), at(second));
+            watch = note(Some(watch), sample(Some(8 * GIB)), at(second));
             assert!(!over(watch, second), "after {second} s");
         }
-        watch = note(Some(watch), look(Some(8 * GIB)), at(980));
+        watch = note(Some(watch), sample(Some(8 * GIB)), at(980));
         assert!(over(watch, 980));
     }
 
     #[test]
-    fn a_learner_whose_agent_is_gone_too_gets_no_more_than_before() {
-        let watch = note(None, look(Some(8 * GIB)), START);
-        let later = note(Some(watch), look(None), at(119));
+    fn a_learner_whose_agent_is_unresponsive_gets_no_time_for_a_restore() {
+        let watch = note(None, sample(Some(8 * GIB)), START);
+        let later = note(Some(watch), sample(None), at(119));
         assert!(!over(later, 119));
         assert!(over(later, 120));
-        let never_heard = note(None, look(None), START);
+        let never_heard = note(None, sample(None), START);
         assert!(!over(never_heard, 119) && over(never_heard, 120));
     }
 
     #[test]
-    fn a_learner_that_answers_gets_no_time_for_a_restore() {
-        let watch = note(None, look(Some(8 * GIB)), START);
-        assert!(had_its_time(watch, true, at(120)));
+    fn a_learner_that_responds_gets_no_time_for_a_restore() {
+        let watch = note(None, sample(Some(8 * GIB)), START);
+        assert!(has_timed_out(watch, true, at(120)));
     }
 
     #[test]
-    fn each_learner_of_a_seat_gets_twice_the_time_of_the_one_before() {
-        let third = Look {
+    fn the_timeout_doubles_with_each_join_attempt() {
+        let third = Sample {
             join_attempts: Some(3),
-            ..look(Some(0))
+            ..sample(Some(0))
         };
         let mut watch = note(None, third, START);
-        // What its agent said last counts while that is silent.
-        watch = note(Some(watch), look(None), at(400));
+        // The agent's last report still counts while the agent is unresponsive.
+        watch = note(Some(watch), sample(None), at(400));
         assert!(!over(watch, 479) && over(watch, 480));
         assert_eq!(patience(u32::MAX), EVICTION_PATIENCE * 128);
     }
 
     #[test]
-    fn bytes_that_flicker_are_progress_a_few_times_only() {
-        let mut watch = note(None, look(Some(0)), START);
+    fn only_a_few_restarted_transfers_count_as_progress() {
+        let mut watch = note(None, sample(Some(0)), START);
         for second in 1..1_000 {
-            // The disk is full after a hundred bytes, again and again.
-            watch = note(Some(watch), look(Some(second * 10 % 100)), at(second));
+            // The disk fills up after 100 bytes, again and again.
+            watch = note(Some(watch), sample(Some(second * 10 % 100)), at(second));
         }
         assert_eq!(watch.anew, RECEIVED_ANEW);
         assert!(over(watch, 1_000));
     }
 
     #[test]
-    fn a_receiver_that_was_killed_and_begins_anew_makes_progress() {
-        let watch = note(None, look(Some(5 * GIB)), START);
-        let killed = note(Some(watch), look(Some(0)), at(10));
+    fn a_restarted_transfer_counts_as_progress_once_it_grows() {
+        let watch = note(None, sample(Some(5 * GIB)), START);
+        let killed = note(Some(watch), sample(Some(0)), at(10));
         assert_eq!(killed.since, START);
-        assert_eq!(note(Some(killed), look(Some(1)), at(20)).since, at(20));
+        assert_eq!(note(Some(killed), sample(Some(1)), at(20)).since, at(20));
     }
 }

@@ -1,4 +1,8 @@
-//! Promotion: a learner that has caught up gets its vote.
+//! Promotes the local learner once it has caught up.
+//!
+//! etcd's own check is too weak: it accepts a learner that caught up once and then died, and one that lags by 10% of
+//! the log. So the agent requires that the seat is wanted and its pod is not terminating, that the learner is within
+//! [`PROMOTION_LAG`] entries of the leader, and that [`quorum::may_promote`] holds.
 
 use muster_reasons::Reason;
 
@@ -7,10 +11,7 @@ use crate::starting::join_order;
 use crate::timing::{PROMOTION_LAG, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_HOLD, TURN_INTERVAL};
 use crate::types::{Action, Draft, EtcdStatus, Identity, Memory, Need, Observed, Phase, Time, either};
 
-/// Decides beside the local etcd while it is a learner.
-///
-/// etcd itself checks too little: a learner that died after it had caught up passes, and so does one that
-/// is a tenth of the log behind.
+/// Decides while the local etcd is a learner.
 pub(crate) fn learner(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {
     either(own_promotion(observed, status, memory, now))
 }
@@ -39,7 +40,7 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         },
     )?;
     if observed.peers.is_stale(now) {
-        return Err(Draft::look(all));
+        return Err(Draft::read(all));
     }
     let nobody = "catching up; promotion is delayed: no member responds to a linearizable read";
     let list = observed
@@ -86,12 +87,12 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
     Ok(Draft::act(Phase::Learner, reason, why, [Action::Promote { member: me }]).reading(again))
 }
 
-/// True if the learner's applied index is close enough to the leader's, and the leader is known.
+/// Whether the leader responds, and the learner's applied index is within [`PROMOTION_LAG`] of the leader's.
 pub(crate) fn has_caught_up(observed: &Observed, learner: &EtcdStatus, now: Time) -> bool {
     lag_behind_leader(observed, learner, now).is_some_and(|lag| lag <= PROMOTION_LAG)
 }
 
-/// Log entries by which a learner's applied index is behind the leader's.
+/// The number of entries by which the learner's applied index lags the leader's. `None` if no leader confirms its role.
 fn lag_behind_leader(observed: &Observed, learner: &EtcdStatus, now: Time) -> Option<u64> {
     let identity = Identity {
         member: learner.leader?,

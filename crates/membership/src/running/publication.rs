@@ -1,12 +1,12 @@
-//! Publication of the members in the EtcdCluster's status, where the agent beside the leader fails to do it.
+//! Publishes the member list in the EtcdCluster's status if the leader's agent fails to.
 //!
-//! That agent publishes each change at once, and needs no decision for it. An agent beside a follower looks at the
-//! status once, half a minute after a change that its own etcd shows. What is published correctly by then is not looked
-//! at again, so that nothing is read at rest. The deputy publishes what is not.
+//! The leader's agent publishes every change at once, outside the core. A follower's agent reads the status once, 30 s
+//! after its own etcd has shown a change. If the status is correct, it is not read again, so an idle cluster causes no
+//! reads. Otherwise the fallback agent publishes the list.
 
 use muster_reasons::Reason;
 
-use crate::running::fallback::is_deputy;
+use crate::running::fallback::is_fallback;
 use crate::running::{fallback, pending_work};
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{
@@ -14,13 +14,13 @@ use crate::types::{
     Time,
 };
 
-/// True if the members or the leader may be others than those published.
+/// Whether the members or the leader have changed since the status was last known to be correct.
 pub(crate) fn is_due(observed: &Observed, memory: &Memory) -> bool {
     let since = observed.view_since;
     since.is_some_and(|since| memory.published_as_of.is_none_or(|at| at < since))
 }
 
-/// Decides whether this agent publishes the members. `None`: it does not, and needs nothing for it.
+/// Decides whether this agent publishes the member list. `None` if it neither publishes nor needs a read.
 pub(crate) fn publication(
     observed: &Observed,
     status: &EtcdStatus,
@@ -40,9 +40,9 @@ pub(crate) fn publication(
     let cluster = status.identity.cluster;
     let all = fallback::needs(cluster);
     let published = match observed.published.check(now) {
-        // With what the other duties need.
-        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::look(all)),
-        Freshness::Stale => return Some(Draft::look(fallback::RECORDS)),
+        // Read together with what the other duties need.
+        Freshness::Stale if pending_work::something_is_due(observed) => return Some(Draft::read(all)),
+        Freshness::Stale => return Some(Draft::read(fallback::RECORDS)),
         Freshness::Failed(_) => return None,
         Freshness::Fresh(published) => published,
     };
@@ -63,18 +63,18 @@ pub(crate) fn publication(
     }
     let list = match fallback::members(observed, cluster, now) {
         Ok(list) => list,
-        Err(look) => return look,
+        Err(read) => return read,
     };
-    // An older list may be the one that what is published has replaced.
+    // A list that was requested before the status was read may be older than the published one.
     if observed
         .list
         .seen
         .as_ref()
         .is_some_and(|(asked_at, _)| *asked_at < read_at)
     {
-        return Some(Draft::look(all));
+        return Some(Draft::read(all));
     }
-    if list.cluster != cluster || published.says(list, leader) || !is_deputy(observed, list, status, now) {
+    if list.cluster != cluster || published.says(list, leader) || !is_fallback(observed, list, status, now) {
         return None;
     }
     list.members.get(&leader)?;
@@ -86,7 +86,7 @@ pub(crate) fn publication(
 }
 
 impl Published {
-    /// True if these members and this leader are published.
+    /// Whether the status shows these members and this leader.
     fn says(&self, list: &MemberList, leader: MemberId) -> bool {
         let name = list.members.get(&leader).map(|member| member.name.as_str());
         let published = |list: &MemberList| {

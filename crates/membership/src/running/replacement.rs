@@ -1,25 +1,39 @@
-//! The order to replace a member whose node is lost: the removal, the answer, and the hold on the seat.
+//! Carries out the operator's order to replace a member whose node is lost.
 //!
-//! The operator deletes the seat's PVC once the answer is [`OrderState::Removed`]. That answer stays true for as long
-//! as the order stands, whatever the timing. It comes from a list that was requested after the order was seen. A learner
-//! that this list lacks was added after the order, and its seat reads the StatefulSet again before it starts etcd.
+//! # Flow
+//!
+//! 1. The operator annotates the StatefulSet with an order that names a seat and its member. While the order stands,
+//!    that seat does not join (`starting::join`).
+//! 2. The leader's agent removes the member once, for [`TIME_TO_CONFIRM_LOSS`], neither it nor its agent has responded
+//!    and all other voters were live.
+//! 3. That agent answers [`OrderState::Removed`], and the operator deletes the seat's PVC.
+//!
+//! # Guarantees
+//!
+//! The answer `Removed` stays true for as long as the order stands, regardless of timing. It comes from a member list
+//! that was requested after the order was seen. A learner that this list lacks was therefore added after the order, and
+//! its seat reads the StatefulSet again, and sees the order, before it starts etcd.
+//!
+//! # Assumptions
+//!
+//! Once the operator deletes the PVC, it keeps the order until the PVC is gone.
 
 use muster_reasons::Reason;
 
 use crate::quorum;
 use crate::running::fallback;
-use crate::running::housekeeping::{busy, needs, scene};
+use crate::running::housekeeping::{busy, fresh_membership, needs};
 use crate::timing::{NOTES_LIFETIME, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONFIRM_LOSS};
 use crate::types::{
     Action, Answer, Draft, EtcdStatus, Freshness, MemberList, Memory, Observed, Order, OrderState, OrderWatch, Peer,
     Time, Wanted,
 };
 
-/// The fewest voters of which one is removed by an order.
+/// An order removes a voter only from a cluster with at least this many.
 const FEWEST_VOTERS: usize = 3;
 
-/// Attends to the order, if there is one, and to the `other` duties of a voter. Neither may wait for the other: a
-/// promotion may need the removal, and the answer may need a learner's eviction.
+/// Handles the order, if there is one, together with a voter's `other` duties. Neither may block the other: a promotion
+/// may need the removal, and the answer may need a learner's eviction.
 pub(crate) fn beside(
     observed: &Observed,
     status: &EtcdStatus,
@@ -42,7 +56,8 @@ pub(crate) fn beside(
     Some(draft.reading(needs(status.identity.cluster)))
 }
 
-/// Restarts the wait after a decision that did not check the member, for example without a leader or the API server.
+/// Restarts the timer after a decision that did not check the member, for example for lack of a leader or the API
+/// server.
 pub(crate) fn forget_if_unchecked(draft: &Draft, memory: &mut Memory) {
     if draft.phase.is_some() && draft.answer.is_none() {
         memory.order = None;
@@ -52,15 +67,16 @@ pub(crate) fn forget_if_unchecked(draft: &Draft, memory: &mut Memory) {
 fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
     let cluster = status.identity.cluster;
     let leads = status.leader == Some(status.identity.member);
-    let (wanted, list) = match scene(observed, cluster, now) {
-        Ok(scene) => scene,
+    let (wanted, list) = match fresh_membership(observed, cluster, now) {
+        Ok(fresh) => fresh,
         Err(draft) => return (leads || draft.phase.is_none()).then_some(draft),
     };
     let order = observed.order.as_ref()?;
     // An idle agent does not notice that it is cut off from the API server, so an order for the leader may never reach it.
-    let answers_for_leader = status.leader == Some(order.member) && fallback::is_deputy(observed, list, status, now);
-    // Elapsed time makes no deputy here: the leader's agent may be doing nothing because it reaches the member.
-    if !leads && !answers_for_leader && !fallback::stands_in(observed, list, status, now) {
+    let answers_for_leader = status.leader == Some(order.member) && fallback::is_fallback(observed, list, status, now);
+    // The fallback agent does not take over on a timeout here: the leader's agent may be idle because it reaches the
+    // member.
+    if !leads && !answers_for_leader && !fallback::replaces_leaders_agent(observed, list, status, now) {
         return None;
     }
     let known = memory.order.take();
@@ -107,8 +123,8 @@ fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Ti
     }))
 }
 
-/// Returns `Ok` if only time stands between the member and its removal, and otherwise the answer. The order was first
-/// `seen` at that time.
+/// Returns `Ok` if all conditions for the removal hold now, and otherwise the answer. `seen` is when the order was
+/// first seen.
 fn may_remove(
     observed: &Observed,
     order: &Order,
@@ -151,8 +167,8 @@ fn may_remove(
     quorum::may_remove(list, &live, wanted, order.member).map_err(|why| held(&why))
 }
 
-/// Whether the pod's etcd and agent were both asked, and its agent did not respond. Whether the etcd that responds is the
-/// member is for the caller to check: another cluster's pod may have the address by now.
+/// Whether the pod's etcd and agent were both polled, and its agent did not respond. The caller checks whether an etcd
+/// that responds is the member, because another cluster's pod may have the address by now.
 fn is_silent(pod: &Peer, now: Time) -> bool {
     matches!(pod.agent.check(now), Freshness::Failed(_)) && !pod.etcd.is_stale(now)
 }
@@ -172,7 +188,8 @@ fn without_member(observed: &Observed, order: &Order, list: &MemberList, seen: T
             OrderState::Obsolete,
             format!("{seat} has another member, {id}, than the order names"),
         ),
-        // Its request may have been under way when the order came. The order is not obsolete: it keeps it from starting.
+        // Its `MemberAdd` may have been in flight when the order came. The order is not obsolete: it keeps this learner
+        // from starting.
         Some((id, _)) => waiting(format!(
             "{seat} has a learner, {id}, that has not started; it is removed once it counts as stalled"
         )),

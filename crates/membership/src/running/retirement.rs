@@ -3,7 +3,7 @@
 use muster_reasons::Reason;
 
 use crate::quorum;
-use crate::running::fallback::is_deputy;
+use crate::running::fallback::is_fallback;
 use crate::running::housekeeping;
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{Action, Draft, EtcdStatus, MemberList, Observed, Phase, Time};
@@ -15,11 +15,11 @@ pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, 
     if !observed.retires || !observed.local_list.as_ref().is_some_and(elsewhere) {
         return None;
     }
-    if !leads && !observed.is_led_from_elsewhere(status) {
+    if !leads && !observed.has_external_leader(status) {
         return None;
     }
-    let (wanted, list) = match housekeeping::scene(observed, status.identity.cluster, now) {
-        Ok(scene) => scene,
+    let (wanted, list) = match housekeeping::fresh_membership(observed, status.identity.cluster, now) {
+        Ok(fresh) => fresh,
         Err(draft) => return Some(draft),
     };
     let all = housekeeping::needs(list.cluster);
@@ -36,9 +36,9 @@ pub(crate) fn retirement(observed: &Observed, status: &EtcdStatus, leads: bool, 
         let me = status.identity.member;
         let why = "serving; transferring leadership from an external member to this seat";
         let lead = Draft::act(Phase::Voter, Reason::MovingLeader, why, [Action::MoveLeader { to: me }]);
-        return is_deputy(observed, list, status, now).then(|| lead.within(RETRY_INTERVAL).reading(all));
+        return is_fallback(observed, list, status, now).then(|| lead.within(RETRY_INTERVAL).reading(all));
     }
-    // Those first that are no loss.
+    // Unresponsive members go first, because removing them costs no live vote.
     let mut others: Vec<_> = list
         .members
         .iter()

@@ -1,13 +1,13 @@
-//! Volumes that came from elsewhere, by a clone or a snapshot, and that the spec wants taken over: a new cluster begins with
-//! their data, and the original, which may still run, notices nothing.
+//! Adoption (`spec.bootstrap.volumes`): bootstraps a new cluster from cloned or restored volumes of another cluster.
 //!
-//! The data never starts as it is. The seat with the highest revision founds a cluster with its database, as after a lost quorum
-//! ([`recovery`]); the others set theirs aside and join.
+//! The data is never started as it is, so the original cluster, which may still be running, is unaffected. The seat
+//! with the highest revision bootstraps from its database, as in a [`recovery`]. The other seats archive their data and
+//! join.
 
 use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
-use crate::starting::founder::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_found};
+use crate::starting::founder::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_bootstrap};
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{
     Action, ArchiveReason, BirthPhase, Draft, Identity, Need, Observed, Phase, Time, Wanted, either,
@@ -17,7 +17,7 @@ use crate::types::{
 /// The source of the new cluster's data, in messages.
 const SOURCE: &str = "the data on this volume";
 
-/// Decides over data that is only good to begin another cluster with.
+/// Decides for a volume with another cluster's data, which can only seed a new cluster.
 pub(crate) fn foreign_data(observed: &Observed, wal: Identity, now: Time) -> Draft {
     either(step(observed, wal, now))
 }
@@ -34,14 +34,14 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
     })?;
     let why = "the volume holds another cluster's data; waiting for the operator to create the missing birth record";
     let birth = record.as_ref().ok_or_else(|| wait(Reason::BirthRecordMissing, why))?;
-    let wanted = wanted_to_found(observed, &all, now)?;
+    let wanted = wanted_to_bootstrap(observed, &all, now)?;
     if let Some(draft) = recovery::without_etcd(observed, wal, now) {
         return Ok(draft);
     }
-    let given_up = birth.is_given_up();
+    let abandoned = birth.is_abandoned();
     match (birth.phase, birth.cluster) {
         (BirthPhase::Unclaimed, _) => found(observed, wanted, now),
-        _ if given_up => found(observed, wanted, now),
+        _ if abandoned => found(observed, wanted, now),
         (BirthPhase::Formed, Some(cluster)) => {
             let list = Need::List(Some(cluster));
             let nobody = |clause: String| wait(Reason::NoMemberAnswers, &clause).reading([list]);
@@ -67,8 +67,8 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
     }
 }
 
-/// The seat with the highest revision founds, and of several the lowest: a volume may be of a member that was behind. A seat
-/// that has not reported may have more.
+/// Claims the birth record if this seat has the highest revision, because other volumes may come from members that
+/// lagged. The lowest seat wins a tie. Every wanted seat must have reported first, since it may have a higher revision.
 fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft> {
     let again = |reason, why: String| wait_to_bootstrap(reason, &why).reading([Need::Peers]);
     let peers = observed

@@ -1,4 +1,24 @@
-//! No WAL on the volume: start the cluster, or join it. The birth record decides which.
+//! Decides for a volume without a WAL: the birth record says whether to bootstrap the cluster or to join it.
+//!
+//! # Flow
+//!
+//! ```text
+//!   unclaimed ── seat 0 claims it ──▶ claimed ── the founder's etcd serves ──▶ formed ── the other seats join
+//! ```
+//!
+//! The claim names the founder's volume and the cluster ID, which is computed in advance. The founder then starts a
+//! one-member cluster, either empty or from the snapshot that the record names.
+//!
+//! # Guarantees
+//!
+//! - The claim is a compare-and-swap, and only the volume that it names bootstraps (invariant 1).
+//! - Seat 0 claims only if no older data can exist. Neither the EtcdCluster's status nor its own volume may know of a
+//!   cluster that was not abandoned, and no other pod may report data. In addition, either the record's creator attests
+//!   that there were no PVCs, or every other seat reports an empty volume.
+//!
+//! # Caveats
+//!
+//! The volume of an unwanted seat without a pod cannot be seen.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,7 +27,7 @@ use muster_reasons::Reason;
 
 use crate::advice;
 use crate::recovery::{self, etcdutl};
-use crate::starting::founder::{unread, wait, wait_for_founder, wait_to_bootstrap, wanted_to_found};
+use crate::starting::founder::{unread, wait, wait_for_founder, wait_to_bootstrap, wanted_to_bootstrap};
 use crate::starting::{bootstrap_claim, join, migration};
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 use crate::types::{
@@ -15,7 +35,7 @@ use crate::types::{
     Wanted, either, founding_cluster_id,
 };
 
-/// Decides over a volume without a WAL.
+/// Decides for a volume without a WAL.
 pub(crate) fn without_data(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
     if observed.disk.wal_seen {
         return join::lost_wal();
@@ -43,13 +63,13 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
             RETRY_INTERVAL,
         ));
     };
-    let given_up = birth.is_given_up();
+    let abandoned = birth.is_abandoned();
     let founder_here = birth
         .founder
         .as_ref()
         .filter(|(_, seat, volume)| *seat == observed.me.seat && volume.as_ref() == Some(&observed.me.volume));
     match (birth.phase, founder_here) {
-        // The attestation is about the time before the cluster that was given up, and about volumes of its own.
+        // The attestation predates any abandoned cluster, and does not cover adopted volumes.
         (BirthPhase::Unclaimed, _) => {
             let attested = birth.no_older_volumes && birth.abandoned.is_none() && !birth.adopts;
             bootstrap(observed, birth, attested, now)
@@ -61,18 +81,18 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
             );
             Err(wait_to_bootstrap(Reason::OlderDataPossible, &why))
         }
-        _ if given_up => bootstrap(observed, birth, false, now),
+        _ if abandoned => bootstrap(observed, birth, false, now),
         (BirthPhase::Claimed, None) if bootstrap_claim::is_free(observed, birth) => {
             bootstrap_claim::take_over(observed, birth, now)
         }
         (BirthPhase::Claimed, Some((token, ..))) if observed.disk.join.is_none() => {
-            recovery::may_found(observed, birth, now)?;
+            recovery::may_bootstrap(observed, birth, now)?;
             if let Some(snapshot) = &birth.snapshot {
                 etcdutl::required(observed, snapshot)?;
             }
             Ok(found(observed, birth, token))
         }
-        // It has served, so there was a WAL, even if the note of it is gone too.
+        // The founder has served, so this volume had a WAL, even if the marker for that is gone too.
         (BirthPhase::Formed, Some(_)) => Ok(join::lost_wal()),
         _ => Ok(match birth.cluster {
             Some(cluster) => join::join(observed, cluster, birth.phase == BirthPhase::Formed, memory, now),
@@ -90,7 +110,7 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
     }
 }
 
-/// Starts the first member of a cluster that this volume has claimed. One that is to begin with a snapshot never begins
+/// Starts the first member of the cluster that this volume has claimed. If the record names a snapshot, it never starts
 /// without it.
 fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
     let start = |why: &str, from_snapshot| {
@@ -121,35 +141,35 @@ fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
     }
 }
 
-/// Claims the unclaimed record, if it is certain that no older data exists.
+/// Claims the birth record, if it is certain that no older data exists.
 fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> Result<Draft, Draft> {
     let all = [Need::Birth, Need::Workload, Need::Peers, Need::StatusCluster];
-    let wanted = wanted_to_found(observed, &all, now)?;
+    let wanted = wanted_to_bootstrap(observed, &all, now)?;
     if observed.me.seat != Seat(0) {
         return Err(wait_for_founder());
     }
     etcdutl::required_to_claim(observed, birth)?;
-    // With a cluster that was to take another one's place, that one is given up, too.
-    let took_place = birth.is_given_up();
-    let given_up =
+    // Abandoning a successor also abandons the clusters that it was to replace.
+    let took_place = birth.is_abandoned();
+    let abandoned =
         |known: &ClusterId| birth.abandoned == Some(*known) || (took_place && birth.predecessors.contains(known));
     let in_status = observed.status_cluster.need(now, &all, |cause| {
         unread(cause, "cannot check the EtcdCluster's status for an older cluster").reading([Need::StatusCluster])
     })?;
-    if let Some(known) = in_status.filter(|known| !given_up(known)) {
+    if let Some(known) = in_status.filter(|known| !abandoned(known)) {
         let what = format!("the EtcdCluster's status names cluster {known}, but the birth record is unclaimed");
         return Err(refuse_a_second_cluster(&what, known).reading([Need::StatusCluster]));
     }
-    // What this volume itself remembers of a cluster: the record must have been lost and made anew.
+    // If the volume itself remembers a cluster, the birth record must have been lost and recreated.
     let bound = observed.disk.join.or(observed.disk.tombstone);
-    if let Some(known) = bound.map(|identity| identity.cluster).filter(|known| !given_up(known)) {
+    if let Some(known) = bound.map(|identity| identity.cluster).filter(|known| !abandoned(known)) {
         let what = format!("this volume was registered in cluster {known}, but the birth record is unclaimed");
         return Err(refuse_a_second_cluster(&what, known));
     }
     nobody_has_data(observed, wanted, attested, now)
         .map_err(|(reason, why)| wait_to_bootstrap(reason, &why).reading([Need::Peers]))?;
-    // Only who gives the cluster up asks for an empty one.
-    if birth.adopts && !birth.is_given_up() {
+    // An adoption falls back to an empty cluster only if an administrator has abandoned the adopted one.
+    if birth.adopts && !birth.is_abandoned() {
         let why = format!(
             "it must start from existing data, but all volumes are empty: scale to 0, recreate PVC data-{} from the \
              clone, and scale up again",
@@ -158,7 +178,7 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
         return Err(wait_to_bootstrap(Reason::WaitingForVolume, &why).reading([Need::Peers]));
     }
     if !birth.joins.is_empty() {
-        return migration::join_elsewhere(observed, birth, now);
+        return migration::join_external(observed, birth, now);
     }
     Ok(Draft::act(
         Phase::Founding,
@@ -202,7 +222,7 @@ fn nobody_has_data(observed: &Observed, wanted: Wanted, attested: bool, now: Tim
     if attested {
         return Ok(());
     }
-    // Pods of seats that are not wanted too, as long as they are there: out of reach is not empty.
+    // The pods of unwanted seats must report too, as long as they exist: an unreachable volume may have data.
     let others = wanted.seats().filter(|seat| *seat != observed.me.seat);
     let asked: BTreeSet<_> = others.chain(peers.keys().copied()).collect();
     for seat in asked {

@@ -1,9 +1,8 @@
-//! An etcd that ends before it has served, again and again in the same way: told in its own words, and started with
-//! growing pauses.
+//! Reports an etcd that repeatedly exits with the same error before it serves, and restarts it with backoff.
 //!
-//! The first failure says nothing yet: a member list that has just changed, a name that is not published. From the
-//! second one on a person may have to act, so phase, reason and sentence are the same in all states that follow each
-//! other until etcd serves: nobody reads a sentence that flips.
+//! A single failure is not reported: the member list may have just changed, or a DNS name may not be published yet.
+//! From the second failure on, an administrator may have to act. Phase, reason and message then stay the same through
+//! every retry until etcd serves, because a flapping message cannot be read.
 
 use std::time::Duration;
 
@@ -12,8 +11,8 @@ use muster_reasons::Reason;
 use crate::timing::{FIRST_START_PAUSE, LONGEST_JOIN_PAUSE, LONGEST_PAUSE, LONGEST_START_PAUSE};
 use crate::types::{Action, Draft, FailedStarts, Observed, Phase, StartPlan, Time};
 
-/// Tells of repeated failures instead of the usual words of a start, and holds a start whose time has not come.
-pub(crate) fn tell(draft: &mut Draft, observed: &Observed, now: Time) {
+/// Replaces the usual start messages with the repeated failure, and drops a start whose backoff has not elapsed.
+pub(crate) fn report(draft: &mut Draft, observed: &Observed, now: Time) {
     let failed = observed.failed_starts.as_ref().filter(|failed| failed.count > 1);
     let Some(failed) = failed.filter(|_| !observed.hook_waits) else {
         return;
@@ -40,8 +39,9 @@ pub(crate) fn tell(draft: &mut Draft, observed: &Observed, now: Time) {
     draft.why = format!("etcd fails to start: {}; retrying with backoff", failed.words);
 }
 
-/// The pause after these failures: shorter for a joiner, whose failure others may mend at any moment. Data is started
-/// whenever the launcher asks: with a log, each end of etcd ends its container, and the kubelet makes the pauses.
+/// The backoff after these failures. It is shorter for a joining seat, whose failure other members may resolve at any
+/// moment. There is none for existing data: with a WAL, the container exits whenever etcd does, and the kubelet backs
+/// off.
 fn pause(failed: &FailedStarts, plan: &StartPlan) -> Duration {
     let longest = match plan {
         StartPlan::Existing { .. } => LONGEST_JOIN_PAUSE,

@@ -7,8 +7,8 @@ use muster_reasons::Reason;
 use crate::timing::ASK_INTERVAL;
 use crate::types::{Draft, Need, Observed, Phase, Time, Unread, Wanted};
 
-/// The wanted seats, if this one may be the founder; `needs` is everything that the founding reads.
-pub(crate) fn wanted_to_found(observed: &Observed, needs: &[Need], now: Time) -> Result<Wanted, Draft> {
+/// The wanted seats, if this seat is one of them and so may be the founder. `needs` are all reads of the bootstrap.
+pub(crate) fn wanted_to_bootstrap(observed: &Observed, needs: &[Need], now: Time) -> Result<Wanted, Draft> {
     observed.wanted_here(
         now,
         needs,
@@ -26,7 +26,7 @@ pub(crate) fn wait_for_founder() -> Draft {
     wait(Reason::WaitingForFounder, why, ASK_INTERVAL)
 }
 
-/// Founding goes on when something changes; until then the sentence stands.
+/// Waits, with a stable message, until a precondition of the bootstrap changes.
 pub(crate) fn wait_to_bootstrap(reason: Reason, why: &str) -> Draft {
     wait(
         reason,

@@ -1,4 +1,16 @@
-//! Joining a cluster that exists, with a volume that has no WAL: as a learner, when it is this seat's turn.
+//! Joins an existing cluster as a learner, with a volume that has no WAL.
+//!
+//! # Flow
+//!
+//! 1. Wait until the seat is wanted, its DNS name is published, and the cluster has formed.
+//! 2. Remove the member of the seat's previous volume, if there is one.
+//! 3. Wait for the seat's turn ([`join_order`]), add a learner, and record its ID on the volume.
+//! 4. Read the member list and the StatefulSet again, and start etcd. `running::promote` continues from there.
+//!
+//! # Guarantees
+//!
+//! - An empty volume starts only under an ID that it registered itself, and that has never started (invariant 2).
+//! - A seat neither adds nor starts a learner while a replacement order names it.
 
 use std::time::Duration;
 
@@ -12,10 +24,10 @@ use crate::types::{
 };
 use crate::{advice, quorum, recovery};
 
-/// Decides the next step into `cluster`, which has `formed`, or was only claimed so far.
+/// Decides the next step of joining `cluster`, which has either `formed` or only been claimed.
 ///
-/// Nobody joins a cluster before its record says that it has formed. Its founder notes its WAL before
-/// it marks the record, so until then the founder may start once more from nothing without harm.
+/// No seat joins before the birth record says `formed`. The founder marks its volume as having had a WAL before it
+/// writes that, so until then it can safely bootstrap again from scratch.
 pub(crate) fn join(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memory, now: Time) -> Draft {
     either(into(observed, cluster, formed, memory, now))
 }
@@ -32,8 +44,7 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
             wait(Reason::SeatNotWanted, why, REST_INTERVAL).reading([Need::Workload])
         },
     )?;
-    // A name that is looked up before it is published may be answered "no such name" from caches for
-    // 30 s, by everyone: nobody dials this seat before its name is there.
+    // DNS caches may keep a negative answer for 30 s, so no member may dial this seat before its name is published.
     let endpoint = observed.endpoint.need(now, &all, |cause| {
         unread(cause, "cannot check whether this pod's name is published").reading([Need::Peers])
     })?;
@@ -42,7 +53,8 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         return Err(wait(Reason::NameNotPublished, why, TURN_INTERVAL).reading([Need::Peers]));
     }
     if matches!(observed.list.check(now), Freshness::Failed(_)) {
-        // What was on its way before may be carried out when there is a leader again.
+        // An earlier `MemberAdd` may still commit once there is a leader again, so the wait for this seat's turn
+        // restarts.
         memory.line = None;
     }
     let nobody = format!("no member of cluster {cluster} responds to a linearizable read");
@@ -51,12 +63,12 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         None => wait(Reason::NoMemberAnswers, why, RETRY_INTERVAL).reading([Need::Peers, list]),
     };
     Ok(match observed.list.check(now) {
-        Freshness::Stale => Draft::look(all),
+        Freshness::Stale => Draft::read(all),
         Freshness::Fresh(members) if members.cluster == cluster && formed => {
             either(step(observed, members, wanted, memory, now))
         }
-        // A cluster that runs elsewhere has volumes that nobody here knows.
-        Freshness::Failed(_) if !observed.moves_in() && every_volume_is_empty(observed, wanted, now) => {
+        // In a migration, the external members have volumes that no agent can see.
+        Freshness::Failed(_) if !observed.is_migrating() && every_volume_is_empty(observed, wanted, now) => {
             lost(observed, cluster, formed).reading([Need::Birth, Need::Peers, list])
         }
         _ if !formed => wait(
@@ -65,13 +77,13 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
             TURN_INTERVAL,
         )
         .reading([Need::Birth, Need::Peers, list]),
-        // Another cluster answers at a re-used address.
+        // Another cluster responds at a reused address.
         Freshness::Fresh(_) => no_answer(nobody),
         Freshness::Failed(cause) => no_answer(cause.of_etcd(&nobody)),
     })
 }
 
-/// Every volume that could be asked is empty. Only a person can know that none is left elsewhere.
+/// Reports that every reachable volume is empty. Only an administrator can know that no other volume is left.
 fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
     let restore = observed.known_record().and_then(|birth| birth.restore.as_deref());
     let what = if formed { "was formed" } else { "began to bootstrap" };
@@ -87,7 +99,7 @@ fn lost(observed: &Observed, cluster: ClusterId, formed: bool) -> Draft {
     )
 }
 
-/// The WAL that was on this volume is gone: its member must never run again.
+/// Archives what remains after the loss of the WAL. The volume's member must never run again.
 pub(crate) fn lost_wal() -> Draft {
     Draft::act(
         Phase::Joining,
@@ -118,7 +130,7 @@ fn step(
         .disk
         .join
         .filter(|join| join.cluster == list.cluster && list.members.contains_key(&join.member));
-    // A member gets its name when it starts, after it has a WAL. The note of that WAL may be missing.
+    // A member publishes its name only after it has a WAL, so a name proves the loss even if the volume has no marker.
     if registered.is_some_and(|join| list.members.get(&join.member).is_some_and(Member::started)) {
         return Ok(lost_wal());
     }
@@ -127,19 +139,19 @@ fn step(
         .map(|(id, _)| *id)
         .find(|id| registered.is_none_or(|join| join.member != *id));
     if let Some(old) = stranger {
-        // Others have counted on it until now: this seat's time in the line begins after that.
+        // Other seats have not waited for this one, because it had a member. Its own wait starts after the removal.
         memory.line = None;
         return remove_old(observed, list, wanted, old, now);
     }
     may_join(observed).inspect_err(|_| memory.line = None)?;
-    // The leader is asked, and the other members know who that is, and how many may join at a time.
+    // The peers tell who the leader is, which gets the request, and how many learner slots there are.
     if observed.peers.is_stale(now) {
-        return Err(Draft::look([Need::Birth, Need::Workload, Need::Peers, again]));
+        return Err(Draft::read([Need::Birth, Need::Workload, Need::Peers, again]));
     }
     if let Some(join) = registered {
         memory.line = None;
         let learner_places =
-            join_order::places_of_members(observed, list, now).ok_or_else(|| join_order::unknown(list))?;
+            join_order::slots_of_members(observed, list, now).ok_or_else(|| join_order::unknown(list))?;
         join_order::wait_to_start(observed, list, memory, now)?;
         return Ok(Draft::act(
             Phase::Joining,
@@ -160,7 +172,7 @@ fn step(
             [Action::Archive(ArchiveReason::Leftovers)],
         ));
     }
-    // The old cluster's database may have grown since the first seat joined.
+    // The external cluster's database may have grown since the first seat joined.
     migration::limits_fit(observed)?;
     join_order::wait_in_line(observed, list, wanted, memory, now)?;
     Ok(add_learner(observed, again))
@@ -190,13 +202,13 @@ fn add_learner(observed: &Observed, list: Need) -> Draft {
     };
     Draft::act(Phase::Joining, reason, why, [Action::AddLearner])
         .within(pause(observed))
-        // While etcd refuses, the pod of a lower seat may come.
+        // While etcd refuses, the pod of a lower seat may appear.
         .reading(observed.refusal.as_ref().map(|_| Need::Peers))
-        // etcd starts only by a read that is newer than the learner: an order may have come meanwhile.
+        // etcd starts only on reads made after the add, because a replacement order may have arrived meanwhile.
         .reading([Need::Workload, list])
 }
 
-/// The pause after a step: none, unless the last one was refused.
+/// The delay after a membership request: none, unless the last one was refused.
 fn pause(observed: &Observed) -> Duration {
     if observed.refusal.is_some() {
         ASK_INTERVAL
@@ -205,8 +217,8 @@ fn pause(observed: &Observed) -> Duration {
     }
 }
 
-/// The seat's earlier member, whose volume is gone, makes way: its ID must never be used by an empty
-/// volume (with the same leader etcd panics; after a leader change it accepts, and loses data).
+/// Removes the member of the seat's lost volume. An empty volume must never reuse its ID: under the same leader etcd
+/// panics, and after a leader change it is accepted and data is lost.
 fn remove_old(
     observed: &Observed,
     list: &MemberList,
@@ -235,8 +247,9 @@ fn remove_old(
     .reading(again))
 }
 
-/// The members as etcd compares them with its peers' list: every one, URLs byte for byte (unequal ones are
-/// resolved by DNS, for up to 30 s), one unique name each, its own among them.
+/// The value of `--initial-cluster`, which etcd compares with its peers' member list. It must have every member,
+/// including this one, under a unique name. The URLs must match byte for byte, or etcd resolves them by DNS, for up to
+/// 30 s.
 fn initial_cluster(observed: &Observed, list: &MemberList, join: Identity) -> Vec<(String, String)> {
     list.members
         .iter()

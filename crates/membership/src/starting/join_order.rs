@@ -27,11 +27,11 @@ const LARGE_DATABASE: u64 = 512 << 20;
 /// The learner slots of the members that have started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Slots {
-    /// One, or several and one is to be used.
+    /// One slot, or several of which only one should be used.
     One,
-    /// Several.
+    /// Several slots.
     Several,
-    /// Several, but some members may have one.
+    /// Several slots, but some members may have only one.
     Uneven,
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn wait_in_line(
     now: Time,
 ) -> Result<(), Draft> {
     let known = reports(observed, list, now);
-    let slots = slots(&known, observed.database).or(observed.moves_in().then_some(Slots::One));
+    let slots = slots(&known, observed.database).or(observed.is_migrating().then_some(Slots::One));
     let Some(slots) = slots else {
         return Err(unknown(list));
     };
@@ -52,7 +52,7 @@ pub(crate) fn wait_in_line(
         let draft = Draft::wait(Phase::Waiting, reason, why, TURN_INTERVAL).reading([Need::List(Some(list.cluster))]);
         match slots {
             Slots::One => draft,
-            // It counts which seats are to come, and what the newest member says.
+            // The turn depends on which other seats are about to join, and on the newest member's report.
             Slots::Several | Slots::Uneven => draft.reading([Need::Peers]),
         }
     };
@@ -64,7 +64,7 @@ pub(crate) fn wait_in_line(
     let in_the_way = |member: &Member| slots != Slots::Several || !member.started();
     if let Some((_, other)) = list.learners().find(|(_, member)| in_the_way(member)) {
         if slots == Slots::Uneven {
-            // The time without a learner begins after this one.
+            // The required time without a learner starts once this learner is gone or promoted.
             memory.line = None;
         }
         let why = format!("waiting for the learner slot: {} is joining", other.label());
@@ -161,12 +161,12 @@ fn reports<'a>(observed: &'a Observed, list: &MemberList, now: Time) -> Vec<&'a 
 }
 
 /// The number of learner slots that the members of `list` have; `None` if no agent reports it.
-pub(crate) fn places_of_members(observed: &Observed, list: &MemberList, now: Time) -> Option<u32> {
+pub(crate) fn slots_of_members(observed: &Observed, list: &MemberList, now: Time) -> Option<u32> {
     let known = reports(observed, list, now).into_iter();
-    // An agent of format version 1 has started its etcd with one, whatever the others have.
+    // The maximum, because an agent of report format 1 started its etcd with one slot, whatever the others have.
     let told = known.map(|report| report.learner_places).max();
-    // Members elsewhere have no agent, and one place unless somebody has given them more.
-    told.or(observed.moves_in().then_some(1))
+    // External members have no agent to ask. They have one slot unless they were configured with more.
+    told.or(observed.is_migrating().then_some(1))
 }
 
 fn slots(known: &[&AgentReport], database: u64) -> Option<Slots> {

@@ -1,4 +1,5 @@
-//! Migration: the seats join an external etcd cluster, whose members are removed when an administrator requests it.
+//! Migration: the seats join an external etcd cluster. On request, `running::retirement` later removes the external
+//! members.
 //!
 //! ```text
 //!   unclaimed, with endpoints ── all external members respond ──▶ formed c ── the seats join c, one by one
@@ -17,7 +18,7 @@ use crate::types::{Action, Birth, Draft, Freshness, LimitGap, Need, Observed, Ph
 
 /// Writes the external cluster's ID to the birth record, once all its members respond: they count for the quorum, and
 /// one of them leads.
-pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> Result<Draft, Draft> {
+pub(crate) fn join_external(observed: &Observed, birth: &Birth, now: Time) -> Result<Draft, Draft> {
     let all = [
         Need::Birth,
         Need::Workload,
@@ -30,12 +31,12 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
         wait_to_bootstrap(reason, &format!("waiting to join the cluster at {there}; {clause}")).reading(all)
     };
     let answer = |url: &String| observed.elsewhere.get(url)?.fresh(now);
-    // A member that is down comes first: the agents seek access only once all respond.
+    // Report a member that is down before one that denies access: the agents set up their access only once all respond.
     let missing = birth.joins.iter().filter(|url| answer(url).is_none());
     if let Some(url) = missing.min_by_key(|url| denial(observed, url, now).is_some()) {
         return Err(wait(Reason::NoMemberAnswers, no_answer(observed, url, now)));
     }
-    // etcd would add the seat all the same, and only then fail to start.
+    // etcd would accept the `MemberAdd`, and the new member would then fail to start.
     if let Some(VersionGap { there, here, fitting }) = &observed.version_gap {
         let remedy = match fitting {
             Some(release) => format!("set spec.version to {release} or another patch release of that minor version"),
@@ -90,7 +91,7 @@ pub(crate) fn join_elsewhere(observed: &Observed, birth: &Birth, now: Time) -> R
 
 /// Returns `Ok` only if a member with this seat's limits harms neither the external cluster nor its clients.
 pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
-    let Some(LimitGap { flag, here, needed }) = observed.limit_gap.as_ref().filter(|_| observed.moves_in()) else {
+    let Some(LimitGap { flag, here, needed }) = observed.limit_gap.as_ref().filter(|_| observed.is_migrating()) else {
         return Ok(());
     };
     let why = match needed {
@@ -114,7 +115,7 @@ fn denial<'a>(observed: &'a Observed, url: &str, now: Time) -> Option<&'a str> {
     }
 }
 
-/// The clause about a member that returned no Status.
+/// The message for an external member that returned no Status.
 fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
     if let Some(words) = denial(observed, url, now) {
         return format!("{url} denies access: {words}");

@@ -1,4 +1,11 @@
-//! Decisions while etcd is not running.
+//! Decisions while etcd is not running and the launcher waits for a start plan. The volume's content selects the
+//! module:
+//!
+//! | Volume | Module |
+//! |---|---|
+//! | A WAL | [`resume`], after [`origin`] if the volume has no recorded owner |
+//! | Another cluster's data | [`adoption`] |
+//! | No WAL | [`bootstrap`], which leads to [`join`] if the cluster exists, or to [`migration`] |
 
 mod adoption;
 mod bootstrap;
@@ -16,12 +23,12 @@ use muster_reasons::Reason;
 use crate::timing::REST_INTERVAL;
 use crate::types::{Draft, Memory, Observed, Phase, Time};
 
-/// Decides while etcd waits for a plan.
+/// Decides while the launcher waits for a start plan.
 pub(crate) fn awaiting_plan(observed: &Observed, corrupt: bool, memory: &mut Memory, now: Time) -> Draft {
     match observed.disk.wal {
         Some(wal) if observed.disk.foreign => adoption::foreign_data(observed, wal, now),
         Some(wal) => resume::resume(observed, wal, corrupt, memory, now),
-        // Between the hook's answer and the end of the container: a learner added now would be left behind.
+        // The hook was released and the container is about to stop, so a learner added now would be orphaned.
         None if observed.container_ends => Draft::wait(
             Phase::Waiting,
             Reason::PodEnding,

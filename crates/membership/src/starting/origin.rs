@@ -1,8 +1,9 @@
-//! Data on a volume that does not say which cluster it is of: an earlier release did not note it, or a person put it there.
+//! Verifies data whose volume has no recorded owner, because an earlier release wrote it or an administrator put it
+//! there.
 //!
-//! A copy of a live member's volume looks the same, in another namespace, for one. If it ran, it would be a second
-//! process under that member's ID, and take over its streams. So such data starts only where somebody of this very
-//! cluster says that it belongs here: a member list, by this seat's own peer URL, or the birth record.
+//! A copy of a live member's volume, for example in another namespace, looks the same. If it started, it would be a
+//! second process with that member's ID, and would take over its raft streams. So such data starts only if this cluster
+//! confirms it: by a member list that has the member at this seat's peer URL, or by the birth record.
 
 use muster_reasons::Reason;
 
@@ -12,12 +13,12 @@ use crate::types::{
     Birth, Draft, Freshness, Identity, MemberList, Need, Observed, Phase, Time, founding_cluster_id, founding_urls,
 };
 
-/// Returns only if the data of `wal` belongs to this seat for certain, or is of a member that was removed.
-pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(), Draft> {
+/// Returns `Ok` only if the data of `wal` certainly belongs to this seat, or its member was removed.
+pub(crate) fn verify(observed: &Observed, wal: Identity, now: Time) -> Result<(), Draft> {
     let all = [Need::List(Some(wal.cluster)), Need::Birth];
     match observed.list.check(now) {
-        // The pods, too: what the volume said of the places for learners is gone, and others can tell.
-        Freshness::Stale => return Err(Draft::look(all).reading([Need::Peers])),
+        // Read the peers too: the volume has no record of the number of learner slots, which they can supply.
+        Freshness::Stale => return Err(Draft::read(all).reading([Need::Peers])),
         Freshness::Fresh(list) if list.cluster == wal.cluster => return listed_here(observed, wal, list),
         _ => {}
     }
@@ -66,7 +67,8 @@ pub(crate) fn certain(observed: &Observed, wal: Identity, now: Time) -> Result<(
     }
 }
 
-/// A member that is not listed was removed: its data makes way, wherever it lies.
+/// Refuses a member that is listed at another host. An unlisted member was removed, so its data is archived in any
+/// case.
 fn listed_here(observed: &Observed, wal: Identity, list: &MemberList) -> Result<(), Draft> {
     match list.members.get(&wal.member) {
         Some(member) if !member.peer_urls.iter().any(|url| observed.me.is_reached_at(url)) => Err(refused(
@@ -83,8 +85,9 @@ fn listed_here(observed: &Observed, wal: Identity, list: &MemberList) -> Result<
     }
 }
 
-/// False for a record that may have been copied along with the volumes: the ID of a cluster follows from its founder's URL,
-/// which names the namespace. A record without a founder was written again, and names the namespace itself.
+/// False if the birth record may have been copied along with the volumes. The cluster ID derives from the founder's
+/// peer URL, which contains the namespace. A record without a founder was recreated, and names its namespace
+/// explicitly.
 fn founded_here(observed: &Observed, birth: &Birth) -> bool {
     birth.founder.as_ref().map_or(birth.of_here, |(token, seat, _)| {
         let urls = founding_urls(&observed.me.peer_url_of(*seat));

@@ -1,4 +1,16 @@
-//! A WAL is on the volume: start from it, unless it is certain that it must not start.
+//! Decides for a volume with a WAL: etcd restarts from it, unless there is proof that it must not.
+//!
+//! It is not proof that no member responds: that is normal in a cold start, and etcd itself exits if its member was
+//! removed. The exceptions are:
+//!
+//! | Evidence | Result |
+//! |---|---|
+//! | A tombstone, or a fenced list without the member | The data is archived |
+//! | A successor of the cluster serves | The data is archived |
+//! | This seat stopped etcd for a [`recovery`] | The data is archived, and its database kept |
+//! | etcd cannot open the data, and the others have a quorum | The data is archived, once per volume |
+//! | The birth record and the peers name another cluster | The seat refuses to start |
+//! | The volume has no recorded owner | The seat waits for [`origin`] to confirm it |
 
 use muster_reasons::Reason;
 
@@ -11,14 +23,13 @@ use crate::types::{
 };
 use crate::{recovery, rejoin};
 
-/// Decides over data that is there. Only certain knowledge stops a start: nobody answering is the
-/// normal case of a cold start, and etcd itself ends a member that was removed.
+/// Decides for a volume with a WAL. `corrupt` is true if etcd could not open it at the last start.
 pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: &Memory, now: Time) -> Draft {
     if observed.disk.tombstone == Some(wal) {
         return either(rejoin::removed(observed, wal, now));
     }
     if observed.disk.nameless
-        && let Err(draft) = origin::certain(observed, wal, now)
+        && let Err(draft) = origin::verify(observed, wal, now)
     {
         return draft;
     }
@@ -26,7 +37,8 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         return either(superseded(observed, wal, successor, now));
     }
     let list = observed.list.check(now);
-    // With a quorum nothing has to be recovered. An etcd that this agent has not ended may yet find one: all nodes may be starting.
+    // A recovery continues only without a quorum, and only if this agent stopped etcd for it. Otherwise all nodes may
+    // be restarting, and etcd may still find its quorum.
     let serves = matches!(list, Freshness::Fresh(list) if list.cluster == wal.cluster);
     if !serves
         && list != Freshness::Stale
@@ -36,7 +48,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         return draft;
     }
     match list {
-        Freshness::Stale => Draft::look([Need::List(Some(wal.cluster))]),
+        Freshness::Stale => Draft::read([Need::List(Some(wal.cluster))]),
         Freshness::Failed(_) => start(
             Reason::Resuming,
             "no member of this cluster responds to a linearizable read: starting etcd from its data",
@@ -45,7 +57,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
             if !list.members.contains_key(&wal.member) {
                 either(rejoin::removed(observed, wal, now))
             } else if corrupt && !observed.disk.corrupt_before {
-                set_corrupt_data_aside(observed, wal, list, now)
+                archive_corrupt_data(observed, wal, list, now)
             } else {
                 start(
                     Reason::Resuming,
@@ -61,19 +73,19 @@ fn start(reason: Reason, why: &str) -> Draft {
     Draft::act(Phase::Joining, reason, why, [Action::Start(StartPlan::Resume)])
 }
 
-/// The cluster on this volume goes on as another one, by the order of a person: this seat joins that.
+/// Archives the data of a cluster that was recovered as `successor`, so that this seat can join that.
 fn superseded(observed: &Observed, wal: Identity, successor: ClusterId, now: Time) -> Result<Draft, Draft> {
     let gone = format!(
         "cluster {} was recovered on request from another seat's data, as {successor}",
         wal.cluster
     );
-    rejoin::make_way(observed, wal, &gone, now)
+    rejoin::superseded_cluster(observed, wal, &gone, now)
 }
 
-/// Data that etcd cannot open makes way once per volume, and only while the others can do without it.
-fn set_corrupt_data_aside(observed: &Observed, wal: Identity, list: &MemberList, now: Time) -> Draft {
+/// Archives data that etcd cannot open, but only if the other voters are a quorum without this member.
+fn archive_corrupt_data(observed: &Observed, wal: Identity, list: &MemberList, now: Time) -> Draft {
     if observed.peers.is_stale(now) {
-        return Draft::look([Need::Peers, Need::List(Some(wal.cluster))]);
+        return Draft::read([Need::Peers, Need::List(Some(wal.cluster))]);
     }
     let live = observed.live(wal.cluster, now);
     let voters = list.voters().count();
@@ -97,11 +109,11 @@ fn set_corrupt_data_aside(observed: &Observed, wal: Identity, list: &MemberList,
     }
 }
 
-/// Peers of these names answer for another cluster. Pod addresses are re-used, so that alone says
-/// nothing; only together with the birth record does it show that the volume is foreign.
+/// Decides when the peers respond with another cluster's ID. That alone proves nothing, because pod addresses are
+/// reused. The volume is refused only if the birth record names that cluster too.
 fn another_cluster_answers(observed: &Observed, wal: Identity, list: &MemberList, now: Time) -> Draft {
     match observed.birth.check(now) {
-        Freshness::Stale => Draft::look([Need::Birth, Need::List(Some(wal.cluster))]),
+        Freshness::Stale => Draft::read([Need::Birth, Need::List(Some(wal.cluster))]),
         Freshness::Fresh(Some(birth)) if recovery::successor(birth, wal.cluster) == Some(list.cluster) => {
             either(superseded(observed, wal, list.cluster, now))
         }

@@ -5,39 +5,39 @@ use std::fmt;
 use crate::types::ids::{ClusterId, MemberId};
 use crate::types::rollback_step::RollbackStep;
 
-/// The way in which etcd is to be started.
+/// How the launcher starts etcd.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum StartPlan {
-    /// As the one member of a new cluster.
+    /// As the only member of a new cluster.
     New {
-        /// The birth record's token.
+        /// The cluster token from the birth record.
         token: String,
-        /// True if its data is made from the snapshot on the volume: if that fails, etcd must not start.
+        /// Whether the data is restored from the snapshot on the volume. If that fails, etcd must not start.
         from_snapshot: bool,
     },
-    /// As a registered member of a cluster, for the first time.
+    /// As a member that was added to an existing cluster and has never run.
     Existing {
-        /// The cluster's members by name, with their peer URLs byte for byte.
+        /// The name and peer URL of each member. The URLs match the member list byte for byte.
         initial_cluster: Vec<(String, String)>,
-        /// Places for learners, as many as the other members have: it keeps them for good.
+        /// The number of learner slots. It equals that of the other members, and never changes.
         learner_places: u32,
     },
-    /// From the data on the volume; etcd ignores the cluster flags then.
+    /// From the data on the volume. etcd then ignores the `--initial-cluster` flags.
     Resume,
 }
 
-/// The cause for which data is set aside.
+/// Why data is archived.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ArchiveReason {
     /// The member was removed from the cluster.
     Removed,
     /// etcd cannot open the data.
     Corrupt,
-    /// The WAL that was here is gone.
+    /// The volume had a WAL, which is gone.
     LostWal,
-    /// A start failed before there was a WAL, under a member that is gone.
+    /// A start failed before it wrote a WAL, and its member has been removed.
     Leftovers,
-    /// The cluster goes on from another seat's data, under another ID.
+    /// The cluster was replaced by one with another ID, bootstrapped from another seat's data.
     Superseded,
 }
 
@@ -53,76 +53,77 @@ impl fmt::Display for ArchiveReason {
     }
 }
 
-/// A step to take. Each can be repeated, interrupted, or lose its reply without harm.
+/// A step for the agent to take. Each is safe to repeat or interrupt, and safe if its reply is lost.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Action {
-    /// Claim the birth record for this volume, by compare-and-swap on what was read: an unclaimed one, or the claim that
-    /// this seat's last volume gave back.
+    /// Claim the birth record for this volume, by compare-and-swap. The record is unclaimed, or the seat's previous
+    /// volume has released the claim.
     ClaimBirth {
-        /// The token of the cluster to come.
+        /// The new cluster's token.
         token: String,
-        /// Its ID.
+        /// The new cluster's ID.
         cluster: ClusterId,
     },
-    /// Give the volume another name, and then the claim of `volume` back, by compare-and-swap on what was read.
+    /// Give the volume a new ID, and then release its claim by compare-and-swap.
     ReturnClaim {
-        /// The volume's name in the record.
+        /// The volume's ID in the birth record.
         volume: String,
     },
-    /// Claim the record of a cluster without a quorum, as a person ordered, for one that goes on from this volume's data: by
-    /// compare-and-swap on what was read.
+    /// Claim the birth record, by compare-and-swap, for a successor that starts from this volume's data. An
+    /// administrator has requested that.
     ClaimRecovery {
-        /// The token of the cluster to come.
+        /// The new cluster's token.
         token: String,
-        /// Its ID.
+        /// The new cluster's ID.
         cluster: ClusterId,
     },
-    /// Take that claim back: the record is again that of the cluster before.
+    /// Withdraw a recovery's claim, so that the birth record names the previous cluster again.
     WithdrawRecovery,
-    /// Note in the record, by compare-and-swap on what was read, that the claimed cluster begins: from then on the one before it
-    /// cannot take the claim back.
+    /// Record, by compare-and-swap, that the successor begins. From then on, the previous cluster cannot withdraw the
+    /// claim.
     BeginRecovery,
-    /// End the local etcd, whose cluster goes on, or is about to, as another one.
+    /// Stop the local etcd, because a successor has replaced its cluster or is about to.
     EndForSuccessor,
-    /// Set the volume's data aside, and keep its database as the snapshot that the claimed cluster begins with.
+    /// Archive the volume's data, but keep its database as the snapshot that the successor starts from.
     KeepDatabase,
     /// Take a step of a rollback.
     Rollback(RollbackStep),
-    /// Note in the record claimed by this volume that the cluster has formed.
+    /// Set the claimed birth record to `formed`.
     MarkFormed,
-    /// Write the missing record of this formed cluster.
+    /// Write a missing or unclaimed birth record as `formed`.
     RepublishBirth {
-        /// The cluster.
+        /// The cluster that it names.
         cluster: ClusterId,
     },
-    /// Have the others reach this member at another URL, asked of the leader.
+    /// Ask the leader to update this member's peer URL.
     ChangePeerUrl {
-        /// The URL.
+        /// The new URL.
         url: String,
     },
-    /// Publish the fenced members and the leader in the EtcdCluster's status, if it is as it was read.
+    /// Publish the fenced member list and the leader in the EtcdCluster's status, unless that has changed since it was
+    /// read.
     PublishMembers,
     /// Start etcd.
     Start(StartPlan),
-    /// Add this seat as a learner and note the member on the volume before anything else.
+    /// Add this seat as a learner, and record the member's ID on the volume before anything else.
     AddLearner,
     /// Stop the local etcd, a new learner that is stalled, so that it is started again from its data. Skip this unless
     /// [`Observed::is_new_learner`](crate::Observed::is_new_learner) still holds.
     RestartLearner,
-    /// Promote a learner, asked of the leader.
+    /// Ask the leader to promote a learner.
     Promote {
         /// The learner.
         member: MemberId,
     },
-    /// End the local etcd, and first let it answer what it was asked and send its clients elsewhere. It votes until it
-    /// has ended.
+    /// Stop the local etcd gracefully: it finishes its requests and tells its clients to reconnect. It votes until it
+    /// exits.
     End,
     /// Remove a member.
     Remove {
         /// The member.
         member: MemberId,
     },
-    /// Hand leadership on.
+    /// Transfer leadership.
     MoveLeader {
         /// A live voter of a wanted seat.
         to: MemberId,
@@ -133,17 +134,17 @@ pub enum Action {
         /// A live voter that is not being removed.
         to: MemberId,
     },
-    /// Note on the volume that its member was removed.
+    /// Record on the volume that its member was removed.
     Tombstone,
-    /// Note on the volume that a WAL was seen.
+    /// Record on the volume that it has had a WAL.
     NoteWal,
-    /// Set the volume's data aside and give the volume a new identity.
+    /// Archive the volume's data, and give the volume a new ID.
     Archive(ArchiveReason),
-    /// Older archives may go: the seat votes. (What a joiner's database has no room beside is for the shell to see.)
+    /// Delete older archives, now that the seat votes. Making space for a joining member's database is up to the agent.
     PruneArchives,
-    /// Tell the waiting preStop hook that it may return.
+    /// Let the waiting preStop hook return.
     ReleaseHook {
-        /// This seat has left the cluster.
+        /// Whether this seat has left the cluster.
         left: bool,
     },
 }
@@ -159,21 +160,21 @@ impl Action {
 /// The state of a seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Phase {
-    /// Waits; the sentence says for what.
+    /// Waiting for what the message says.
     Waiting,
-    /// Founds the cluster.
+    /// Bootstrapping the cluster.
     Founding,
-    /// Joins it.
+    /// Joining the cluster, or restarting.
     Joining,
-    /// Runs without a vote.
+    /// Running as a learner.
     Learner,
-    /// Runs with a vote.
+    /// Running as a voter.
     Voter,
-    /// Leaves.
+    /// Leaving the cluster.
     Leaving,
-    /// Has left.
+    /// No longer a member.
     Left,
-    /// Will not start what it found, until a person decides.
+    /// Refusing to continue until an administrator intervenes.
     Refused,
     /// Every volume of the cluster is gone.
     Lost,

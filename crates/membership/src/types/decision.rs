@@ -1,4 +1,4 @@
-//! The core's answer: actions, what to read next, and why.
+//! The core's output: the actions to take, the values to read next, and the status to report.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use crate::types::action::{Action, Phase};
 use crate::types::ids::{ClusterId, Time};
 use crate::types::memory::Memory;
 
-/// Something to read before the next decision.
+/// A value to read before the next decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Need {
     /// The StatefulSet, from the API server.
@@ -20,7 +20,8 @@ pub enum Need {
     StatusCluster,
     /// The members in the EtcdCluster's status.
     Published,
-    /// The EndpointSlices: own entry and the pods of the other seats, and those pods' etcd Status and agent report.
+    /// The EndpointSlices, for this pod's entry and the other seats' pods, and each such pod's etcd Status and agent
+    /// report.
     Peers,
     /// A fenced member list, preferably of this cluster.
     List(Option<ClusterId>),
@@ -46,35 +47,35 @@ pub struct Answer {
     pub order: String,
     /// Its state.
     pub state: OrderState,
-    /// The cause in one sentence.
+    /// A message that explains the state.
     pub why: String,
 }
 
-/// The next actions, the next reads, and why, in one sentence for people.
+/// The result of [`decide`](crate::decide()).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Decision {
-    /// The steps, in order.
+    /// The actions, in order.
     pub actions: Vec<Action>,
     /// The values to read before the next decision.
     pub needs: BTreeSet<Need>,
-    /// The time of the next decision at the latest.
+    /// The latest time for the next decision.
     pub next_check: Time,
-    /// The state of the seat; `None` leaves it as it was (an intermediate look).
+    /// The seat's phase. `None` if this decision only requests reads, in which case the reported status stays as it is.
     pub phase: Option<Phase>,
-    /// The cause in one word of the table; `None` as for the phase.
+    /// The machine-readable reason. `None` whenever `phase` is.
     pub reason: Option<Reason>,
-    /// The cause in one sentence.
+    /// The message for the seat's status.
     pub why: String,
-    /// True if Services shall send no new clients to this pod, so that it has to say that it is not ready. Says nothing
-    /// without a phase.
+    /// Whether the pod must fail its readiness probe, so that Services send it no new clients. Meaningless without a
+    /// phase.
     pub drains: bool,
-    /// The answer to publish, if this agent attends to an order.
+    /// The answer to publish, if this agent handles a replacement order.
     pub answer: Option<Answer>,
-    /// Fed back into the next decision.
+    /// The state to pass to the next decision.
     pub memory: Memory,
 }
 
-/// A decision in the making: the stages fill it in.
+/// A [`Decision`] under construction.
 #[derive(Debug)]
 pub(crate) struct Draft {
     pub(crate) actions: Vec<Action>,
@@ -88,8 +89,8 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Look at `needs` now; decide then.
-    pub(crate) fn look(needs: impl IntoIterator<Item = Need>) -> Self {
+    /// Reads `needs` and decides again at once, without changing the reported status.
+    pub(crate) fn read(needs: impl IntoIterator<Item = Need>) -> Self {
         Self {
             actions: vec![],
             needs: needs.into_iter().collect(),
@@ -102,7 +103,7 @@ impl Draft {
         }
     }
 
-    /// Do nothing for `pause`.
+    /// Does nothing for `pause`.
     pub(crate) fn wait(phase: Phase, reason: Reason, why: impl Into<String>, pause: Duration) -> Self {
         Self {
             actions: vec![],
@@ -116,7 +117,7 @@ impl Draft {
         }
     }
 
-    /// Act, and look again soon.
+    /// Takes `actions`, and decides again soon.
     pub(crate) fn act(
         phase: Phase,
         reason: Reason,
@@ -129,13 +130,13 @@ impl Draft {
         }
     }
 
-    /// Read `needs` again before the next decision.
+    /// Also reads `needs` before the next decision.
     pub(crate) fn reading(mut self, needs: impl IntoIterator<Item = Need>) -> Self {
         self.needs.extend(needs);
         self
     }
 
-    /// Decide again after `pause` at the latest.
+    /// Decides again after `pause` at the latest.
     pub(crate) fn within(mut self, pause: Duration) -> Self {
         self.pause = pause;
         self
@@ -156,7 +157,7 @@ impl Draft {
     }
 }
 
-/// The draft of a stage that returns early with `?`.
+/// The draft of a stage, whether it ran to its end or returned early with `?`.
 pub(crate) fn either(stage: Result<Draft, Draft>) -> Draft {
     stage.unwrap_or_else(|early| early)
 }

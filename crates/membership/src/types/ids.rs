@@ -21,14 +21,14 @@ impl fmt::Display for Seat {
 pub struct Time(pub u64);
 
 impl Time {
-    /// The moment that is `duration` later; the end of time if that is beyond it.
+    /// The time that is `duration` later, saturating.
     #[must_use]
     pub fn after(self, duration: Duration) -> Self {
         let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         Self(self.0.saturating_add(millis))
     }
 
-    /// The time that has passed since `earlier`; none if that lies in the future.
+    /// The time elapsed since `earlier`, or zero if that is in the future.
     #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(self.0.saturating_sub(earlier.0))
@@ -83,23 +83,23 @@ fn first_eight_bytes(parts: &[&[u8]]) -> u64 {
     u64::from_be_bytes(first)
 }
 
-/// The ID that etcd gives the founding member with this peer URL and cluster token: the first
-/// eight bytes of SHA-1 over both (etcd's `membership.NewMember`; measured on 3.5.21).
+/// The ID that etcd gives the first member with this peer URL and cluster token: the first 8 bytes of the SHA-1 of both
+/// (etcd's `membership.NewMember`; verified with 3.5.21).
 #[must_use]
 pub fn founding_member_id(peer_url: &str, token: &str) -> MemberId {
     MemberId(first_eight_bytes(&[peer_url.as_bytes(), token.as_bytes()]))
 }
 
-/// The cluster ID that a one-member founding yields, known before etcd starts: the first eight
-/// bytes of SHA-1 over the member's ID (etcd's `RaftCluster.genID`).
+/// The ID of a new one-member cluster, computed before etcd starts: the first 8 bytes of the SHA-1 of the member's ID
+/// (etcd's `RaftCluster.genID`).
 #[must_use]
 pub fn founding_cluster_id(peer_url: &str, token: &str) -> ClusterId {
     let member = founding_member_id(peer_url, token);
     ClusterId(first_eight_bytes(&[&member.0.to_be_bytes()]))
 }
 
-/// The URLs with which the founder of a seat may have begun: the cluster's ID follows from the scheme, too. The port is the
-/// usual one, as in `peer_url`.
+/// The peer URLs that a seat may have bootstrapped with, since the cluster ID also depends on the scheme. Both have the
+/// default port, as `peer_url` does.
 #[must_use]
 pub fn founding_urls(peer_url: &str) -> [String; 2] {
     let rest = peer_url.split_once("://").map_or(peer_url, |(_, rest)| rest);
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_shown_and_read_as_sixteen_hex_digits() {
+    fn ids_are_formatted_as_sixteen_hex_digits_and_parsed_back() {
         let id = MemberId(0x00ab);
         assert_eq!(id.to_string(), "00000000000000ab");
         assert_eq!("ab".parse::<MemberId>().unwrap(), id);
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn the_default_single_member_cluster_has_etcds_well_known_ids() {
-        // What every etcd started without flags reports: member 8e9e05c52164694d in cluster cdf818194e3a8c32.
+        // Every etcd that is started without flags reports these IDs.
         assert_eq!(
             founding_member_id("http://localhost:2380", "etcd-cluster").to_string(),
             "8e9e05c52164694d"

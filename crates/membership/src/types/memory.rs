@@ -1,4 +1,4 @@
-//! The agent's memory between two decisions: mostly the time since which something has been so.
+//! The state that the agent carries from one decision to the next: mostly timers. It is lost when the agent restarts.
 
 use std::collections::BTreeMap;
 use std::mem::Discriminant;
@@ -10,131 +10,132 @@ use crate::timing::{BUSY_INTERVAL, LONGEST_ATTEMPT_PAUSE};
 use crate::types::action::{Action, Phase};
 use crate::types::ids::{MemberId, Time};
 
-/// The last progress of a learner.
+/// The last known progress of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LearnerWatch {
-    /// Its applied index and the bytes of its snapshot and log files, as far as they are known.
+    /// Its applied index, and the size in bytes of its snapshot and WAL files.
     pub progress: (u64, u64),
-    /// The time at which they last moved on.
+    /// When it last made progress.
     pub since: Time,
-    /// The time at which its agent last reported such bytes.
+    /// When its agent last reported a size above zero.
     pub heard: Option<Time>,
-    /// The number of times that the bytes became fewer.
+    /// How often the size has shrunk, which means that the snapshot transfer restarted.
     pub anew: u8,
-    /// The learners of its seat until now, this one included, as its agent last reported.
+    /// Its seat's join attempts, including this one, as its agent last reported.
     pub join_attempts: u32,
 }
 
-/// Attempts at a step that is tried until it succeeds, and holds up nothing else.
+/// The attempts at an action that is retried until it succeeds, and blocks nothing else.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Attempts {
-    /// The time of the first one.
+    /// The time of the first attempt.
     pub first: Time,
-    /// The time of the last one.
+    /// The time of the last attempt.
     pub last: Time,
 }
 
 impl Attempts {
-    /// True if it is time for the next attempt: each pause is as long as all before it.
+    /// Whether the next attempt is due. The backoff is exponential: each interval is the sum of the earlier ones.
     pub(crate) fn again(self, now: Time) -> bool {
         let pause = self.last.since(self.first);
         now.since(self.last) >= pause.clamp(BUSY_INTERVAL, LONGEST_ATTEMPT_PAUSE)
     }
 
-    /// Notes an attempt at `now`.
+    /// Records an attempt at `now`.
     pub(crate) fn note(attempts: &mut Option<Self>, now: Time) {
         attempts.get_or_insert(Self { first: now, last: now }).last = now;
     }
 }
 
-/// A wait, or a step that is tried again and again.
+/// A wait or a retried action, identified so that the backoff can tell whether it continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Wait {
-    /// The state of the seat.
+    /// The seat's phase.
     pub phase: Phase,
-    /// The cause; of a read that failed, one for all.
+    /// The reason. All causes of a failed read count as one.
     pub reason: Reason,
-    /// The kind of the first step, if it is one.
+    /// The kind of the first action, if there is one.
     pub step: Option<Discriminant<Action>>,
-    /// The time since which all of these have been the same.
+    /// Since when all of these have been the same.
     pub since: Time,
 }
 
 impl Wait {
-    /// The time for which it has lasted.
+    /// How long it has lasted.
     pub(crate) fn lasted(self, now: Time) -> Duration {
         now.since(self.since)
     }
 }
 
-/// A place in the line of the seats that are to join.
+/// This seat's position among the seats that are waiting to join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Line {
-    /// True if a lower seat is to join before.
+    /// Whether a lower seat should join first.
     pub behind: bool,
-    /// The time since which that has been so.
+    /// Since when `behind` has had this value.
     pub since: Time,
 }
 
-/// The notes of the agent that attends to an order to replace a member.
+/// The timers of the agent that handles a replacement order.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct OrderWatch {
     /// The order's text.
     pub order: String,
-    /// The time at which the agent first saw it.
+    /// When the agent first saw the order.
     pub seen: Time,
-    /// The time of the last check.
+    /// When it last checked the member.
     pub checked: Time,
-    /// The time since which every check has found the member silent and all other voters live.
+    /// Since when every check has found the member unresponsive and all other voters live.
     pub silent_since: Option<Time>,
 }
 
-/// Fed back into the next decision, unchanged.
+/// The state between two decisions. The agent passes it back unchanged, except for `pruned`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
-    /// The time at which this agent began to leave: it adds and promotes nobody any more.
+    /// When this seat began to leave. From then on, its agent adds and promotes no member.
     pub leaving_since: Option<Time>,
-    /// True if the local etcd was ended in order to leave. That is done once: if the removal fails, the next one is
-    /// asked for while etcd runs.
+    /// Whether the local etcd was stopped in order to leave. That happens only once: if the removal fails, the next
+    /// attempt is made while etcd runs.
     pub ended_to_leave: bool,
-    /// True if the local etcd was ended for a successor of its cluster, and has had no leader since.
+    /// Whether the local etcd was stopped for a successor of its cluster, and has had no leader since.
     pub ended_for_successor: bool,
-    /// The time since which the preStop hook has been waiting.
+    /// Since when the preStop hook has been waiting.
     pub hook_since: Option<Time>,
-    /// The wait that the last decision was, if it was one.
+    /// The current wait, for the backoff.
     pub wait: Option<Wait>,
-    /// True if older archives were pruned since etcd last waited for a plan. The shell says so, once it is done.
+    /// Whether older archives were pruned since the launcher last waited for a plan. The agent sets this once it has
+    /// pruned.
     pub pruned: bool,
-    /// The attempts at that.
+    /// The attempts to prune them.
     pub prune_attempts: Option<Attempts>,
-    /// The place in the line, while this seat is to join and members have places for several learners.
+    /// This seat's position while it waits to join a cluster with several learner slots.
     pub line: Option<Line>,
-    /// The time since which this learner has waited for other joiners: with its start, or with its vote.
+    /// Since when this learner has delayed its start or its promotion for other joining seats.
     pub held_since: Option<Time>,
     /// The attempts to write the birth record.
     pub record_attempts: Option<Attempts>,
-    /// The time as of which the birth record is known to say that the cluster is formed.
+    /// When the birth record was last known to say `formed`.
     pub formed_as_of: Option<Time>,
-    /// The time since which this agent, beside a follower, has not known what the birth record says.
+    /// Since when this follower's agent has not known the birth record's phase.
     pub record_unknown_since: Option<Time>,
-    /// The time as of which the published members are known to be those of the local etcd.
+    /// When the published member list was last known to match the local etcd's.
     pub published_as_of: Option<Time>,
-    /// The attempts of this agent to publish the members as a deputy.
+    /// This agent's attempts to publish the member list as the fallback agent.
     pub publish_attempts: Option<Attempts>,
-    /// The time at which the three notes that follow were last brought up to date.
+    /// When the next three fields were last updated.
     pub noted_at: Option<Time>,
-    /// Members of unwanted seats, and the time since which they are known as such.
+    /// Since when each member of an unwanted seat has been known to be unwanted.
     pub unwanted_since: BTreeMap<MemberId, Time>,
-    /// Learners that qualify for promotion, and the time since which they do.
+    /// Since when each promotable learner has been promotable.
     pub ready_since: BTreeMap<MemberId, Time>,
-    /// The progress of learners.
+    /// The progress of each learner.
     pub learners: BTreeMap<MemberId, LearnerWatch>,
-    /// The time since which there has been something for housekeeping to do.
+    /// Since when housekeeping has had pending work.
     pub due_since: Option<Time>,
-    /// The time since which the leader has refused removals although every voter follows it.
+    /// Since when the leader has refused removals although every voter follows it.
     pub refused_since: Option<Time>,
-    /// The order that this agent attends to.
+    /// The replacement order that this agent handles.
     pub order: Option<OrderWatch>,
-    /// The rollback whose switch this agent saw last, and the time at which it first did.
+    /// The ID of the last rollback that this agent saw switching, and when it first saw that.
     pub switch: Option<(String, Time)>,
 }

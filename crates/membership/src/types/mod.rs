@@ -1,4 +1,5 @@
-//! The inputs and outputs of [`decide`](crate::decide()).
+//! The input and output of [`decide`](crate::decide()): [`Observed`] and [`Memory`] go in, and a [`Decision`] with
+//! [`Action`]s comes out.
 
 mod action;
 mod decision;

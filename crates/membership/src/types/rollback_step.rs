@@ -1,52 +1,52 @@
-//! What the core asks the agent to do for a rollback.
+//! The actions of a rollback.
 
 use std::collections::BTreeSet;
 
 use crate::types::ids::{ClusterId, MemberId};
 
-/// A step of a rollback. The writes to the birth record are compare-and-swap on what was read.
+/// A step of a rollback. All writes to the birth record are compare-and-swap.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum RollbackStep {
-    /// Have the launcher make the new cluster's data directory from the staged snapshot.
+    /// Ask the launcher to build the new cluster's data directory from the staged snapshot.
     Prepare {
-        /// The token of the cluster to come.
+        /// The new cluster's token.
         token: String,
         /// The raft index that the local etcd has applied.
         applied: u64,
     },
-    /// Write that the members are to stop.
+    /// Write to the birth record that the members must stop.
     Switch {
         /// The voters.
         voters: BTreeSet<MemberId>,
-        /// A raft index up to which they reflect every membership change.
+        /// A raft index up to which `voters` reflects every membership change.
         index: u64,
         /// The highest raft index that a member may have when it stops.
         index_limit: u64,
     },
-    /// Note on the volume that etcd must not start from its data.
+    /// Mark the volume as held, so that etcd does not start from its data.
     Hold,
-    /// Write that this member has stopped.
+    /// Write to the birth record that this member has stopped.
     Report {
         /// The member.
         member: MemberId,
     },
-    /// Claim the record for the new cluster, as one that has begun.
+    /// Claim the birth record for the new cluster, and mark that as begun.
     Begin {
-        /// The token of the cluster to come.
+        /// The new cluster's token.
         token: String,
-        /// Its ID.
+        /// The new cluster's ID.
         cluster: ClusterId,
     },
-    /// Make the prepared data that of the claimed cluster, and archive the volume's data.
+    /// Archive the volume's data, and move the prepared data directory into its place.
     Replace,
-    /// Write that the rollback has failed.
+    /// Write to the birth record that the rollback has failed.
     Fail {
         /// The ID of its request.
         id: String,
-        /// The cause, and what to do.
+        /// The cause and the remedy.
         why: String,
     },
-    /// Remove the note that holds the volume.
+    /// Remove the volume's hold.
     Release,
     /// Delete the staged files.
     Discard,

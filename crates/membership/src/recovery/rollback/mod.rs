@@ -1,20 +1,32 @@
-//! A rollback in place: a cluster that may be serving is replaced by one that starts from a snapshot. Only an administrator can order that.
+//! In-place rollback, at an administrator's request: a cluster that may be serving is replaced by one that starts from
+//! a snapshot.
+//!
+//! # Flow
 //!
 //! ```text
 //!   request ── one seat prepares ──▶ switching ── a majority has stopped ──▶ begun ──▶ bootstrapped as after a recovery
 //!      └─────────▶ failed ◀──────────────┘
 //! ```
 //!
-//! Until the switch etcd serves, and [`staging`] only adds steps to other decisions. In the switch ([`switch`]) every seat
-//! *holds* its volume, stops etcd, and then says so in the birth record. A held volume starts no etcd until the record says
-//! that the rollback has failed. `begun` and `failed` are written by compare-and-swap, so only one of them is.
+//! 1. [`staging`]: one seat receives the snapshot and prepares a data directory. etcd keeps serving, and these steps
+//!    are only appended to other decisions.
+//! 2. [`switch`]: every seat *holds* its volume, stops etcd, and then reports the stop in the birth record.
+//! 3. Once a majority has reported, the prepared seat writes `begun` and bootstraps the new cluster.
 //!
-//! A majority of the voters is enough only while those are the voters. Any later membership change needs a quorum of them, so it
-//! is in the WAL of a member that has stopped. That member fails the rollback instead of reporting. An agent that is cut off, or
-//! that does not know rollbacks, reports nothing and counts as running.
+//! # Guarantees
 //!
-//! The new cluster's first revision is fixed while the old one still writes. A raft entry raises the revision by 1 at most, and an
-//! acknowledged one is in the WAL of a member that has stopped. So that member also fails the rollback if its WAL is too long.
+//! - A held volume does not start etcd until the birth record says that the rollback has failed.
+//! - `begun` and `failed` are written by compare-and-swap, so only one of them is ever written.
+//! - The old cluster has no quorum after `begun`. A majority of the voters proves that only if the membership has not
+//!   changed since the switch began. Any such change needs a quorum of those voters, so it is in the WAL of a member
+//!   that stopped, and that seat fails the rollback instead of reporting.
+//! - The new cluster's first revision is above every acknowledged revision, although it is fixed while the old cluster
+//!   still accepts writes. A raft entry raises the revision by at most 1, and an acknowledged entry is in the WAL of a
+//!   member that stopped. That seat fails the rollback if its last index exceeds the limit.
+//!
+//! # Caveats
+//!
+//! An agent that is partitioned, or too old to support rollbacks, reports nothing. Its member counts as running.
 
 mod staging;
 mod switch;
@@ -28,7 +40,7 @@ use crate::types::{
     RollbackStep, Time,
 };
 
-/// Adds to a decision the steps of a rollback that hold up nothing else, and the reads for them.
+/// Appends to `draft` the rollback steps that block nothing else, and the reads for them.
 pub(crate) fn beside(draft: &mut Draft, observed: &Observed, memory: &mut Memory, now: Time) {
     let notes = &observed.disk.rollback;
     let switches = observed.known_record().and_then(switching).is_some();
@@ -55,13 +67,13 @@ pub(crate) fn beside(draft: &mut Draft, observed: &Observed, memory: &mut Memory
         .extend(write.into_iter().chain(discard).map(Action::Rollback));
 }
 
-/// The failure of a rollback whose first revision the old cluster may reach.
+/// The failure message if the old cluster may reach the new cluster's first revision.
 const OUTRUN: &str = "the cluster's writes have come too close to the first revision of the prepared data: order the \
                       rollback again";
 
-/// The request, if it can still lead to a rollback of the cluster that the record names.
+/// The request, if it has not expired and applies to the formed cluster that the birth record names.
 fn standing(birth: &Birth) -> Option<&RollbackRequest> {
-    let serves = birth.phase == BirthPhase::Formed && !birth.is_given_up();
+    let serves = birth.phase == BirthPhase::Formed && !birth.is_abandoned();
     let request = birth.rollback.request.as_ref();
     request.filter(|request| serves && birth.cluster == Some(request.cluster) && !request.expired)
 }

@@ -1,19 +1,19 @@
-//! The seat that a request names, before the switch: it takes a snapshot and prepares a data directory from it, or refuses.
+//! Before the switch, the seat that the request names receives the snapshot and prepares a data directory, or refuses.
 
 use super::{OUTRUN, standing, switching};
 use crate::advice;
-use crate::recovery::{claims, is_left_alone};
+use crate::recovery::{claims, is_leaderless};
 use crate::types::RollbackStep;
 use crate::types::{Birth, Demand, Launcher, Observed, Preparation, Prepared, RollbackRequest, Time};
 
 impl Observed {
-    /// The ID of the request for which this seat takes a snapshot now. The record may be of any age, since staging changes
-    /// nothing.
+    /// The ID of the request for which this seat accepts a snapshot now. Staging changes nothing in the cluster, so a
+    /// stale birth record is accepted.
     #[must_use]
     pub fn stages(&self, now: Time) -> Option<&str> {
         let request = new_request(self, self.known_record()?)?;
         let notes = &self.disk.rollback;
-        // What is left of an earlier request goes first, or its deletion would take the new files too.
+        // An earlier request's files must be discarded first, or discarding them would delete the new files too.
         let is_clear =
             notes.staging.as_ref().is_none_or(|id| *id == request.id) && notes.preparation != Preparation::Running;
         let waits = is_clear && !notes.staged && self.launcher != Launcher::Blocked;
@@ -21,7 +21,8 @@ impl Observed {
     }
 }
 
-/// The step that answers a new request. The switch waits until the agent is `idle`, because a membership change would cancel it.
+/// The next step for a new request. The switch waits until the agent is `idle`, because a membership change would
+/// cancel it.
 pub(super) fn next(observed: &Observed, birth: &Birth, idle: bool, now: Time) -> Option<RollbackStep> {
     let request = new_request(observed, birth).filter(|_| observed.launcher == Launcher::Running)?;
     let fail = |why| {
@@ -55,7 +56,7 @@ pub(super) fn next(observed: &Observed, birth: &Birth, idle: bool, now: Time) ->
     }
 }
 
-/// The standing request, if it names this seat and its data, and has no progress yet.
+/// The pending request, if it names this seat and the cluster in its WAL, and has no recorded progress yet.
 fn new_request<'a>(observed: &Observed, birth: &'a Birth) -> Option<&'a RollbackRequest> {
     let request = standing(birth).filter(|request| request.seat == observed.me.seat)?;
     let own = observed.disk.wal.filter(|_| !observed.disk.foreign)?.cluster;
@@ -92,7 +93,7 @@ fn refusal(observed: &Observed, now: Time) -> Option<String> {
     let mut members = observed.local_list.iter().flat_map(|list| list.members.values());
     if members.any(|member| member.seat.is_none()) {
         Some("the cluster has external members, which no agent can stop: finish the migration or remove them".into())
-    } else if is_left_alone(observed, now) {
+    } else if is_leaderless(observed, now) {
         let recover = advice::recover(&observed.me);
         Some(format!(
             "{name} has no quorum: wait until it is back, or first {recover}"
@@ -104,7 +105,7 @@ fn refusal(observed: &Observed, now: Time) -> Option<String> {
     }
 }
 
-/// True if there are staged files that no rollback can use any more.
+/// Whether there are staged files that no rollback can use any more.
 pub(super) fn is_obsolete(observed: &Observed, birth: Option<&Birth>) -> bool {
     let Some(id) = observed.disk.rollback.staging.as_ref() else {
         return false;

@@ -1,4 +1,4 @@
-//! The switch: every seat stops, and then either the new cluster begins or all resume.
+//! The switch of a rollback: every seat stops etcd, and then either the new cluster begins or all seats resume.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use crate::types::{
 };
 use crate::{recovery, rejoin};
 
-/// Decides in place of everything else while a rollback stops this seat. `None` if none does.
+/// Overrides all other decisions while a rollback stops this seat. `None` if no rollback does.
 pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> Option<Draft> {
     let runs = match observed.launcher {
-        // The pod terminates, and nothing starts etcd while its hook waits.
+        // The pod is terminating, and nothing starts etcd while the hook waits.
         _ if observed.hook_waits => return None,
         Launcher::Running => true,
         Launcher::AwaitingPlan { .. } => false,
@@ -26,13 +26,13 @@ pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> 
     };
     let birth = observed.birth.fresh(now).and_then(Option::as_ref);
     let Some(wal) = observed.disk.wal.filter(|_| !observed.disk.foreign) else {
-        // A new learner would cancel the switch.
+        // Adding a learner would cancel the switch.
         let waits = !runs && birth.and_then(switching).is_some();
         return waits.then(|| wait("waiting for a rollback to begin or fail before joining"));
     };
     let held = observed.disk.rollback.held;
     if held {
-        // What it said was about the cluster before the switch.
+        // What the agent remembers of the birth record dates from before the switch.
         (memory.formed_as_of, memory.record_attempts) = (None, None);
         if birth.is_some_and(|birth| may_resume(observed, birth, wal.cluster, now)) {
             let why = "the rollback did not replace the cluster: resuming with the data on this volume";
@@ -57,7 +57,8 @@ pub(crate) fn interrupt(observed: &Observed, memory: &mut Memory, now: Time) -> 
     Some(Draft::act(Phase::Waiting, Reason::RollingBack, why, steps))
 }
 
-/// True if it is certain that no rollback has replaced the cluster `own`, or an administrator has given up the one that did.
+/// Whether it is certain that no rollback has replaced the cluster `own`, or an administrator has abandoned its
+/// replacement.
 fn may_resume(observed: &Observed, birth: &Birth, own: ClusterId, now: Time) -> bool {
     let is_named = birth.cluster == Some(own);
     match birth
@@ -70,12 +71,12 @@ fn may_resume(observed: &Observed, birth: &Birth, own: ClusterId, now: Time) -> 
             RollbackState::Switching => false,
             RollbackState::Failed => true,
             RollbackState::Begun | RollbackState::Done => {
-                let given_up = birth.abandoned.is_some() && birth.abandoned == progress.successor;
-                is_named || (given_up && birth.predecessors.last() == Some(&own))
+                let abandoned = birth.abandoned.is_some() && birth.abandoned == progress.successor;
+                is_named || (abandoned && birth.predecessors.last() == Some(&own))
             }
         },
-        // The record was lost, and may have been written again from what was known before the rollback began. A quorum that
-        // serves afterwards shows that it has not.
+        // The record was lost, and may have been recreated from what was known before the rollback began. Only a quorum
+        // that responds after the record was read proves that the rollback has not begun.
         None => {
             let times = observed.list.seen.as_ref().zip(observed.birth.seen.as_ref());
             let later = times.is_some_and(|((list, _), (record, _))| list >= record);
@@ -84,7 +85,7 @@ fn may_resume(observed: &Observed, birth: &Birth, own: ClusterId, now: Time) -> 
     }
 }
 
-/// Decides over a held volume on which no etcd runs.
+/// Decides for a held volume whose etcd has stopped.
 fn stopped(observed: &Observed, wal: Identity, memory: &mut Memory, now: Time) -> Result<Draft, Draft> {
     let record = observed.birth.need(now, &[Need::Birth], |cause| {
         let (reason, clause) = cause.of_birth_record();
@@ -109,7 +110,7 @@ fn stopped(observed: &Observed, wal: Identity, memory: &mut Memory, now: Time) -
         return Ok(wait(why).reading([Need::Peers]));
     }
     let gone = format!("cluster {} was rolled back, and continues as {successor}", wal.cluster);
-    rejoin::make_way(observed, wal, &gone, now)
+    rejoin::superseded_cluster(observed, wal, &gone, now)
 }
 
 fn in_the_switch(observed: &Observed, birth: &Birth, progress: &RollbackProgress, wal: Identity) -> Draft {
@@ -132,7 +133,7 @@ fn in_the_switch(observed: &Observed, birth: &Birth, progress: &RollbackProgress
     step(Phase::Founding, why, RollbackStep::Begin { token, cluster })
 }
 
-/// Why the switch is to fail, if it is. Any agent may write that.
+/// Why the switch must fail, if it must. Any agent may write that failure.
 pub(super) fn cancellation(
     observed: &Observed,
     birth: &Birth,
@@ -173,7 +174,7 @@ pub(super) fn cancellation(
     Some(format!("{cause}: order the rollback again when all members are ready"))
 }
 
-/// The number of voters that have stopped, and of those that must.
+/// The number of voters that have stopped, and the number that must.
 fn count(progress: &RollbackProgress) -> (usize, usize) {
     let stopped = progress.voters.intersection(&progress.stopped).count();
     (stopped, quorum(progress.voters.len()))

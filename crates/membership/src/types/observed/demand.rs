@@ -1,4 +1,4 @@
-//! The StatefulSet's demand for this seat: the one place that answers "is my seat wanted?".
+//! What the StatefulSet requests. This is the only place that decides whether a seat is wanted.
 
 use super::{Observed, Unread};
 use crate::types::decision::{Draft, Need};
@@ -9,7 +9,7 @@ use crate::types::ids::{MemberId, Seat, Time};
 pub struct Wanted(pub u32);
 
 impl Wanted {
-    /// True if `seat` is one of them.
+    /// Whether `seat` is wanted.
     #[must_use]
     pub fn wants(self, seat: Seat) -> bool {
         seat.0 < self.0
@@ -24,9 +24,9 @@ impl Wanted {
 /// The result of a read of the StatefulSet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Workload {
-    /// There is none of this name.
+    /// It does not exist.
     Missing,
-    /// There is one, but it does not own this pod.
+    /// It exists, but does not own this pod.
     NotMine,
     /// It is being deleted.
     Deleting,
@@ -34,27 +34,27 @@ pub enum Workload {
     Wants(Wanted),
 }
 
-/// The order on the StatefulSet to replace a seat's member and its PVC.
+/// The operator's order, an annotation on the StatefulSet, to replace a seat's member and its PVC.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Order {
     /// The seat.
     pub seat: Seat,
     /// The member to remove.
     pub member: MemberId,
-    /// The whole order, which differs from every earlier one.
+    /// The annotation's value, which differs from that of every earlier order.
     pub text: String,
 }
 
-/// The meaning of a read of the StatefulSet for one seat.
+/// What the StatefulSet means for one seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Demand {
-    /// The seat is one of those that are wanted.
+    /// The seat is among these wanted seats.
     Wanted(Wanted),
-    /// These seats are wanted, and this one is not: its member is to leave.
+    /// The seat is not among these wanted seats, so its member must leave.
     Unwanted(Wanted),
-    /// Nothing follows for members: the StatefulSet is missing, being deleted, not the owner of this pod, or
-    /// wants no seat at all (hibernation).
-    Unsaid,
+    /// Membership must not change: the StatefulSet is missing, is being deleted, does not own this pod, or has no
+    /// replicas (hibernation).
+    Unspecified,
 }
 
 impl Workload {
@@ -63,11 +63,11 @@ impl Workload {
         match self.seats() {
             Some(wanted) if wanted.wants(seat) => Demand::Wanted(wanted),
             Some(wanted) => Demand::Unwanted(wanted),
-            None => Demand::Unsaid,
+            None => Demand::Unspecified,
         }
     }
 
-    /// The wanted seats, if members may be added and removed for them: one at least.
+    /// The wanted seats, if there is at least one. Otherwise no member may be added or removed for them.
     pub(crate) fn seats(self) -> Option<Wanted> {
         match self {
             Self::Wants(wanted) if wanted.0 > 0 => Some(wanted),
@@ -77,13 +77,14 @@ impl Workload {
 }
 
 impl Observed {
-    /// The demand for this seat as the watch last told. Only ever a reason to look.
+    /// The demand for this seat according to the watch. It justifies a read, never an action.
     pub(crate) fn hinted_demand(&self) -> Demand {
         self.hint
-            .map_or(Demand::Unsaid, |workload| workload.demand(self.me.seat))
+            .map_or(Demand::Unspecified, |workload| workload.demand(self.me.seat))
     }
 
-    /// The wanted seats, if this one is among them by a fresh read; else what is decided instead.
+    /// The wanted seats, if a fresh read shows that this seat is among them. Otherwise the decision to read `needs`, or
+    /// the one that `unread` or `unwanted` returns.
     pub(crate) fn wanted_here(
         &self,
         now: Time,
@@ -93,7 +94,7 @@ impl Observed {
     ) -> Result<Wanted, Draft> {
         match self.workload.need(now, needs, unread)?.demand(self.me.seat) {
             Demand::Wanted(wanted) => Ok(wanted),
-            Demand::Unwanted(_) | Demand::Unsaid => Err(unwanted()),
+            Demand::Unwanted(_) | Demand::Unspecified => Err(unwanted()),
         }
     }
 }

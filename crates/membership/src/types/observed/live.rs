@@ -1,22 +1,22 @@
-//! Live members: those that answer right now, with this cluster's ID.
+//! Live members: those with a fresh Status response that has this cluster's ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{EtcdStatus, Identity, MemberList, Observed, Wanted};
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
-/// The members that answer right now.
+/// The live members of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Live {
-    /// The members that answer Status.
+    /// The members that respond to Status.
     pub answering: BTreeSet<MemberId>,
-    /// Those of them that follow one and the same leader: only they are a quorum together. Two voters
-    /// that both answer this agent may still be cut off from each other.
+    /// Those of them that follow the same leader. Only these count toward a quorum, because two voters that both
+    /// respond to this agent may still be partitioned from each other.
     pub following_one_leader: BTreeSet<MemberId>,
 }
 
 impl Observed {
-    /// The members of `cluster` that answer right now, each with the leader it follows.
+    /// The live members of `cluster`, each with the leader that it follows.
     fn answers(&self, cluster: ClusterId, now: Time) -> BTreeMap<MemberId, Option<MemberId>> {
         self.statuses(now)
             .filter(|status| status.identity.cluster == cluster)
@@ -24,7 +24,7 @@ impl Observed {
             .collect()
     }
 
-    /// The answers to Status that count right now, the local etcd's included, and those of members elsewhere.
+    /// All fresh Status responses: from the peers, the external members and the local etcd.
     fn statuses(&self, now: Time) -> impl Iterator<Item = &EtcdStatus> {
         let peers = self.peers.seen.iter().flat_map(|(_, peers)| peers.values());
         peers
@@ -33,14 +33,13 @@ impl Observed {
             .chain(self.local.fresh(now))
     }
 
-    /// The leader that most of the members of `cluster` follow that answer right now.
+    /// The leader that the largest number of the live members of `cluster` follow.
     #[must_use]
     pub fn leader_of(&self, cluster: ClusterId, now: Time) -> Option<MemberId> {
         most_followed(&self.answers(cluster, now))
     }
 
-    /// The members of `cluster` that answer right now, and those of them that follow the leader that
-    /// most of them follow.
+    /// The live members of `cluster`, and those of them that follow [`Self::leader_of`].
     #[must_use]
     pub fn live(&self, cluster: ClusterId, now: Time) -> Live {
         let answers = self.answers(cluster, now);
@@ -54,34 +53,35 @@ impl Observed {
         }
     }
 
-    /// The live members that stay: without those of wanted seats whose pods are ending, which are about to go silent and
-    /// come back later. Those that leave for good are counted by who removes them.
+    /// Like [`Self::live`], but a member of a wanted seat does not count toward the quorum if its pod is terminating:
+    /// it is about to go down for a while. A member of an unwanted seat still counts, because its own removal gets a
+    /// quorum check.
     #[must_use]
     pub(crate) fn staying(&self, list: &MemberList, wanted: Wanted, now: Time) -> Live {
         let mut live = self.live(list.cluster, now);
         let ends = |id: &MemberId| {
             let seat = list.members.get(id).and_then(|member| member.seat);
-            seat.is_some_and(|seat| wanted.wants(seat) && self.pod_is_ending(seat, now))
+            seat.is_some_and(|seat| wanted.wants(seat) && self.pod_is_terminating(seat, now))
         };
         live.following_one_leader.retain(|id| !ends(id));
         live
     }
 
-    /// The last known Status of a member of a cluster, if it answers right now.
+    /// The Status of a member, if it is live.
     #[must_use]
     pub fn status_of(&self, identity: Identity, now: Time) -> Option<&EtcdStatus> {
         self.statuses(now).find(|status| status.identity == identity)
     }
 
-    /// True if the pod of `seat` is known to be gone.
+    /// Whether a fresh read shows that `seat` has no pod.
     #[must_use]
     pub fn pod_is_gone(&self, seat: Seat, now: Time) -> bool {
         seat != self.me.seat && self.peers.fresh(now).is_some_and(|peers| !peers.contains_key(&seat))
     }
 
-    /// True if the pod of `seat` is known to be ending.
+    /// Whether a fresh read shows that the pod of `seat` is terminating.
     #[must_use]
-    pub(crate) fn pod_is_ending(&self, seat: Seat, now: Time) -> bool {
+    pub(crate) fn pod_is_terminating(&self, seat: Seat, now: Time) -> bool {
         let pod = self.peers.fresh(now).and_then(|peers| peers.get(&seat));
         pod.is_some_and(|pod| pod.terminating)
     }

@@ -7,24 +7,24 @@ use crate::types::ids::{ClusterId, MemberId, Seat};
 /// An entry of etcd's member list.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Member {
-    /// The seat that its peer URL names, if that is one of this cluster's.
+    /// The seat that its peer URL names. `None` for an external member.
     pub seat: Option<Seat>,
     /// Its name; empty until it has started once.
     pub name: String,
     /// Its peer URLs, byte for byte as registered.
     pub peer_urls: Vec<String>,
-    /// True if it has no vote.
+    /// Whether it is a learner.
     pub learner: bool,
 }
 
 impl Member {
-    /// True if it has ever started (etcd calls a member with a name started).
+    /// Whether it has ever started. Like etcd, this takes a published name as the sign.
     #[must_use]
     pub fn started(&self) -> bool {
         !self.name.is_empty()
     }
 
-    /// A name for sentences: the seat, or else the first peer URL.
+    /// A name for messages: the seat, or else the first peer URL.
     #[must_use]
     pub fn label(&self) -> String {
         match self.seat {
@@ -37,19 +37,19 @@ impl Member {
 /// A member list.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct MemberList {
-    /// The cluster that it is of.
+    /// The cluster's ID.
     pub cluster: ClusterId,
     /// The members by ID.
     pub members: BTreeMap<MemberId, Member>,
 }
 
 impl MemberList {
-    /// The members that vote.
+    /// The voters.
     pub fn voters(&self) -> impl Iterator<Item = (&MemberId, &Member)> {
         self.members.iter().filter(|(_, member)| !member.learner)
     }
 
-    /// The members that learn.
+    /// The learners.
     pub fn learners(&self) -> impl Iterator<Item = (&MemberId, &Member)> {
         self.members.iter().filter(|(_, member)| member.learner)
     }

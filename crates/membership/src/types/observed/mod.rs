@@ -1,4 +1,4 @@
-//! Observations of one seat's agent, each part with the time at which it was seen.
+//! The core's input: everything that one agent has observed. Values from the network are timestamped [`Reading`]s.
 
 mod demand;
 mod live;
@@ -18,21 +18,21 @@ pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgr
 use crate::types::action::Action;
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
-/// The seat that this agent looks after.
+/// This agent's own seat.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Me {
     /// The seat.
     pub seat: Seat,
     /// The seat's pod name, which is also etcd's `--name`.
     pub name: String,
-    /// The seat's peer URL at the usual port. A cluster is founded with it.
+    /// The seat's peer URL with the default port. A cluster is bootstrapped with this URL.
     pub peer_url: String,
-    /// UUID of the volume as it is now.
+    /// The volume's current ID, a UUID.
     pub volume: String,
 }
 
 impl Me {
-    /// The cluster's name: the seat's without its number.
+    /// The cluster's name: the pod name without its ordinal.
     pub(crate) fn cluster_name(&self) -> &str {
         self.name.rsplit_once('-').map_or(&self.name, |(cluster, _)| cluster)
     }
@@ -43,7 +43,7 @@ impl Me {
         self.peer_url.replacen(&self.name, &name, 1)
     }
 
-    /// True if the URL leads to this seat. Scheme and port may have been others.
+    /// Whether `url` has this seat's host. Scheme and port are ignored, because they may have changed.
     #[must_use]
     pub fn is_reached_at(&self, url: &str) -> bool {
         host_of(url).is_some_and(|host| Some(host) == host_of(&self.peer_url))
@@ -70,159 +70,160 @@ pub struct Identity {
 pub struct Disk {
     /// The identity in the WAL's metadata record, if there is a WAL.
     pub wal: Option<Identity>,
-    /// The member that this volume registered, before there was a WAL.
+    /// The member that was added for this volume, recorded before etcd wrote a WAL.
     pub join: Option<Identity>,
-    /// True if a WAL was seen on this volume before.
+    /// Whether this volume is marked as having had a WAL.
     pub wal_seen: bool,
-    /// True if there are files of a start that failed before it had a WAL.
+    /// Whether there are files from a start that failed before it wrote a WAL.
     pub leftovers: bool,
-    /// True if nothing on the volume says which cluster it is of: an earlier release did not note it, or its data came
-    /// without an identity.
+    /// Whether the volume has no recorded owner: an earlier release recorded none, or the data came without an identity
+    /// file.
     pub nameless: bool,
-    /// The identity that was removed from its cluster; its data must not start again.
+    /// A member that was removed from its cluster, and whose data must not start again.
     pub tombstone: Option<Identity>,
-    /// The volume's name before it gave its claim back.
+    /// The volume's ID before it released its bootstrap claim.
     pub former_name: Option<String>,
-    /// True if data of this volume was set aside as corrupt before: that is done once.
+    /// Whether data on this volume was already archived as corrupt, which is done only once.
     pub corrupt_before: bool,
-    /// The cluster that this volume has claimed to found, if it has.
+    /// The cluster for which this volume has claimed the birth record.
     pub claimed: Option<ClusterId>,
-    /// The token of the claim under which somebody has handed in a snapshot, if one is here.
+    /// If there is a snapshot to bootstrap from, the token of the claim that it is for.
     pub snapshot: Option<String>,
-    /// True if its data came from elsewhere, and is only good to begin another cluster with.
+    /// Whether the data is another cluster's, and can only seed a new cluster.
     pub foreign: bool,
-    /// The last revision in such data.
+    /// The last revision in that data.
     pub foreign_revision: u64,
-    /// True if it cannot be read because it belongs to another seat or another cluster.
+    /// Whether the volume is `unreadable` because it belongs to another seat or cluster.
     pub of_another: bool,
-    /// The sentence that says why the volume cannot be read, if it cannot.
+    /// Why the volume cannot be used, as a message.
     pub unreadable: Option<String>,
-    /// Its notes and files of a rollback.
+    /// The volume's markers and files for a rollback.
     pub rollback: RollbackNotes,
 }
 
-/// The etcd container, as far as its launcher tells.
+/// The state of the etcd container, as its launcher reports it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub enum Launcher {
-    /// Not connected.
+    /// The launcher is not connected.
     #[default]
     Absent,
-    /// Waits for the lock on the volume, which another pod holds.
+    /// It waits for the volume lock, which another pod holds.
     Blocked,
-    /// Cannot take the lock on the volume, and tries again: it cannot be written.
+    /// It cannot lock the volume, because that is not writable, and is retrying.
     LockFails {
-        /// The file, and the operating system's words.
+        /// The file and the operating system's error.
         why: String,
     },
-    /// Holds the volume and waits for a plan.
+    /// It holds the volume lock and waits for a start plan.
     AwaitingPlan {
-        /// True if the last etcd of this volume ended because it could not open its data, by a known message,
-        /// with the image and settings of the last good start.
+        /// Whether the last etcd on this volume exited with a known error for data that it cannot open, although its
+        /// image and settings were those of the last successful start.
         corrupt: bool,
     },
-    /// etcd runs.
+    /// etcd is running.
     Running,
 }
 
-/// The progress of the founding.
+/// The progress of the bootstrap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum BirthPhase {
-    /// Nobody has claimed the founding.
+    /// No volume has claimed the birth record.
     Unclaimed,
-    /// One volume has.
+    /// One volume has claimed it.
     Claimed,
     /// The founder has served.
     Formed,
 }
 
-/// The birth record.
+/// The birth record: the ConfigMap that says whether the cluster was bootstrapped, and by which volume.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Birth {
-    /// The progress of the founding.
+    /// The progress of the bootstrap.
     pub phase: BirthPhase,
-    /// True if the record's creator attests that no volume claim of this name existed then.
+    /// Whether the record's creator attests that the cluster had no PVCs at that time.
     pub no_older_volumes: bool,
-    /// The founder's token, seat and volume, where it is known; no volume once its last one gave the claim back.
+    /// The cluster token and the founder's seat and volume, if known. The volume is `None` once it has released the
+    /// claim.
     pub founder: Option<(String, Seat, Option<String>)>,
-    /// The cluster founded.
+    /// The cluster's ID.
     pub cluster: Option<ClusterId>,
-    /// The cluster that a person gave up.
+    /// The cluster that an administrator has abandoned.
     pub abandoned: Option<ClusterId>,
-    /// True if it says that it was written for this namespace. Only one without a founder does.
+    /// Whether the record names this namespace. Only a record without a founder names one.
     pub of_here: bool,
-    /// The snapshot that the cluster is to be formed from, in words; none if it begins empty.
+    /// A description of the snapshot that the cluster starts from. `None` if it starts empty.
     pub snapshot: Option<String>,
     /// The snapshot that the next cluster starts from if this one is abandoned. Only for messages.
     pub restore: Option<String>,
-    /// The outage in which a person has ordered to go on from one seat's data.
+    /// The name of the outage for which an administrator has requested a recovery.
     pub recover: Option<String>,
-    /// The clusters that went on as this one, after such orders; the last one is the one whose data it began with.
+    /// The clusters that this one has replaced through such requests. The last is its direct predecessor.
     pub predecessors: Vec<ClusterId>,
-    /// True once the data of the claimed successor is made: the cluster before it does not come back.
+    /// Whether the claimed successor has its data and has begun, so that its predecessor cannot be resumed.
     pub begun: bool,
-    /// Client URLs of a cluster that runs elsewhere, which the seats are to join; none if they make one of their own.
+    /// The client URLs of the external cluster that the seats should join. Empty if they bootstrap their own.
     pub joins: Vec<String>,
-    /// True if the cluster is to begin with the data of volumes that came from elsewhere.
+    /// Whether the cluster should start from another cluster's volumes.
     pub adopts: bool,
     /// The request for a rollback, and its progress.
     pub rollback: Rollback,
 }
 
 impl Birth {
-    /// True if a person has given up the cluster that it names.
-    pub(crate) fn is_given_up(&self) -> bool {
+    /// Whether an administrator has abandoned the cluster that the record names.
+    pub(crate) fn is_abandoned(&self) -> bool {
         self.cluster.is_some() && self.cluster == self.abandoned
     }
 
-    /// The rollback that has begun the cluster that the record names, unless an administrator has given that cluster up.
+    /// The rollback that created the cluster that the record names, unless that cluster was abandoned.
     pub(crate) fn begun_rollback(&self) -> Option<&RollbackProgress> {
-        let progress = self.rollback.progress.as_ref().filter(|_| !self.is_given_up())?;
+        let progress = self.rollback.progress.as_ref().filter(|_| !self.is_abandoned())?;
         let has_begun = matches!(progress.state, RollbackState::Begun | RollbackState::Done);
         (has_begun && progress.successor.is_some() && progress.successor == self.cluster).then_some(progress)
     }
 }
 
-/// An etcd server's answer to Status.
+/// An etcd server's response to Status.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct EtcdStatus {
-    /// The member that answers, and its cluster.
+    /// The responding member and its cluster.
     pub identity: Identity,
-    /// The leader it knows.
+    /// The leader that it follows.
     pub leader: Option<MemberId>,
-    /// True if it is a learner.
+    /// Whether it is a learner.
     pub learner: bool,
     /// Its applied raft index.
     pub applied: u64,
 }
 
-/// The report of another seat's agent about itself.
+/// What another seat's agent reports about itself.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct AgentReport {
-    /// True if its volume holds data, or is bound to a member.
+    /// Whether its volume holds data, or is bound to a member.
     pub has_data: bool,
-    /// Bytes of snapshot and log files on its volume, unless its etcd has said that it votes: what a learner gains while
-    /// it receives a snapshot, and answers nobody.
+    /// The size of its snapshot and WAL files, unless its etcd is known to be a voter. This shows the progress of a
+    /// learner that is receiving a snapshot and responds to no requests.
     pub snapshot_bytes: u64,
-    /// The learners that were added for its seat since it voted last: each gets twice the patience of the one before.
+    /// The number of learners added for its seat since it last voted. Each gets twice the timeout of the one before.
     pub join_attempts: u32,
-    /// True if the API server has not answered it lately, so that it can stand in for nobody.
+    /// Whether it has recently failed to reach the API server, and so cannot be the fallback agent.
     pub cut_off: bool,
-    /// Learners that its etcd has places for; 0 if that is not known yet.
+    /// The number of learner slots of its etcd, or 0 if that is not known yet.
     pub learner_places: u32,
-    /// True if the version of its cluster keeps members of etcd 3.5 out. A new member learns that after seconds.
+    /// Whether the cluster version excludes etcd 3.5 members. A new member takes some seconds to learn that.
     pub beyond_3_5: bool,
-    /// True if the cluster is to go back to an earlier version.
+    /// Whether a downgrade of the cluster is enabled.
     pub downgrades: bool,
     /// The last revision in its data, if that came from another cluster and may be adopted.
     pub foreign_revision: Option<u64>,
-    /// Seconds since it started, which stand for the age of its pod. An agent of an earlier release does not say.
+    /// Its uptime, which stands for the age of its pod. An agent of an earlier release does not report it.
     pub uptime_seconds: Option<u64>,
 }
 
 /// Another seat's pod.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Peer {
-    /// True if it is being terminated.
+    /// Whether it is terminating.
     pub terminating: bool,
     /// Its etcd's Status.
     pub etcd: Reading<EtcdStatus>,
@@ -233,31 +234,31 @@ pub struct Peer {
 /// This pod's own entry in the EndpointSlices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Endpoint {
-    /// Not there yet, or there with another pod's UID or address.
+    /// Not listed yet, or listed with another pod's UID or address.
     Unpublished,
-    /// There, with this pod's UID and address.
+    /// Listed with this pod's UID and address.
     Published,
 }
 
 /// The members in the EtcdCluster's status.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Published {
-    /// Version of the EtcdCluster that was read: a write is bound to it.
+    /// The EtcdCluster's resource version. A write is conditional on it.
     pub version: String,
-    /// Name of the leader's pod.
+    /// The name of the leader's pod.
     pub leader: Option<String>,
     /// The members, if a cluster ID is published.
     pub list: Option<MemberList>,
 }
 
-/// Runs of etcd that ended before they served, one after the other and in the same way.
+/// Consecutive runs of etcd that exited with the same error before they served.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct FailedStarts {
-    /// The cause in etcd's own words, or the operating system's: one clause.
+    /// The error from etcd or the operating system, as one clause.
     pub words: String,
     /// The number of these runs.
     pub count: u32,
-    /// The end of the last one.
+    /// When the last one exited.
     pub last: Time,
 }
 
@@ -270,115 +271,119 @@ pub struct FirstStart {
     pub stalled: bool,
 }
 
-/// Releases of etcd that cannot be in one cluster, or that nobody should bring into one.
+/// A mismatch between the etcd versions of the external cluster and the seats. They cannot, or should not, be mixed.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct VersionGap {
-    /// Release that a member elsewhere runs.
+    /// The version that an external member runs.
     pub there: String,
-    /// Release that this seat would run.
+    /// The version that this seat would run.
     pub here: String,
-    /// Release that the seats could run instead; none if Muster supports none of the minor version there.
+    /// A version that the seats could run instead. `None` if Muster does not support the external minor version.
     pub fitting: Option<String>,
 }
 
-/// A limit of etcd that is lower for the seats than the cluster that they are to join needs.
+/// An etcd limit that is lower for the seats than the external cluster needs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct LimitGap {
     /// The flag that sets it.
     pub flag: &'static str,
     /// Its value for the seats.
     pub here: u64,
-    /// The value that is enough, if it is known.
+    /// A sufficient value, if one is known.
     pub needed: Option<i64>,
 }
 
-/// Everything that one decision is made from.
+/// All observations that one decision is based on.
+///
+/// Fields described as *hints* come from a watch or an unfenced read and may be outdated. A hint justifies a read,
+/// never an action.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Observed {
-    /// The seat that this agent looks after.
+    /// This agent's own seat.
     pub me: Me,
-    /// The URL at which the other members are to reach this one; none if they may go on as they do, or begin with the usual
-    /// one.
+    /// The peer URL that the member list should have for this member. If `None`, a member keeps its URL, and a new one
+    /// gets the default.
     pub listed_at: Option<String>,
-    /// True if the preStop hook waits for an answer: the pod ends, or a probe failed.
+    /// Whether the preStop hook is waiting, because the pod is terminating or a probe failed.
     pub hook_waits: bool,
-    /// True if the hook has asked since etcd's container started, also once it has its answer: this container ends.
+    /// Whether the etcd container is about to stop: the hook has run since it started, even if it was released, or the
+    /// pod is terminating.
     pub container_ends: bool,
     /// The seat's volume.
     pub disk: Disk,
     /// The etcd container.
     pub launcher: Launcher,
-    /// True if the launcher has reported that etcd's image has no `etcdutl`.
+    /// Whether the launcher has reported that etcd's image has no `etcdutl`.
     pub lacks_etcdutl: bool,
-    /// True if no Service has sent new clients to this pod for a while.
+    /// Whether Services have stopped sending new clients to this pod.
     pub drained: bool,
-    /// The starts of etcd that failed, if the last one did, until etcd serves.
+    /// The failed starts of etcd, if the last start failed. Cleared when etcd serves.
     pub failed_starts: Option<FailedStarts>,
     /// The last start of etcd, if this agent started it as a new learner and has not restarted it.
     pub first_start: Option<FirstStart>,
-    /// The StatefulSet, by a read of the API server.
+    /// The StatefulSet, read from the API server.
     pub workload: Reading<Workload>,
-    /// The StatefulSet, as the watch last told. Only ever a reason to look, never to act.
+    /// The StatefulSet according to the watch. A hint.
     pub hint: Option<Workload>,
-    /// The order that came with the last answer in `workload`, and is as fresh as that. An unreadable order is none.
+    /// The replacement order from the same read as `workload`, and as fresh as that. A malformed order counts as none.
     pub order: Option<Order>,
-    /// True if the StatefulSet had an order when it was last seen. Only ever a reason to look, never to act.
+    /// Whether the StatefulSet had a replacement order when it was last seen. A hint.
     pub order_hinted: bool,
-    /// True if the StatefulSet announced a rollback when it was last seen. Only ever a reason to look, never to act.
+    /// Whether the StatefulSet announced a rollback when it was last seen. A hint.
     pub rollback_hinted: bool,
-    /// The StatefulSet's replicas, as the watch last told. Only for what people read.
+    /// The StatefulSet's replicas according to the watch. Only for messages.
     pub replicas: Option<u32>,
     /// The birth record; `None` if the API server says that there is none.
     pub birth: Reading<Option<Birth>>,
-    /// The cluster ID that the EtcdCluster's status knows.
+    /// The cluster ID in the EtcdCluster's status.
     pub status_cluster: Reading<Option<ClusterId>>,
     /// The members in the EtcdCluster's status; `None` if there is no EtcdCluster.
     pub published: Reading<Option<Published>>,
     /// This pod's own entry in the EndpointSlices.
     pub endpoint: Reading<Endpoint>,
-    /// The pods of the other seats, by a read of the EndpointSlices (the peers inside have their own times).
+    /// The other seats' pods, read from the EndpointSlices. The readings of each [`Peer`] have their own timestamps.
     pub peers: Reading<BTreeMap<Seat, Peer>>,
-    /// The Status of each etcd that runs elsewhere, by the client URL in the birth record.
+    /// The Status of each external member, by its client URL in the birth record.
     pub elsewhere: BTreeMap<String, Reading<EtcdStatus>>,
-    /// The difference between the minor versions there and here, if there is one.
+    /// A mismatch with the external cluster's minor version.
     pub version_gap: Option<VersionGap>,
-    /// A limit that is too low for the cluster there, if there is one.
+    /// A limit that is too low for the external cluster.
     pub limit_gap: Option<LimitGap>,
-    /// True if members that belong to no seat are to be removed, as the watch last told.
+    /// Whether the external members should be removed, according to the watch.
     pub retires: bool,
-    /// Bytes of the largest database that another seat's etcd told of last.
+    /// The size in bytes of the largest database that the other seats' members last reported.
     pub database: u64,
     /// The local etcd's Status.
     pub local: Reading<EtcdStatus>,
-    /// The time since which the local etcd has run without knowing a leader.
+    /// Since when the local etcd has run without a leader.
     pub leaderless_since: Option<Time>,
-    /// The name of that time, by which a person can order to recover the cluster from this seat's data.
+    /// The name of this outage. An administrator quotes it to request a recovery from this seat's data.
     pub outage: Option<String>,
-    /// The local etcd's member list, without a fence. Only ever a reason to look, never to act.
+    /// The local etcd's member list, unfenced. A hint.
     pub local_list: Option<MemberList>,
-    /// A raft index that the local etcd had applied before it gave that list. Together they can start the switch of a rollback,
-    /// in which the members check that the list is still true.
+    /// A raft index that the local etcd had applied before it returned `local_list`. The two may start a rollback's
+    /// switch, because each member then checks that the membership has not changed since that index.
     pub local_list_index: Option<u64>,
-    /// The time since which the local etcd has shown the same members and the same leader, by its own list. Only ever
-    /// a reason to look, never to act.
+    /// Since when the local etcd has shown the same members and the same leader. A hint.
     pub view_since: Option<Time>,
-    /// The time since which no voter is new that somebody may be about to evict as a learner: by the local etcd's list, or
-    /// by another seat whose etcd shows the same voters.
+    /// When the last voter appeared that another agent may still take for a learner and evict. Known from the local
+    /// etcd's list, or from another seat whose etcd shows the same voters.
     pub voters_since: Option<Time>,
-    /// A member list that a linearizable read on the same endpoint fenced.
+    /// A fenced member list: one that was read after a linearizable read on the same endpoint.
     pub list: Reading<MemberList>,
-    /// etcd's answer to the last membership request of this agent, if it refused.
+    /// etcd's error, if it refused this agent's last membership request.
     pub refusal: Option<String>,
     /// When the leader refused this agent's last removal, if the cause was a member that it counts as disconnected.
     pub removal_refused_at: Option<Time>,
-    /// The last step of this agent that was not done, and why, in the words of who refused it; none once a step was done.
+    /// This agent's last failed action and its error message. Cleared when an action succeeds.
     pub setback: Option<(Action, String)>,
-    /// A token for founding, unique to this attempt (the core has no randomness).
+    /// A cluster token that is unique to this bootstrap attempt. The agent supplies it because the core has no
+    /// randomness.
     pub token: String,
 }
 
 impl Observed {
-    /// The birth record as it was read last, however old that is.
+    /// The birth record as it was last read, even if that is stale.
     #[must_use]
     pub fn known_record(&self) -> Option<&Birth> {
         let (_, record) = self.birth.seen.as_ref()?;
@@ -386,18 +391,18 @@ impl Observed {
     }
 
     /// Whether the birth record, as last read, asks the seats to join an external cluster.
-    pub(crate) fn moves_in(&self) -> bool {
+    pub(crate) fn is_migrating(&self) -> bool {
         self.known_record().is_some_and(|birth| !birth.joins.is_empty())
     }
 
     /// Whether the leader is an external member, which has no agent.
-    pub(crate) fn is_led_from_elsewhere(&self, status: &EtcdStatus) -> bool {
+    pub(crate) fn has_external_leader(&self, status: &EtcdStatus) -> bool {
         let members = self.local_list.as_ref().map(|list| &list.members);
         let leader = status.leader.and_then(|leader| members?.get(&leader));
         leader.is_some_and(|leader| leader.seat.is_none())
     }
 
-    /// The observation before anything was looked at.
+    /// The observations before anything has been read.
     #[must_use]
     pub fn nothing_yet(me: Me, token: String) -> Self {
         Self {

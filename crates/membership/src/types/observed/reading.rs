@@ -1,32 +1,32 @@
-//! Readings: values from somewhere that may not answer, with the time they are of, and why a read failed.
+//! Timestamped results of remote reads. They enforce invariant 6: only a fresh value can be acted on.
 
 use crate::timing::{FAILURE_LIFETIME, FRESHNESS};
 use crate::types::decision::{Draft, Need};
 use crate::types::ids::Time;
 use muster_reasons::Reason;
 
-/// A value that has to be read from somewhere that may not answer.
+/// The result of reading a value from a source that may not respond.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Reading<T> {
-    /// The last answer and the time at which the read that gave it began.
+    /// The last successful read: when it began, and its value.
     pub seen: Option<(Time, T)>,
-    /// The last read that gave nothing: the time at which it began, and the cause.
+    /// The last failed read: when it began, and the cause.
     pub failed: Option<(Time, Unread)>,
 }
 
-/// The cause of a read that gave nothing. Nothing but sentences follows from which it is.
+/// Why a read failed. The cause affects only the reported reason and message, never an action.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Unread {
-    /// No answer in time, or none that says anything of the request: a cut connection, an overload.
+    /// A timeout, or an error that says nothing about the request, such as a dropped connection or an overload.
     Silent,
-    /// An answer that refuses the request (no permission, a policy), in its own words.
+    /// The server refused the request, for example by RBAC or a policy, with this message.
     Refused(String),
-    /// An answer that cannot be decoded, and the place where it cannot.
+    /// The response could not be decoded, with this error.
     Unreadable(String),
 }
 
 impl Unread {
-    /// The reason and the clause that say it of the API server.
+    /// The reason and message clause for a failed read of the API server.
     pub(crate) fn of_api_server(&self) -> (Reason, String) {
         match self {
             Self::Silent => (Reason::ApiServerSilent, "the API server is not responding".into()),
@@ -41,7 +41,7 @@ impl Unread {
         }
     }
 
-    /// The same of the birth record, an object that people write by hand when a cluster is lost.
+    /// The same for the birth record. It may be damaged, because administrators edit it by hand when a cluster is lost.
     pub(crate) fn of_birth_record(&self) -> (Reason, String) {
         match self {
             Self::Unreadable(words) => (Reason::BirthRecordDamaged, words.clone()),
@@ -49,7 +49,7 @@ impl Unread {
         }
     }
 
-    /// `sentence`, which says that no member answers, with what a member said instead.
+    /// `sentence`, which says that no member responds, followed by the error that a member returned, if any.
     pub(crate) fn of_etcd(&self, sentence: &str) -> String {
         match self {
             Self::Silent => sentence.to_owned(),
@@ -62,11 +62,11 @@ impl Unread {
 /// The state of a [`Reading`] at a given moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Freshness<'a, T> {
-    /// Answered lately; may be acted on.
+    /// Read recently, so it may be acted on.
     Fresh(&'a T),
-    /// Never asked, or too long ago: ask before acting.
+    /// Never read, or too long ago. It must be read before the agent acts.
     Stale,
-    /// Asked lately, without an answer: nothing follows from that.
+    /// The last read failed recently, which proves nothing about the value.
     Failed(&'a Unread),
 }
 
@@ -80,7 +80,7 @@ impl<T> Default for Reading<T> {
 }
 
 impl<T> Reading<T> {
-    /// An answer to a read that began at `at`.
+    /// A successful read that began at `at`.
     pub fn saw(at: Time, value: T) -> Self {
         Self {
             seen: Some((at, value)),
@@ -88,7 +88,7 @@ impl<T> Reading<T> {
         }
     }
 
-    /// Notes that a read that began at `at` gave nothing.
+    /// Records that a read that began at `at` failed.
     pub fn fail(&mut self, at: Time, cause: Unread) {
         self.failed = Some((at, cause));
     }
@@ -108,7 +108,7 @@ impl<T> Reading<T> {
         }
     }
 
-    /// The value, if it may be acted on.
+    /// The value, if it is fresh.
     pub fn fresh(&self, now: Time) -> Option<&T> {
         match self.check(now) {
             Freshness::Fresh(value) => Some(value),
@@ -116,20 +116,20 @@ impl<T> Reading<T> {
         }
     }
 
-    /// True if the value has to be read before anything follows from it.
+    /// Whether the value must be read before anything is concluded from it.
     pub(crate) fn is_stale(&self, now: Time) -> bool {
         matches!(self.check(now), Freshness::Stale)
     }
 
-    /// The value, if it may be acted on; else what is decided without it: to look at `needs` if nobody asked lately,
-    /// or what `unread` makes of the failure.
+    /// The value, if it is fresh. Otherwise the decision to read `needs` if it is stale, or the one from `unread` if
+    /// the read failed.
     ///
-    /// `needs` names everything that the decision needs, not this value alone: what was read first must not
-    /// be stale when the last is there.
+    /// `needs` must list all reads of the decision, not only this one. Read one at a time, the first could be stale
+    /// when the last arrives.
     pub(crate) fn need(&self, now: Time, needs: &[Need], unread: impl FnOnce(&Unread) -> Draft) -> Result<&T, Draft> {
         match self.check(now) {
             Freshness::Fresh(value) => Ok(value),
-            Freshness::Stale => Err(Draft::look(needs.iter().copied())),
+            Freshness::Stale => Err(Draft::read(needs.iter().copied())),
             Freshness::Failed(cause) => Err(unread(cause)),
         }
     }

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use crate::types::ids::{ClusterId, MemberId, Seat};
 
-/// The birth record's part.
+/// The rollback state in the birth record.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Rollback {
     /// The operator's request.
     pub request: Option<RollbackRequest>,
-    /// The progress of the last request that had any.
+    /// The progress of the last request that made any.
     pub progress: Option<RollbackProgress>,
 }
 
@@ -22,7 +22,7 @@ pub struct RollbackRequest {
     pub cluster: ClusterId,
     /// The seat that stages the snapshot and bootstraps the new cluster.
     pub seat: Seat,
-    /// True if its time was over when the record was read.
+    /// Whether it had expired when the record was read.
     pub expired: bool,
 }
 
@@ -31,7 +31,7 @@ pub struct RollbackRequest {
 pub enum RollbackState {
     /// The members are stopping, and can still resume.
     Switching,
-    /// The old cluster has stopped for good.
+    /// The old cluster has stopped permanently.
     Begun,
     /// The new cluster has formed.
     Done,
@@ -39,7 +39,7 @@ pub enum RollbackState {
     Failed,
 }
 
-/// What the agents have done about a request.
+/// The agents' progress on a request.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct RollbackProgress {
     /// The ID of the request.
@@ -54,25 +54,25 @@ pub struct RollbackProgress {
     pub voters: BTreeSet<MemberId>,
     /// The voters that have stopped, and know of no later membership change.
     pub stopped: BTreeSet<MemberId>,
-    /// The [`Prepared::index_limit`] of the founder. An agent that does not know it drops it from the record.
+    /// The founder's [`Prepared::index_limit`]. An agent of an earlier release drops it from the record.
     pub index_limit: Option<u64>,
 }
 
-/// The data directory of the new cluster, which `etcdutl` makes from the staged snapshot while etcd serves.
+/// The state of the new cluster's data directory, which `etcdutl` builds from the staged snapshot while etcd serves.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub enum Preparation {
     /// There was no attempt.
     #[default]
     NotStarted,
-    /// `etcdutl` runs, perhaps for an earlier request.
+    /// `etcdutl` is running, perhaps for an earlier request.
     Running,
-    /// The only attempt has failed: the cause, and what to do.
+    /// The only attempt has failed, with a message that gives the cause and the remedy.
     Failed(String),
     /// It is complete and durable.
     Ready(Prepared),
 }
 
-/// What a prepared data directory has fixed.
+/// The values that preparing the data directory has fixed.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Prepared {
     /// The token from which its cluster ID is derived.
@@ -81,20 +81,21 @@ pub struct Prepared {
     pub index_limit: u64,
 }
 
-/// The volume's part.
+/// The rollback state on the volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct RollbackNotes {
-    /// True if etcd must not start from the data until the birth record says that the rollback has failed.
+    /// Whether the volume is held: etcd must not start from it until the birth record says that the rollback has
+    /// failed.
     pub held: bool,
-    /// The ID of the request that there are staged files of.
+    /// The ID of the request that the staged files belong to, if there are any.
     pub staging: Option<String>,
-    /// True if they are a complete and verified snapshot.
+    /// Whether those files are a complete and verified snapshot.
     pub staged: bool,
     /// Whether the WAL may have a membership change that the voters of the present switch do not reflect. It is known only
     /// while the volume is held and etcd does not run.
     pub reconfigured: Option<bool>,
     /// The highest raft index in the WAL; 0 while `reconfigured` is unknown.
     pub last_index: u64,
-    /// The data directory that is made from the staged snapshot.
+    /// The data directory that is built from the staged snapshot.
     pub preparation: Preparation,
 }
