@@ -1,24 +1,24 @@
-//! Runs the golden scenarios in `golden/*.txt`: an observation in, the decision and its sentence out.
+//! Runs the golden scenarios in `golden/*.txt`, which pair observations with the expected decision and message.
 //!
 //! A scenario is a sequence of blocks:
 //!
 //! ```text
-//! # What is shown, for the reader.
+//! # A comment that says what the block shows.
 //! decide
 //! etcd: awaits a plan
 //! statefulset: wants 3
 //! ----
-//! Joining: asking to join as a learner
+//! Joining: requesting to join as a learner
 //!   reason Joining
-//!   do AddLearner
-//!   read List(c1)
+//!   do    add this seat as a learner
+//!   read  the StatefulSet, the member list of c1
 //!   again at once
 //! ```
 //!
-//! Each line of input changes what is observed; everything else stays as it was, and is as fresh as
-//! if it had just been read again, unless the line `time:` says otherwise. What the core remembers is
-//! carried from block to block. `notation` has the words. `UPDATE_GOLDEN=1 cargo test` writes what
-//! the core answers now into the files, for review as a diff.
+//! Each input line changes one observation. The others keep their values and count as just read, unless a `time:` line
+//! says otherwise. The core's memory is carried from block to block. `(looks)` is a decision that only requests reads.
+//! [`notation`] defines the input lines. `UPDATE_GOLDEN=1 cargo test` writes the current decisions to the files, for
+//! review as a diff.
 
 mod notation;
 
@@ -30,7 +30,7 @@ use muster_membership::{Action, Reason, decide};
 use muster_reasons::Place;
 use notation::Scene;
 
-/// Runs one file; the same text with the answers as they are now.
+/// Runs one file, and returns its text with the current decisions.
 fn run(text: &str) -> Result<String, String> {
     let mut scene = Scene::new();
     let mut out = String::new();
@@ -56,7 +56,7 @@ fn run(text: &str) -> Result<String, String> {
         }
         let decision = decide(&scene.observed(), &scene.memory, scene.now);
         out.push_str(&notation::show(&decision, scene.now));
-        // As the shell does once it is done.
+        // The agent sets `pruned` once it has pruned.
         let failed = matches!(scene.observed().setback, Some((Action::PruneArchives, _)));
         let pruned = decision.actions.contains(&Action::PruneArchives) && !failed;
         scene.memory = decision.memory;
@@ -86,7 +86,7 @@ fn files() -> Vec<PathBuf> {
     files
 }
 
-/// The table of reasons names none for seats that the core never gives.
+/// The table of reasons lists no seat reason that the core never returns.
 #[test]
 fn every_reason_of_a_seat_is_in_a_scenario() {
     let texts: String = files().iter().map(|path| fs::read_to_string(path).unwrap()).collect();

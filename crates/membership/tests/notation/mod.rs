@@ -1,50 +1,50 @@
 //! The notation of the golden scenarios.
 //!
-//! Seats are numbers, members and clusters are short names in hexadecimal (`a1` is the first member
-//! of seat 1, `b1` its second; `c1` is a cluster). One line changes one thing:
+//! Seats are numbers. Members and clusters are short names in hexadecimal (`a1` is the first member
+//! of seat 1, `b1` its second; `c1` is a cluster). Each line changes one observation:
 //!
 //! ```text
-//! seat: 1                             whose agent decides; forgets everything else
+//! seat: 1                             the deciding seat; resets everything else
 //! etcd: absent | blocked | lock fails some words | awaits a plan | awaits a plan, corrupt | runs
 //! etcdutl: missing | present                                     in etcd's image
 //! hook: waits | answered | no
 //! volume: empty | join a1@c1, wal a1@c1, wal seen, leftovers, tombstone a1@c1, once v9, corrupt before, unreadable
-//! volume: …, snapshot for t                                      a snapshot was handed in under the claim of that token
-//! volume: …, foreign                                            its data came from elsewhere, and may only begin a cluster
+//! volume: …, snapshot for t                                      a snapshot was uploaded for the claim with that token
+//! volume: …, foreign                                            another cluster's data, which can only seed a new one
 //! volume: …, another's                                          it belongs to another seat or cluster
-//! volume: …, claims c2                                           it has claimed to found that cluster
+//! volume: …, claims c2                                           it has claimed the birth record for that cluster
 //! statefulset: wants 3 | missing | not mine | deleting          as read from the API server
-//! watch: wants 3 | missing | not mine | deleting | unknown      as the watch told
-//! order: 2 a2 first | none                                      to replace that seat's member; read, and told by the watch
-//! order read: none                                              the read alone
-//! replicas: 3                                                   the StatefulSet's, for sentences only
+//! watch: wants 3 | missing | not mine | deleting | unknown      according to the watch
+//! order: 2 a2 first | none                                      a replacement order, in both the read and the watch
+//! order read: none                                              in the read only
+//! replicas: 3                                                   the StatefulSet's, only for messages
 //! record: none | unclaimed | claimed c1 | formed c1, and: attested, by 0/v0, by 0/none, abandoned c1, from elsewhere,
-//!         joins old-0 (the URL of a member elsewhere), from some words (a snapshot), recover o1 (by order), after c1 (by such an order)
+//!         joins old-0 (an external member's URL), from some words (a snapshot), recover o1 (a request), after c1 (a predecessor)
 //! status: none | c1                                             the cluster ID in the EtcdCluster's status
 //! published: none | a1 c1: 0 a0, 1 a1 | nothing                  the leader and the members in the EtcdCluster's status
-//! unchanged: for 6s                                             the local etcd's members and leader, since then
+//! unchanged: for 6s                                             the local etcd's members and leader have not changed
 //! name: published | unpublished
 //! pods: unknown                                                 the EndpointSlices; see `pod`
 //! pod 0: gone | a0@c1 leads | a0@c1 leader a2, learner, applied 5, ending, agent empty, agent data 7
-//! volume: …, revision 5 / pod 0: foreign 5                      the last revision in such data, here and at another seat
-//! too low: quota | transactions | none                          a limit of the seats, beside the cluster that they join
-//! pod 0: …, agent cut off, learner number 2                    its agent has no API server; learners of the seat so far
+//! volume: …, revision 5 / pod 0: foreign 5                      the last revision in foreign data, here and at a peer
+//! too low: quota | transactions | none                          a limit that is too low for the external cluster
+//! pod 0: …, agent cut off, learner number 2                    its agent has lost the API server; its join attempts
 //! pod 0: …, up 60                                               seconds since its agent started
-//! pod 0: …, of 3.6                                              its etcd has places for several learners (else one)
+//! pod 0: …, of 3.6                                              its etcd has several learner slots instead of one
 //! pod 0: …, goes back to 3.5                                    its cluster is being downgraded
-//! database: 1000000000                                          bytes of the largest database of the others
+//! database: 1000000000                                          the size of the peers' largest database
 //! own: a1@c1 leads | a1@c1 leader a0, learner, applied 5 | silent | silent now
 //! list: c1: 0 a0, 1 a1 learner, 2 a2 learner unstarted, other d9      fenced
 //! own list: …                                                   not fenced
-//! leaderless: for 6s                                            the local etcd knows no leader, since then
-//! outage: o1 | none                                             the name of that time
+//! leaderless: for 6s                                            the local etcd has had no leader
+//! outage: o1 | none                                             the name of that outage
 //! refusal: some text | none
 //! removal refused: now | no                                     the leader counts a member as disconnected
-//! voters: for 20s                                               none is new since then
-//! elsewhere old-1: d1@c1 leads                                   the Status of an etcd that runs elsewhere, at that URL
-//! versions: 3.5.21 there, 3.7.3 here | the same                  what etcds elsewhere run, and this seat would
-//! retires: yes | no                                             whether members elsewhere are to be removed
-//! clients: come | gone                                          whether Services send new ones
+//! voters: for 20s                                               no voter is newer than that
+//! elsewhere old-1: d1@c1 leads                                   the Status of the external member at that URL
+//! versions: 3.5.21 there, 3.7.3 here | the same                  the external members' version, and this seat's
+//! retires: yes | no                                             whether external members should be removed
+//! clients: come | gone                                          whether Services send new clients
 //! failed starts: 3 for 2s some text | none
 //! first start: for 1s | for 1s, stalled | none                   this agent started etcd as a new learner
 //! setback: claim some text | record some text | prune some text | archive some text | none
@@ -53,8 +53,8 @@
 //!
 //! [`rollback`] has the lines about a rollback.
 //!
-//! For everything that is read: `no answer`, `refused some words`, `unreadable some words`, and `unknown`
-//! (never asked).
+//! Every read also accepts `no answer`, `refused some words`, `unreadable some words`, and `unknown`
+//! (never read).
 
 mod parse;
 mod rollback;
@@ -70,7 +70,7 @@ use parse::{
 };
 pub(crate) use show::show;
 
-/// The observation, apart from its times; those are set when a decision is made.
+/// The state of a scenario. The readings get their timestamps when a decision is made.
 pub(crate) struct Scene {
     o: Observed,
     /// The time at which everything was read.
@@ -91,7 +91,7 @@ impl Scene {
         }
     }
 
-    /// The observation with its times.
+    /// The observations with their timestamps.
     pub(crate) fn observed(&self) -> Observed {
         let mut o = self.o.clone();
         let at = self.read_at;
@@ -113,15 +113,15 @@ impl Scene {
         o
     }
 
-    /// Looks every second until `end`, at what there was before the other lines of this block.
-    fn look_until(&mut self, end: Time) {
+    /// Decides once a second until `end`, with the observations as the preceding input lines left them.
+    fn poll_until(&mut self, end: Time) {
         while self.read_at < end {
             self.read_at = self.read_at.after(Duration::from_secs(1)).min(end);
             self.memory = muster_membership::decide(&self.observed(), &self.memory, self.read_at).memory;
         }
     }
 
-    /// Carries out one line of input.
+    /// Applies one input line.
     pub(crate) fn change(&mut self, line: &str) -> Result<(), String> {
         let (key, value) = line
             .split_once(':')
@@ -134,7 +134,7 @@ impl Scene {
                 self.memory = Memory::default();
             }
             "etcd" => o.launcher = launcher(value)?,
-            // "answered": the container has not ended yet.
+            // "answered": the hook was released, but the container has not stopped yet.
             "hook" => {
                 o.hook_waits = value == "waits";
                 o.container_ends = ["waits", "answered"].contains(&value);
@@ -208,7 +208,7 @@ impl Scene {
         match rest {
             "" => self.read_at = self.now,
             ", nothing read since" => {}
-            ", looking all the while" => self.look_until(self.now),
+            ", looking all the while" => self.poll_until(self.now),
             _ => return Err(format!("`{rest}`: nothing read since, or looking all the while")),
         }
         Ok(())
@@ -225,7 +225,7 @@ fn unknown(seat: u32) -> Observed {
     Observed::nothing_yet(me, "t".into())
 }
 
-/// Sets the times of a reading to those of the last reads.
+/// Sets a reading's timestamps to `at`.
 fn stamp<T>(reading: &mut Reading<T>, at: Time) {
     if let Some((time, _)) = &mut reading.seen {
         *time = at;

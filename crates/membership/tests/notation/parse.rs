@@ -1,4 +1,4 @@
-//! The words of the notation, as values.
+//! Parses the values of the notation.
 
 use std::collections::BTreeMap;
 
@@ -334,7 +334,7 @@ pub(super) fn published(value: &str) -> Result<Option<Published>, String> {
     })
 }
 
-/// The releases there and here; the one there is supported if nothing else is said.
+/// The external cluster's version and this seat's. The former is supported unless the line says otherwise.
 pub(super) fn version_gap(value: &str) -> Option<VersionGap> {
     let (there, here) = value.split_once(" there, ")?;
     let (there, supported) = match there.strip_suffix(" (unsupported)") {
@@ -348,7 +348,7 @@ pub(super) fn version_gap(value: &str) -> Option<VersionGap> {
     })
 }
 
-/// A limit that is too low here: `quota`, whose right value is known, or `transactions`.
+/// A limit that is too low: `quota`, for which a sufficient value is known, or `transactions`.
 pub(super) fn limit_gap(value: &str) -> Option<LimitGap> {
     let (flag, here, needed) = match value {
         "quota" => ("--quota-backend-bytes", 8_000_000, Some(15_000_000)),
@@ -358,7 +358,7 @@ pub(super) fn limit_gap(value: &str) -> Option<LimitGap> {
     Some(LimitGap { flag, here, needed })
 }
 
-/// The last step that was not done.
+/// The last action that failed, and its error message.
 pub(super) fn setback(value: &str) -> Result<Option<(Action, String)>, String> {
     let (step, words) = value.split_once(' ').unwrap_or((value, ""));
     let action = match step {

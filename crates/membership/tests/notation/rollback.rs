@@ -1,4 +1,4 @@
-//! The lines about a rollback. They change the record of the line before, and `record:` forgets them.
+//! The notation for rollbacks. `rollback:` and `progress:` amend the current birth record, and `record:` clears them.
 //!
 //! ```text
 //! rollback: r1 of c1 by 0 | r1 of c1 by 0, expired | none        the request, which the StatefulSet also announces
@@ -14,7 +14,7 @@ use muster_membership::*;
 
 use super::parse::{id, number};
 
-/// Carries out a line `rollback` or `progress`.
+/// Applies a `rollback:` or `progress:` line.
 pub(super) fn change(o: &mut Observed, key: &str, value: &str) -> Result<(), String> {
     let Some((_, Some(birth))) = &mut o.birth.seen else {
         return Err("there is no record".into());

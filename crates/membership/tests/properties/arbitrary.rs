@@ -1,6 +1,6 @@
-//! Arbitrary observations: mostly coherent enough to get far, always incoherent somewhere.
+//! Generates arbitrary observations. Most are consistent enough to reach deep decisions, but none is fully consistent.
 //!
-//! They are decoded from bytes, which proptest makes and shrinks; byte 0 always stands for the plainest choice.
+//! They are decoded from bytes, which proptest generates and shrinks. The byte 0 always means the simplest choice.
 
 mod blinded;
 mod memory;
@@ -19,7 +19,7 @@ const OURS: ClusterId = ClusterId(0xc1);
 
 /// A source of choices.
 struct Choices<'a> {
-    /// Oddities are rare: what is deep behind many conditions is reached too.
+    /// Makes anomalies rare, so that decisions behind many conditions are reached too.
     tidy: bool,
     /// There is no cluster yet.
     young: bool,
@@ -66,7 +66,7 @@ impl Choices<'_> {
         }
     }
 
-    /// A time at which something was read: mostly lately, sometimes at the very limit.
+    /// The time of a read: mostly recent, sometimes exactly at the limit of freshness.
     fn at(&mut self) -> Time {
         let choice = self.up_to(16);
         let age = match choice {
@@ -207,7 +207,7 @@ impl Choices<'_> {
     }
 }
 
-/// A volume that has claimed to found another cluster with its data.
+/// Gives the volume the claim for a recovery from its data.
 fn recovering(c: &mut Choices<'_>, o: &mut Observed) {
     let Some(wal) = o.disk.wal else { return };
     o.disk.claimed = Some(ClusterId(0xc3));
@@ -226,7 +226,7 @@ fn bytes(words: usize) -> impl Strategy<Value = Vec<u8>> {
     words.prop_map(|words| words.iter().flat_map(|word| word.to_le_bytes()).collect())
 }
 
-/// Anything that one agent may have seen.
+/// Any observations of one agent.
 pub(crate) fn observed() -> impl Strategy<Value = Observed> {
     bytes(64).prop_map(|bytes| decode_observed(&bytes))
 }
@@ -309,7 +309,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
     o
 }
 
-/// Adds what the workarounds for etcd's defects are decided from.
+/// Adds the inputs of the workarounds for etcd's defects.
 fn defects(c: &mut Choices<'_>, o: &mut Observed) {
     o.first_start = c.rarely(2).then(|| FirstStart {
         at: Time(NOW.0 - 20 * u64::from(c.byte())),
@@ -318,8 +318,7 @@ fn defects(c: &mut Choices<'_>, o: &mut Observed) {
     o.removal_refused_at = c.rarely(2).then(|| Time(NOW.0 - 50 * u64::from(c.byte())));
 }
 
-/// Makes it a voter of five, or fewer, that is about to leave: so much has to be right for that that chance alone
-/// would seldom reach it.
+/// Makes the seat a voter, of at most five, that is about to leave. That needs too many conditions to arise by chance.
 fn leaving(c: &mut Choices<'_>, o: &mut Observed) {
     let (seats, wanted) = (3 + u32::from(c.up_to(3)), 1 + u32::from(c.up_to(3)));
     let leader = MemberId(0);
@@ -365,14 +364,14 @@ fn leaving(c: &mut Choices<'_>, o: &mut Observed) {
     o.peers = Reading::saw(NOW, others.map(|seat| peer(seat, !c.rarely(5))).collect());
 }
 
-/// The same with data that nothing speaks against, in a pod that does not end: the peers list its member, or nobody
-/// answers.
+/// Gives the seat data that must start: its pod is not terminating, and either the peers list its member or none
+/// responds.
 pub(crate) fn with_data(mut o: Observed, peers_answer: bool) -> Observed {
     let member = MemberId(u64::from(o.me.seat.0) * 16);
     let wal = *o.disk.wal.get_or_insert(Identity { member, cluster: OURS });
     o.disk.tombstone = o.disk.tombstone.filter(|gone| *gone != wal);
     o.disk.unreadable = None;
-    // One that has claimed another cluster is about to found that.
+    // A volume with the claim for another cluster would bootstrap that instead.
     (o.disk.claimed, o.disk.foreign) = (None, false);
     if let Some((_, Some(birth))) = &mut o.birth.seen {
         birth.predecessors.clear();
@@ -394,7 +393,7 @@ pub(crate) fn with_data(mut o: Observed, peers_answer: bool) -> Observed {
         }
         _ => {
             o.list.fail(NOW, Unread::Silent);
-            // Without a name, somebody has to say that it is no copy.
+            // Data without a recorded owner would need confirmation that it is not a copy.
             o.disk.nameless = false;
         }
     }
@@ -408,7 +407,7 @@ fn settle<T: Clone>(mine: &mut Reading<T>, answer: &Reading<T>, now: Time, fails
     }
 }
 
-/// One need is answered, with what `answer` says, or is not.
+/// Serves one read from `answer`, or lets it fail.
 pub(crate) fn answer(o: &mut Observed, answer: &Observed, need: Need, now: Time, fails: bool) {
     match need {
         Need::Workload => settle(&mut o.workload, &answer.workload, now, fails),
@@ -430,7 +429,7 @@ pub(crate) fn answer(o: &mut Observed, answer: &Observed, need: Need, now: Time,
     }
 }
 
-/// The local etcd is asked before every decision.
+/// The agent polls the local etcd before every decision.
 pub(crate) fn refresh_own(o: &mut Observed, now: Time) {
     if let Some((time, _)) = &mut o.local.seen {
         *time = now;

@@ -1,7 +1,7 @@
-//! Properties of the core over arbitrary observations, coherent or not.
+//! Properties of the core over arbitrary observations, including inconsistent ones.
 //!
-//! `rules` states the invariants once more, without the core's own guards: what must have been seen,
-//! lately, for each action to be right. `arbitrary` makes the observations.
+//! [`rules`] restates the invariants independently of the core's checks, as the fresh observations that each action
+//! requires. [`arbitrary`] generates the observations.
 
 mod arbitrary;
 mod rules;
@@ -21,7 +21,7 @@ proptest! {
     #![proptest_config(Config { cases: 20_000, failure_persistence: None, max_shrink_iters: 20_000, ..Config::default() })]
 
     #[test]
-    fn every_action_rests_on_what_was_seen(o in observed(), m in arbitrary::memory()) {
+    fn every_action_is_justified_by_fresh_observations(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&o, &m, NOW);
         if let Err(why) = rules::check(&o, &m, &decision) {
             return Err(TestCaseError::fail(format!("{why}\n{decision:#?}")));
@@ -34,7 +34,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_not_known_moves_nothing(o in observed(), m in arbitrary::memory(), how in 0..3u8, at in 0..4_000u64) {
+    fn without_fresh_reads_only_local_actions_are_taken(o in observed(), m in arbitrary::memory(), how in 0..3u8, at in 0..4_000u64) {
         let decision = decide(&arbitrary::blinded(&o, how, at), &m, NOW);
         prop_assert_eq!(&decision.answer, &None);
         for action in &decision.actions {
@@ -42,7 +42,7 @@ proptest! {
                 action,
                 Action::Start(StartPlan::Resume)
                     | Action::NoteWal
-                    // It is decided from the local etcd alone, which has no vote.
+                    // This depends only on the local etcd, which has no vote.
                     | Action::RestartLearner
                     | Action::PruneArchives
                     | Action::ReleaseHook { .. }
@@ -52,7 +52,7 @@ proptest! {
         }
     }
 
-    /// Invariant 7: what the API server says, or does not say, keeps no data from being served.
+    /// Invariant 7: existing data starts whatever the API server says, and also if it does not respond.
     #[test]
     fn data_starts_whatever_the_api_server_says(o in observed(), m in arbitrary::memory(), peers_answer in any::<bool>()) {
         let o = arbitrary::with_data(o, peers_answer);
@@ -60,25 +60,25 @@ proptest! {
         prop_assert!(decision.actions.contains(&Action::Start(StartPlan::Resume)), "{decision:#?}");
     }
 
-    /// Invariant 7: whoever serves is asked to do nothing that ends or restarts etcd.
+    /// Invariant 7: while etcd runs, it is not started again and its data is not archived.
     #[test]
-    fn a_running_etcd_is_left_alone(o in observed(), m in arbitrary::memory()) {
+    fn a_running_etcd_is_neither_started_again_nor_archived(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&Observed { launcher: Launcher::Running, ..o }, &m, NOW);
         for action in &decision.actions {
             prop_assert!(!matches!(action, Action::Start(_) | Action::Archive(_)), "{action:?} beside a running etcd");
         }
     }
 
-    /// A pod is taken out of its Services only if it ends, or if its member leaves.
+    /// A pod is removed from its Services only if it is terminating or its member is leaving.
     #[test]
-    fn a_seat_that_stays_goes_on_serving_new_clients(o in observed(), m in arbitrary::memory()) {
+    fn only_a_terminating_or_leaving_seat_drains_its_clients(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&o, &m, NOW);
         let unwanted = matches!(o.workload.fresh(NOW), Some(Workload::Wants(n)) if n.0 > 0 && !n.wants(o.me.seat));
         prop_assert!(!decision.drains || o.hook_waits || unwanted, "{decision:#?}");
     }
 
     #[test]
-    fn a_decision_goes_on_and_says_why(o in observed(), m in arbitrary::memory()) {
+    fn a_decision_requests_reads_or_has_a_message_and_a_bounded_interval(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&o, &m, NOW);
         prop_assert!(!decision.why.contains('\n'));
         match decision.phase {
@@ -93,21 +93,21 @@ proptest! {
         }
     }
 
-    /// A step that is tried again, because it did not surely succeed, is never tried at full speed.
+    /// An action that is retried, because it did not certainly succeed, never runs in a tight loop.
     #[test]
-    fn what_was_tried_before_is_not_tried_at_once(o in observed(), m in arbitrary::memory()) {
+    fn a_repeated_action_is_not_retried_at_once(o in observed(), m in arbitrary::memory()) {
         let first = decide(&o, &m, NOW);
         let again = decide(&o, &first.memory, NOW);
-        // A look comes to an end.
+        // Decisions that only request reads are covered by `reads_lead_to_a_decision_within_a_few_rounds`.
         let decided = again.reason.is_some() && !again.actions.is_empty();
         if decided && again.actions == first.actions && again.reason == first.reason {
             prop_assert!(again.next_check > NOW, "a busy loop: {again:#?}");
         }
     }
 
-    /// A birth record that cannot be written holds up nothing: with it out of the way, the same is decided.
+    /// After a failed write of the birth record, the next decision is the same as if no write were needed.
     #[test]
-    fn a_record_that_cannot_be_written_holds_up_nothing_else(o in observed(), m in arbitrary::memory()) {
+    fn a_failed_write_of_the_birth_record_blocks_nothing_else(o in observed(), m in arbitrary::memory()) {
         let writes = |action: &Action| matches!(action, Action::MarkFormed | Action::RepublishBirth { .. });
         let first = decide(&o, &m, NOW);
         if o.launcher == Launcher::Running && first.actions.iter().any(writes) {
@@ -123,10 +123,10 @@ proptest! {
         }
     }
 
-    /// Whoever can write the birth record, or the notes on one volume, moves no member by it but that of the volume's seat.
-    /// (That one may be told that its cluster goes on elsewhere: `rules` has what else must be so.)
+    /// Write access to the birth record or to one volume cannot change the membership of any other seat. It can make
+    /// this seat believe in a successor of its cluster, for which [`rules`] has further conditions.
     #[test]
-    fn a_tampered_record_or_volume_moves_no_other_member(o in observed(), tampered in observed(), m in arbitrary::memory()) {
+    fn a_tampered_record_or_volume_affects_no_other_member(o in observed(), tampered in observed(), m in arbitrary::memory()) {
         let m = Memory { formed_as_of: Some(NOW), record_attempts: None, ..m };
         let moves = |o: &Observed| {
             let decided = decide(o, &m, NOW).actions.into_iter().filter(|action| {
@@ -162,9 +162,9 @@ proptest! {
         }
     }
 
-    /// The cause of a failed read is for people: whichever it is, the same is done.
+    /// The cause of a failed read is only for the message.
     #[test]
-    fn the_cause_of_a_failed_read_changes_words_only(o in observed(), m in arbitrary::memory()) {
+    fn the_cause_of_a_failed_read_changes_only_the_report(o in observed(), m in arbitrary::memory()) {
         let told = decide(&o, &m, NOW);
         let silent = decide(&arbitrary::silenced(&o), &m, NOW);
         prop_assert_eq!(
@@ -173,11 +173,11 @@ proptest! {
         );
     }
 
-    /// However long the shell takes for each look, within what it may take: while the world stands still, something
-    /// is decided after a few looks, whether the needs are answered or not. (A world that is another at each look,
-    /// there and back, can ask for another look each time.)
+    /// While the world does not change, a few rounds of reads lead to a decision, whether they succeed or fail, and
+    /// even if each takes the full timeout. A world that changes back and forth between rounds can require reads
+    /// indefinitely.
     #[test]
-    fn looking_comes_to_an_end(
+    fn reads_lead_to_a_decision_within_a_few_rounds(
         o in observed(),
         world in observed(),
         fails in any::<u8>(),
@@ -203,7 +203,7 @@ proptest! {
     }
 
     #[test]
-    fn there_is_a_decision_for_absurd_times(
+    fn arbitrary_timestamps_cause_no_panic(
         o in observed(),
         m in arbitrary::memory(),
         now in prop_oneof![Just(0), Just(1), Just(u64::MAX), any::<u64>()],
@@ -217,9 +217,9 @@ proptest! {
     }
 }
 
-/// The properties above would hold of a core that never does anything.
+/// Guards against vacuous success: the properties above would also hold for a core that never acts.
 #[test]
-fn the_observations_reach_every_action() {
+fn the_generated_observations_reach_every_action() {
     let mut runner = TestRunner::deterministic();
     let strategy = (observed(), arbitrary::memory());
     let mut seen: BTreeMap<&'static str, usize> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! The invariants once more, in terms of what was observed, and without the core's guards.
+//! The invariants, restated as the observations that each action requires, without using the core's own checks.
 
 mod claims;
 mod leadership;
@@ -14,8 +14,8 @@ pub(crate) use names::{NAMES, name};
 
 use crate::arbitrary::NOW;
 
-/// The value of a read that was answered within the last five seconds, and has not failed since.
-fn lately<T>(reading: &Reading<T>) -> Option<&T> {
+/// The value of a read that succeeded within the last 5 s, and has not failed since.
+fn fresh<T>(reading: &Reading<T>) -> Option<&T> {
     let (at, value) = reading.seen.as_ref()?;
     let in_time = at.0 + 5_000 >= NOW.0;
     let failed_since = reading.failed.as_ref().is_some_and(|(failed, _)| failed >= at);
@@ -44,7 +44,7 @@ struct Seen<'a> {
 
 impl Seen<'_> {
     fn wanted(&self) -> Option<u32> {
-        match lately(&self.o.workload)? {
+        match fresh(&self.o.workload)? {
             Workload::Wants(Wanted(n)) => Some(*n),
             _ => None,
         }
@@ -56,7 +56,7 @@ impl Seen<'_> {
 
     fn statuses(&self) -> impl Iterator<Item = &EtcdStatus> {
         let peers = self.o.peers.seen.iter().flat_map(|(_, peers)| peers.values());
-        peers.filter_map(|peer| lately(&peer.etcd)).chain(lately(&self.o.local))
+        peers.filter_map(|peer| fresh(&peer.etcd)).chain(fresh(&self.o.local))
     }
 
     fn answers(&self, member: MemberId, cluster: ClusterId) -> bool {
@@ -64,7 +64,7 @@ impl Seen<'_> {
             .any(|s| s.identity.member == member && s.identity.cluster == cluster)
     }
 
-    /// The most voters other than `without` that follow one leader.
+    /// The largest number of voters, other than `without`, that follow one leader.
     fn together(&self, list: &MemberList, without: Option<MemberId>) -> usize {
         let leaders: BTreeSet<_> = self.statuses().filter_map(|s| s.leader).collect();
         let follow = |leader| {
@@ -83,26 +83,26 @@ impl Seen<'_> {
         matches!(self.o.launcher, Launcher::AwaitingPlan { .. })
     }
 
-    /// The cluster that this seat belongs to, by its data, or by the record.
+    /// The cluster that this seat belongs to, according to its etcd, its WAL or the birth record.
     fn my_cluster(&self) -> Option<ClusterId> {
         if self.o.launcher == Launcher::Running {
-            return lately(&self.o.local).map(|s| s.identity.cluster);
+            return fresh(&self.o.local).map(|s| s.identity.cluster);
         }
         match self.o.disk.wal {
             Some(wal) => Some(wal.cluster),
-            None => lately(&self.o.birth)?.as_ref()?.cluster,
+            None => fresh(&self.o.birth)?.as_ref()?.cluster,
         }
     }
 
     /// A fenced list of this seat's cluster.
     fn list(&self) -> Result<&MemberList, String> {
-        let list = lately(&self.o.list).ok_or("no fenced list")?;
+        let list = fresh(&self.o.list).ok_or("no fenced list")?;
         ensure(Some(list.cluster) == self.my_cluster(), "the list is another cluster's")?;
         Ok(list)
     }
 
     fn formed(&self) -> bool {
-        let birth = lately(&self.o.birth).and_then(|b| b.as_ref());
+        let birth = fresh(&self.o.birth).and_then(|b| b.as_ref());
         birth.is_some_and(|b| b.phase == BirthPhase::Formed && b.cluster.is_some() && b.cluster != b.abandoned)
     }
 
@@ -119,7 +119,7 @@ impl Seen<'_> {
             Action::EndForSuccessor => self.end_for_successor(),
             Action::Rollback(_) => Err("no rollback was requested".into()),
             Action::KeepDatabase => self.keep_database(),
-            Action::RepublishBirth { cluster } if self.waits_for_plan() => self.join_elsewhere(*cluster),
+            Action::RepublishBirth { cluster } if self.waits_for_plan() => self.join_external(*cluster),
             Action::MarkFormed | Action::RepublishBirth { .. } => self.record(action),
             Action::ChangePeerUrl { url } => self.change_url(url),
             Action::PublishMembers => self.publish(),
@@ -130,7 +130,7 @@ impl Seen<'_> {
             Action::Tombstone => self.tombstone(before),
             Action::NoteWal => ensure(self.o.disk.wal.is_some(), "there is no WAL"),
             Action::PruneArchives => {
-                let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+                let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
                 ensure(!status.learner, "the successor has no vote yet")
             }
             Action::ReleaseHook { left } => self.release(*left, before),
@@ -139,10 +139,10 @@ impl Seen<'_> {
         }
     }
 
-    /// The seat of a member: what runs here is of this seat, whatever its URL says.
+    /// The seat of a member. The local etcd belongs to this seat, whatever its peer URL says.
     fn seat_of(&self, id: MemberId, member: &Member) -> Result<Seat, String> {
         let running = self.o.launcher == Launcher::Running;
-        let mine = running && lately(&self.o.local).is_some_and(|s| s.identity.member == id);
+        let mine = running && fresh(&self.o.local).is_some_and(|s| s.identity.member == id);
         let seat = if mine { Some(self.o.me.seat) } else { member.seat };
         seat.ok_or_else(|| "it belongs to no seat of ours".to_owned())
     }
@@ -158,7 +158,7 @@ impl Seen<'_> {
             "the volume had data",
         )?;
         ensure(
-            lately(&self.o.endpoint) == Some(&Endpoint::Published),
+            fresh(&self.o.endpoint) == Some(&Endpoint::Published),
             "the name is not published",
         )?;
         ensure(
@@ -221,10 +221,10 @@ impl Seen<'_> {
         ensure(o.disk.wal.is_some() && !o.container_ends, "it would not resume")
     }
 
-    /// Only of a voter that runs, and only where nobody compares lists at the moment.
+    /// Only for a running voter, and only while no learner may be comparing member lists.
     fn change_url(&self, url: &String) -> Result<(), String> {
         let list = self.list()?;
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+        let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
         let own = list.members.get(&status.identity.member).ok_or("it is not listed")?;
         ensure(self.o.listed_at.as_ref() == Some(url), "nobody asked for this URL")?;
         ensure(
@@ -238,10 +238,11 @@ impl Seen<'_> {
         self.wanted().is_some_and(|n| n > 0 && self.o.me.seat.0 >= n)
     }
 
-    /// Invariants 3 and 7: the others do without this voter, also if those that leave too have gone.
+    /// Invariants 3 and 7: the other voters are a quorum without this one, even after the other unwanted voters have
+    /// left.
     fn end(&self) -> Result<(), String> {
         let list = self.list()?;
-        let me = lately(&self.o.local)
+        let me = fresh(&self.o.local)
             .ok_or("the local etcd does not answer")?
             .identity
             .member;
@@ -284,7 +285,7 @@ impl Seen<'_> {
         if seat == self.o.me.seat {
             ensure(!self.o.container_ends, "the pod is ending")?;
         } else {
-            let peer = lately(&self.o.peers).and_then(|peers| peers.get(&seat));
+            let peer = fresh(&self.o.peers).and_then(|peers| peers.get(&seat));
             ensure(
                 peer.is_some_and(|peer| !peer.terminating),
                 "its pod is ending, or not there",
@@ -305,11 +306,11 @@ impl Seen<'_> {
     }
 
     fn record(&self, action: &Action) -> Result<(), String> {
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+        let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
         if status.leader != Some(status.identity.member) {
-            self.deputises(status)?;
+            self.is_fallback(status)?;
         }
-        let birth = lately(&self.o.birth).ok_or("the record was not read")?;
+        let birth = fresh(&self.o.birth).ok_or("the record was not read")?;
         let unclaimed = birth.as_ref().is_none_or(|b| b.phase == BirthPhase::Unclaimed);
         match action {
             Action::RepublishBirth { cluster } => {
@@ -326,16 +327,16 @@ impl Seen<'_> {
         }
     }
 
-    /// The seat is the lowest voter that answers, does not lead, and whose agent answers and reaches the API server, by a
-    /// list with a quorum behind it.
-    fn deputises(&self, status: &EtcdStatus) -> Result<(), String> {
+    /// This is the fallback agent: according to a fenced list, no lower seat has a live, voting follower whose agent
+    /// responds and reaches the API server.
+    fn is_fallback(&self, status: &EtcdStatus) -> Result<(), String> {
         let list = self.list()?;
         ensure(list.cluster == status.identity.cluster, "the list is another cluster's")?;
         let lower = list.voters().any(|(id, member)| {
             let may = Some(*id) != status.leader && self.answers(*id, list.cluster);
             let able = |seat: &Seat| {
-                let peer = lately(&self.o.peers).and_then(|peers| peers.get(seat));
-                let report = peer.and_then(|peer| lately(&peer.agent));
+                let peer = fresh(&self.o.peers).and_then(|peers| peers.get(seat));
+                let report = peer.and_then(|peer| fresh(&peer.agent));
                 report.is_some_and(|report| !report.cut_off)
             };
             let seat = member.seat.filter(|seat| *seat < self.o.me.seat).filter(able);
@@ -344,12 +345,12 @@ impl Seen<'_> {
         ensure(!lower, "another seat is the deputy")
     }
 
-    /// An older view never takes the place of a newer one, and the leader's agent needs no decision.
+    /// An older list never replaces a newer one. The leader's agent publishes outside the core.
     fn publish(&self) -> Result<(), String> {
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+        let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
         ensure(status.leader.is_some_and(|id| id != status.identity.member), "it leads")?;
-        self.deputises(status)?;
-        let published = lately(&self.o.published).ok_or("what is published was not read")?;
+        self.is_fallback(status)?;
+        let published = fresh(&self.o.published).ok_or("what is published was not read")?;
         ensure(published.is_some(), "there is no EtcdCluster")?;
         let (read, listed) = (&self.o.published.seen, &self.o.list.seen);
         let after = read
@@ -367,7 +368,7 @@ impl Seen<'_> {
         match plan {
             StartPlan::New { token, from_snapshot } => {
                 ensure(disk.wal.is_none() && !disk.wal_seen, "the volume has, or had, data")?;
-                let birth = lately(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
+                let birth = fresh(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
                 let mine = Some((token.clone(), self.o.me.seat, Some(self.o.me.volume.clone())));
                 let here = disk.snapshot.as_ref() == Some(token);
                 ensure(
@@ -390,11 +391,11 @@ impl Seen<'_> {
                 let member = list.members.get(&join.member).ok_or("the member is not listed")?;
                 ensure(join.cluster == list.cluster, "the member is another cluster's")?;
                 ensure(member.name.is_empty(), "the member has started before")?;
-                let reports = lately(&self.o.peers).into_iter().flat_map(|peers| peers.values());
-                let mut places = reports.filter_map(|peer| Some(lately(&peer.agent)?.learner_places));
+                let reports = fresh(&self.o.peers).into_iter().flat_map(|peers| peers.values());
+                let mut places = reports.filter_map(|peer| Some(fresh(&peer.agent)?.learner_places));
                 ensure(
-                    // Members elsewhere have one place, and no agent that says so.
-                    places.any(|places| places == *learner_places) || (self.moves_in() && *learner_places == 1),
+                    // External members have one learner slot, and no agent to report it.
+                    places.any(|places| places == *learner_places) || (self.is_migrating() && *learner_places == 1),
                     "no member has so many places",
                 )?;
                 let urls: BTreeSet<_> = initial_cluster.iter().map(|(_, url)| url).collect();
@@ -414,10 +415,10 @@ impl Seen<'_> {
         }
     }
 
-    /// True if somebody of this cluster says that the data of `wal` is this seat's.
+    /// Whether a fenced list or the birth record confirms that the data of `wal` is this seat's.
     fn names(&self, wal: Identity) -> bool {
         let listed = self.list().ok().and_then(|list| list.members.get(&wal.member));
-        let birth = lately(&self.o.birth).and_then(|birth| birth.as_ref());
+        let birth = fresh(&self.o.birth).and_then(|birth| birth.as_ref());
         let here = |birth: &Birth| birth.founder.is_some() || birth.of_here;
         let recorded = birth.is_some_and(|birth| birth.cluster == Some(wal.cluster) && here(birth));
         listed.map_or(recorded, |member| member.peer_urls.contains(&self.o.me.peer_url))
@@ -450,7 +451,7 @@ impl Seen<'_> {
                 )
             }
             (ArchiveReason::LostWal, None) => {
-                let birth = lately(&self.o.birth).and_then(|b| b.as_ref());
+                let birth = fresh(&self.o.birth).and_then(|b| b.as_ref());
                 let founded = birth.is_some_and(|b| {
                     b.phase == BirthPhase::Formed
                         && b.founder
@@ -473,7 +474,7 @@ impl Seen<'_> {
         let me = if self.waits_for_plan() {
             self.o.disk.wal.ok_or("there is no WAL")?.member
         } else {
-            lately(&self.o.local)
+            fresh(&self.o.local)
                 .ok_or("the local etcd does not answer")?
                 .identity
                 .member
@@ -490,10 +491,10 @@ impl Seen<'_> {
         }
         ensure(self.o.hook_waits, "no hook waits")?;
         let running = self.o.launcher == Launcher::Running;
-        let stays = lately(&self.o.workload).is_some() && (self.wants_me() || self.wanted().is_none_or(|n| n == 0));
-        // Not to leave needs less than to leave: the watch's word that the StatefulSet is gone is enough.
+        let stays = fresh(&self.o.workload).is_some() && (self.wants_me() || self.wanted().is_none_or(|n| n == 0));
+        // Staying needs less evidence than leaving: it is enough that the watch shows the StatefulSet as gone.
         let gone = matches!(self.o.hint, Some(Workload::Missing | Workload::Deleting));
-        let unread = lately(&self.o.workload).is_none();
+        let unread = fresh(&self.o.workload).is_none();
         ensure(!running || stays || (unread && gone), "the seat may have to leave")
     }
 }

@@ -1,4 +1,4 @@
-//! The same observations with less known.
+//! Removes information from observations.
 
 use muster_membership::*;
 
@@ -8,13 +8,13 @@ fn blind<T>(reading: &mut Reading<T>, how: u8, at: u64) {
     match how {
         0 => *reading = Reading::default(),
         1 => {
-            // Everything is too old.
+            // The value is stale.
             if let Some((time, _)) = &mut reading.seen {
                 *time = Time(NOW.0 - 5_001 - at);
             }
         }
         _ => {
-            // The last read got no answer.
+            // The last read timed out.
             reading.fail(Time(NOW.0 - at), Unread::Silent);
             if let Some((time, _)) = &mut reading.seen {
                 *time = Time(NOW.0 - at - 1);
@@ -23,7 +23,7 @@ fn blind<T>(reading: &mut Reading<T>, how: u8, at: u64) {
     }
 }
 
-/// An observation with every failed read a silent one.
+/// The observations with the cause of every failed read replaced by a timeout.
 pub(crate) fn silenced(o: &Observed) -> Observed {
     fn silence<T>(reading: &mut Reading<T>) {
         if let Some((_, cause)) = &mut reading.failed {
@@ -48,7 +48,7 @@ pub(crate) fn silenced(o: &Observed) -> Observed {
     o
 }
 
-/// An observation with nothing known from outside the pod.
+/// The observations without any fresh value from outside the pod.
 pub(crate) fn blinded(o: &Observed, how: u8, at: u64) -> Observed {
     let mut o = o.clone();
     blind(&mut o.workload, how, at);

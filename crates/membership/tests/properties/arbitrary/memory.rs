@@ -1,4 +1,4 @@
-//! An arbitrary memory: anything that the core may have handed back before.
+//! Generates an arbitrary memory.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ impl Choices<'_> {
         }
     }
 
-    /// A wait like many: what is decided next may be another one.
+    /// A typical wait, which the next decision may or may not continue.
     fn wait(&mut self) -> Wait {
         let phases = [Phase::Waiting, Phase::Joining, Phase::Learner, Phase::Voter];
         let reasons = [
@@ -37,7 +37,7 @@ impl Choices<'_> {
     }
 }
 
-/// Anything that the core may have handed back before.
+/// Any memory that an earlier decision may have returned.
 pub(crate) fn memory() -> impl Strategy<Value = Memory> {
     bytes(22).prop_map(|bytes| {
         let c = &mut Choices {

@@ -1,4 +1,4 @@
-//! Orders to replace a member, and an agent's notes on them.
+//! Generates replacement orders, and an agent's timers for them.
 
 use muster_membership::*;
 
@@ -36,7 +36,7 @@ impl Choices<'_> {
         });
     }
 
-    /// Makes it a voter that attends to an order for seat 1: chance alone would seldom reach the removal.
+    /// Makes the seat a voter that handles an order for seat 1. The removal would seldom be reached by chance.
     pub(super) fn healing(&mut self, o: &mut Observed) {
         leaving(self, o);
         o.workload = Reading::saw(NOW, Workload::Wants(Wanted(5)));

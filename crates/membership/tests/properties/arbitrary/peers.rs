@@ -1,4 +1,4 @@
-//! The other seats, as an agent may have seen them.
+//! Generates observations of the other seats.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use muster_membership::{AgentReport, EtcdStatus, LEARNER_PLACES, MemberId, Peer,
 use super::Choices;
 
 impl Choices<'_> {
-    /// Mostly everyone follows the same leader, and has caught up.
+    /// A Status. Most members follow the same leader and have caught up.
     pub(super) fn status(&mut self, seat: u32, leader: MemberId) -> EtcdStatus {
         let leader = match self.up_to(16) {
             15 => None,

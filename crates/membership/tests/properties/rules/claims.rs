@@ -1,23 +1,23 @@
-//! The founder's claim: taken, given back, taken over.
+//! The rules for taking, releasing and taking over the bootstrap claim.
 
 use muster_membership::*;
 
-use super::{Seen, ensure, lately};
+use super::{Seen, ensure, fresh};
 
 impl Seen<'_> {
     /// Invariant 1.
     pub(super) fn claim(&self) -> Result<(), String> {
-        let birth = lately(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
-        let given_up = birth.abandoned.is_some() && birth.cluster == birth.abandoned;
+        let birth = fresh(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
+        let abandoned = birth.abandoned.is_some() && birth.cluster == birth.abandoned;
         ensure(
-            birth.phase == BirthPhase::Unclaimed || given_up,
+            birth.phase == BirthPhase::Unclaimed || abandoned,
             "the record is claimed",
         )?;
         let disk = &self.o.disk;
         ensure(disk.wal.is_none() && !disk.wal_seen, "the volume has, or had, data")?;
-        // With a cluster that had taken another one's place, that one is given up.
+        // Abandoning a successor also abandons its predecessors.
         let gone =
-            |known: ClusterId| Some(known) == birth.abandoned || (given_up && birth.predecessors.contains(&known));
+            |known: ClusterId| Some(known) == birth.abandoned || (abandoned && birth.predecessors.contains(&known));
         let other = |identity: Identity| !gone(identity.cluster);
         ensure(!disk.join.is_some_and(other), "the volume is bound to a member")?;
         ensure(!disk.tombstone.is_some_and(other), "the volume was a member")?;
@@ -26,21 +26,21 @@ impl Seen<'_> {
             .wanted()
             .filter(|n| *n > 0)
             .ok_or("the seat is not wanted for certain")?;
-        let known = lately(&self.o.status_cluster).ok_or("the status is not known")?;
+        let known = fresh(&self.o.status_cluster).ok_or("the status is not known")?;
         ensure(known.is_none_or(gone), "the status knows a cluster")?;
-        let peers = lately(&self.o.peers).ok_or("the pods are not known")?;
+        let peers = fresh(&self.o.peers).ok_or("the pods are not known")?;
         for peer in peers.values() {
-            ensure(lately(&peer.etcd).is_none(), "a peer answers as a member")?;
-            ensure(lately(&peer.agent).is_none_or(|r| !r.has_data), "a peer has data")?;
+            ensure(fresh(&peer.etcd).is_none(), "a peer answers as a member")?;
+            ensure(fresh(&peer.agent).is_none_or(|r| !r.has_data), "a peer has data")?;
         }
-        let silent = (1..wanted).find(|s| peers.get(&Seat(*s)).and_then(|p| lately(&p.agent)).is_none());
+        let silent = (1..wanted).find(|s| peers.get(&Seat(*s)).and_then(|p| fresh(&p.agent)).is_none());
         let attested = birth.no_older_volumes && birth.abandoned.is_none();
         ensure(attested || silent.is_none(), "a seat has not reported that it is empty")
     }
 
-    /// The claim of this seat that no volume may found by.
+    /// Only this seat's claim is taken over, and only if no volume may bootstrap with it.
     pub(super) fn take_over(&self, token: &str) -> Result<(), String> {
-        let birth = lately(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
+        let birth = fresh(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
         let (known, seat, volume) = birth.founder.as_ref().ok_or("nobody has claimed")?;
         ensure(birth.phase == BirthPhase::Claimed && known == token, "another claim")?;
         ensure(
@@ -48,13 +48,13 @@ impl Seen<'_> {
             "a volume has it",
         )?;
         ensure(*seat == self.o.me.seat && self.wants_me(), "not the founder")?;
-        ensure(lately(&self.o.endpoint).is_some(), "the pod may be ending")?;
+        ensure(fresh(&self.o.endpoint).is_some(), "the pod may be ending")?;
         self.never_had_data()
     }
 
-    /// Nothing was founded by the claim, and nothing is being founded.
+    /// A claim is released only if no cluster was or is being bootstrapped with it.
     pub(super) fn return_claim(&self, named: &str) -> Result<(), String> {
-        let birth = lately(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
+        let birth = fresh(&self.o.birth).and_then(|b| b.as_ref()).ok_or("no record")?;
         let (_, seat, volume) = birth.founder.as_ref().ok_or("nobody has claimed")?;
         ensure(birth.phase == BirthPhase::Claimed, "the cluster may have served")?;
         ensure(

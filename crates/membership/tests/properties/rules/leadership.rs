@@ -1,14 +1,14 @@
-//! Leadership transfers.
+//! The rules for leadership transfers.
 
 use muster_membership::*;
 
-use super::{Seen, ensure, lately};
+use super::{Seen, ensure, fresh};
 use crate::arbitrary::NOW;
 
 impl Seen<'_> {
     pub(super) fn move_leader(&self, to: MemberId) -> Result<(), String> {
         let list = self.list()?;
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+        let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
         let member = list.members.get(&to).ok_or("it is not listed")?;
         let leader = status
             .leader

@@ -1,18 +1,19 @@
-//! Orders to replace a member: what must have been seen for the removal and for the answer, and the hold on the seat.
+//! The rules for replacement orders: what the removal and the answer require, and that the seat does not join
+//! meanwhile.
 
 use muster_membership::*;
 
-use super::{Seen, ensure, lately};
+use super::{Seen, ensure, fresh};
 use crate::arbitrary::NOW;
 
 impl Seen<'_> {
-    /// The order, by a recent read of a StatefulSet that wants seats.
+    /// The order, from a fresh read of a StatefulSet that wants at least one seat.
     fn order(&self) -> Result<&Order, String> {
         ensure(self.wanted().is_some_and(|n| n > 0), "the StatefulSet was not read")?;
         self.o.order.as_ref().ok_or_else(|| "there is no order".to_owned())
     }
 
-    /// This agent's notes on that very order, if they have no gap.
+    /// This agent's timers for this order, if its checks had no gap.
     fn watch(&self, order: &Order) -> Option<&OrderWatch> {
         let watch = self.m.order.as_ref();
         watch.filter(|watch| watch.order == order.text && watch.checked.0 + 10_000 >= NOW.0)
@@ -28,21 +29,21 @@ impl Seen<'_> {
             since.is_some_and(|at| at.0 + 60_000 <= NOW.0),
             "it was not silent for 60 s",
         )?;
-        let peers = lately(&self.o.peers).ok_or("the pods are not known")?;
-        let agent = peers.get(&order.seat).is_some_and(|peer| lately(&peer.agent).is_some());
+        let peers = fresh(&self.o.peers).ok_or("the pods are not known")?;
+        let agent = peers.get(&order.seat).is_some_and(|peer| fresh(&peer.agent).is_some());
         ensure(!agent && order.seat != self.o.me.seat, "its agent answers")?;
         ensure(!self.answers(target, list.cluster), "it answers")?;
         let voters = list.voters().count();
         ensure(voters >= 3, "there are fewer than three voters")?;
         ensure(self.together(list, Some(target)) == voters - 1, "another voter is down")?;
-        let status = lately(&self.o.local).ok_or("the local etcd does not answer")?;
+        let status = fresh(&self.o.local).ok_or("the local etcd does not answer")?;
         if status.leader == Some(status.identity.member) {
             return Ok(());
         }
         let leader = status.leader.and_then(|id| peers.get(&list.members.get(&id)?.seat?));
-        let report = leader.and_then(|peer| lately(&peer.agent));
+        let report = leader.and_then(|peer| fresh(&peer.agent));
         ensure(report.is_none_or(|report| report.cut_off), "the leader's agent can act")?;
-        self.deputises(status)
+        self.is_fallback(status)
     }
 
     /// The exception to invariant 8: no PVC of a member is deleted.

@@ -1,17 +1,17 @@
-//! Going on from one seat's data: never while there is a quorum, and never without the order of a person.
+//! The rules for a recovery: never while there is a quorum, and never without an administrator's request.
 
 use muster_membership::*;
 
-use super::{Seen, ensure, lately};
+use super::{Seen, ensure, fresh};
 use crate::arbitrary::NOW;
 
-fn given_up(birth: &Birth) -> bool {
+fn abandoned(birth: &Birth) -> bool {
     birth.abandoned.is_some() && birth.cluster == birth.abandoned
 }
 
 impl Seen<'_> {
     fn birth(&self) -> Result<&Birth, String> {
-        let record = lately(&self.o.birth).and_then(|birth| birth.as_ref());
+        let record = fresh(&self.o.birth).and_then(|birth| birth.as_ref());
         record.ok_or_else(|| "no record".to_owned())
     }
 
@@ -24,10 +24,10 @@ impl Seen<'_> {
     }
 
     fn has_leader(&self) -> bool {
-        lately(&self.o.local).is_some_and(|status| status.leader.is_some())
+        fresh(&self.o.local).is_some_and(|status| status.leader.is_some())
     }
 
-    /// The cluster that goes on from the data of this seat's, and whether this volume is the one to found it.
+    /// The successor of this seat's cluster, and whether this volume is its founder.
     fn successor(&self) -> Result<(ClusterId, bool), String> {
         let (birth, data) = (self.birth()?, self.data()?);
         ensure(birth.predecessors.contains(&data), "nobody has ordered it")?;
@@ -41,8 +41,8 @@ impl Seen<'_> {
         birth.phase == BirthPhase::Claimed && founder == Some(me)
     }
 
-    /// True if the local etcd has been without a leader for so long that its database has all that it will ever have.
-    fn is_left_alone(&self) -> bool {
+    /// Whether the local etcd has had no leader for long enough that its database is final.
+    fn is_leaderless(&self) -> bool {
         let since = self.o.leaderless_since;
         !self.has_leader() && since.is_some_and(|since| since.0 + 10_000 <= NOW.0)
     }
@@ -62,7 +62,7 @@ impl Seen<'_> {
             "etcd has to bring its database up to date",
         )?;
         ensure(
-            self.is_left_alone() && !self.o.container_ends,
+            self.is_leaderless() && !self.o.container_ends,
             "it may be an election, or the pod ends",
         )?;
         let ordered = birth
@@ -70,27 +70,27 @@ impl Seen<'_> {
             .as_ref()
             .is_some_and(|outage| Some(outage) == self.o.outage.as_ref());
         ensure(ordered, "the order is none, or of another outage")?;
-        let given_up = birth.predecessors.last() == Some(&data) && given_up(birth);
+        let abandoned = birth.predecessors.last() == Some(&data) && abandoned(birth);
         ensure(
-            birth.cluster == Some(data) || given_up,
+            birth.cluster == Some(data) || abandoned,
             "the record is another cluster's",
         )
     }
 
-    /// The lowest seat with data that came from elsewhere founds.
+    /// A seat adopts its volume only if no lower seat has data. All generated revisions are equal.
     fn adopt(&self, birth: &Birth) -> Result<(), String> {
-        let given_up = given_up(birth);
+        let abandoned = abandoned(birth);
         ensure(
-            birth.phase == BirthPhase::Unclaimed || given_up,
+            birth.phase == BirthPhase::Unclaimed || abandoned,
             "the record is claimed",
         )?;
         ensure(
             self.waits_for_plan() && self.wants_me(),
             "etcd runs, or the seat is not wanted",
         )?;
-        let peers = lately(&self.o.peers).ok_or("the pods are not known")?;
+        let peers = fresh(&self.o.peers).ok_or("the pods are not known")?;
         let empty = |seat: &u32| {
-            let report = peers.get(&Seat(*seat)).and_then(|peer| lately(&peer.agent));
+            let report = peers.get(&Seat(*seat)).and_then(|peer| fresh(&peer.agent));
             report.is_some_and(|report| !report.has_data)
         };
         ensure(
@@ -99,12 +99,13 @@ impl Seen<'_> {
         )
     }
 
-    /// A quorum ends every recovery: beside the etcd that has it, or before the next cluster is founded.
+    /// A quorum cancels a recovery. It is seen by the agent of a running member, or by the founder before it
+    /// bootstraps.
     pub(super) fn withdraw_recovery(&self) -> Result<(), String> {
         let birth = self.birth()?;
         if self.waits_for_plan() {
             let before = birth.predecessors.last();
-            let serves = lately(&self.o.list).is_some_and(|list| Some(&list.cluster) == before);
+            let serves = fresh(&self.o.list).is_some_and(|list| Some(&list.cluster) == before);
             return ensure(serves && self.is_founder(birth), "there is no quorum, or not its claim");
         }
         ensure(self.has_leader(), "there is no quorum")?;
@@ -112,17 +113,17 @@ impl Seen<'_> {
         let after = self.data().is_ok_and(|data| birth.predecessors.last() == Some(&data));
         let open = birth.phase == BirthPhase::Claimed && !birth.begun;
         ensure(
-            claimed || (after && (open || given_up(birth))),
+            claimed || (after && (open || abandoned(birth))),
             "nothing is to be withdrawn",
         )
     }
 
-    /// The last moment at which the cluster before may come back.
+    /// This is the last moment at which the predecessor may come back.
     pub(super) fn begin_recovery(&self) -> Result<(), String> {
         self.can_finish()?;
         let birth = self.birth()?;
         let before = birth.predecessors.last().ok_or("nothing went before")?;
-        let serves = lately(&self.o.list).is_some_and(|list| list.cluster == *before);
+        let serves = fresh(&self.o.list).is_some_and(|list| list.cluster == *before);
         ensure(
             self.waits_for_plan() && self.is_founder(birth) && !serves,
             "there is a quorum, or it is not its claim",
@@ -134,7 +135,7 @@ impl Seen<'_> {
         let answers = self.statuses().any(|status| status.identity.cluster == successor);
         let formed = self.birth()?.phase == BirthPhase::Formed;
         ensure(
-            (mine && self.is_left_alone() && !self.o.lacks_etcdutl) || (formed && answers),
+            (mine && self.is_leaderless() && !self.o.lacks_etcdutl) || (formed && answers),
             "nobody goes on in its place",
         )
     }
@@ -143,8 +144,8 @@ impl Seen<'_> {
         self.can_finish()?;
         let (_, mine) = self.successor()?;
         ensure(mine && self.waits_for_plan(), "not the founder, or etcd runs")?;
-        let quorum = lately(&self.o.list).is_some_and(|list| Ok(list.cluster) == self.data());
-        // Data that came from elsewhere is a copy, whose original may serve.
+        let quorum = fresh(&self.o.list).is_some_and(|list| Ok(list.cluster) == self.data());
+        // An adopted volume is a copy, whose original cluster may still serve.
         ensure(!quorum || self.o.disk.foreign, "there is a quorum")
     }
 
@@ -153,7 +154,7 @@ impl Seen<'_> {
             true => self.birth()?.cluster.ok_or("the record names no cluster")?,
             false => self.successor()?.0,
         };
-        let listed = lately(&self.o.list).is_some_and(|list| list.cluster == successor);
+        let listed = fresh(&self.o.list).is_some_and(|list| list.cluster == successor);
         let answers = self.statuses().any(|status| status.identity.cluster == successor);
         let another = self.o.disk.foreign || successor != data;
         ensure((listed || answers) && another, "the successor does not serve")?;
