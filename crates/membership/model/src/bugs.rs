@@ -1,7 +1,7 @@
-//! Deliberate bugs, to see that the model finds them. They live here: the core that ships has no switches.
+//! Deliberate bugs, which show that the model can find bugs. They live here so that the shipped core needs no switches.
 //!
-//! Each is a small mistake of the kind that existing operators make, made by changing what the core is
-//! told, or by acting in its place.
+//! Each is a small mistake of the kind that existing operators make. It either falsifies the core's input or replaces
+//! its decision.
 
 use clap::ValueEnum;
 use muster_membership::{
@@ -14,35 +14,35 @@ use crate::time::NOW;
 /// A deliberate bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Bug {
-    /// The hook always means that the seat leaves.
+    /// Every preStop hook makes the seat leave.
     LeavesOnAnyTermination,
-    /// A founder that reaches nobody founds, whatever the record says.
+    /// Seat 0 bootstraps whenever it reaches no member, whatever the birth record says.
     FoundsWhenPeersAreUnreachable,
-    /// An empty volume starts under the ID that its seat has in the list.
+    /// An empty volume starts under the member ID that is listed for its seat.
     StartsEmptyUnderOldId,
-    /// Whoever is listed is taken to be alive.
+    /// Every listed member is assumed to be live.
     TakesListedForAlive,
-    /// An API server that does not answer means that the seat is not wanted.
+    /// An unresponsive API server is taken to mean that the seat is unwanted.
     TakesSilenceForUnwanted,
-    /// A volume that has lost its WAL is taken for one that never had any.
+    /// A volume that has lost its WAL is treated as one that never had a WAL.
     ForgetsItsWal,
-    /// Voters that answer this agent are taken to reach each other.
+    /// Voters that respond to this agent are assumed to reach each other.
     TakesAnsweringForQuorum,
-    /// A removal is asked of any member. Its idea of who is connected is not the leader's.
+    /// A removal is sent to any member, whose view of the connected peers may differ from the leader's.
     AsksAnybodyToRemove,
-    /// An etcd ends before its removal, whoever else may leave meanwhile.
+    /// etcd stops before its removal, regardless of other members that may leave meanwhile.
     EndsBesideOthersThatLeave,
-    /// Data is not started before the API server has answered.
+    /// Existing data is not started until the API server responds.
     StartsOnlyWithTheApi,
-    /// A volume that gave its claim back founds by it nonetheless, if the record still names it.
+    /// A volume that has released its claim still bootstraps with it, if the birth record still names the volume.
     KeepsTheClaimItGaveBack,
-    /// All members are taken to have places for several learners.
+    /// All members are assumed to have several learner slots.
     TakesPlacesForEven,
-    /// A learner's etcd has places for several more, whatever the others have.
+    /// A new member starts with several learner slots, whatever the others have.
     HasPlacesOfItsOwn,
-    /// A volume that is empty waits until somebody has removed the old member of its seat.
+    /// An empty volume waits for another agent to remove its seat's old member.
     WaitsForItsOldMember,
-    /// The member that an order names is taken to be silent.
+    /// The member that an order names is assumed to be unresponsive.
     RemovesOnTheOrderAlone,
     /// A seat joins although an order names it.
     JoinsDespiteTheOrder,
@@ -50,14 +50,14 @@ pub enum Bug {
     AnswersForTheMemberAlone,
     /// The operator deletes the PVC without waiting for the answer.
     DeletesWithoutAnAnswer,
-    /// The operator takes the answer to a withdrawn order for that to the next one.
+    /// The operator accepts the answer to a withdrawn order as the answer to the next one.
     TakesAnEarlierAnswer,
     /// The operator ends the order while the PVC is still terminating.
     EndsTheOrderEarly,
 }
 
 impl Bug {
-    /// The words that name the broken invariant in the counterexample.
+    /// Text that the counterexample's violation must contain.
     #[must_use]
     pub fn breaks(self) -> &'static str {
         match self {
@@ -139,7 +139,7 @@ impl Bug {
             Self::RemovesOnTheOrderAlone | Self::JoinsDespiteTheOrder | Self::AnswersForTheMemberAlone => {
                 self.misread_order(&mut seen)
             }
-            // These are in what the shell or the operator does.
+            // These bugs are in the modeled agent or operator, not in the decision.
             Self::AsksAnybodyToRemove | Self::KeepsTheClaimItGaveBack => {}
             Self::DeletesWithoutAnAnswer | Self::TakesAnEarlierAnswer | Self::EndsTheOrderEarly => {}
             Self::TakesListedForAlive => take_listed_for_alive(&mut seen),
@@ -265,7 +265,7 @@ fn take_listed_for_alive(o: &mut Observed) {
     }
 }
 
-/// Ends the own etcd before its removal, if that is what was decided.
+/// Stops the local etcd first whenever the decision removes its member.
 fn end_first(o: &Observed, mut decision: Decision) -> Decision {
     let own = o.local.fresh(NOW).map(|status| status.identity.member);
     let leaves = |action: &Action| matches!(action, Action::Remove { member } if Some(*member) == own);

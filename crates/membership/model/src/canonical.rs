@@ -1,5 +1,4 @@
-//! One form for all states that differ only in what makes no difference: names of members, and memories of
-//! members that are gone.
+//! State reduction: states that differ only in member IDs, or in memories of removed members, get one canonical form.
 
 use muster_membership::Action;
 
@@ -8,7 +7,7 @@ use crate::intern::Pools;
 use crate::state::{Grounds, Id, Order, Pending, SEATS, State};
 
 impl State {
-    /// The members that something still refers to.
+    /// The members that any part of the state still refers to.
     #[must_use]
     pub fn mentioned(&self, pools: &Pools) -> u64 {
         let pending = self.pending.map_or(0, |p| p.change.target().bit());
@@ -25,7 +24,7 @@ impl State {
         })
     }
 
-    /// Brings states that differ only in the names of members, or in what nobody can ask for any more, to one form.
+    /// Renumbers the members, and clears all state that can no longer be observed.
     pub fn canonical(&mut self, pools: &mut Pools) {
         let members = pools.configs.mentions(self.config);
         for i in 0..SEATS {
@@ -52,8 +51,8 @@ impl State {
         }
     }
 
-    /// Widens the grounds of plans by the members that ended, or were cut off, in this move: no agent is to blame
-    /// for that.
+    /// Updates the [`Grounds`] of pending plans, so that a crash or partition in this move is not blamed on their
+    /// agents.
     pub fn excuse_faults(&mut self, before: &State, pools: &mut Pools) {
         let config = pools.configs.get(self.config);
         let ended = before.running() & !self.running() & pools.configs.mentions(self.config);
@@ -84,7 +83,8 @@ impl State {
         }
     }
 
-    /// Narrows the grounds of all others' plans: `id` ended on purpose, and who counted on it is not excused.
+    /// Removes `id` from the other plans' [`Grounds`]. It was stopped on purpose, so a plan that relied on it is not
+    /// excused.
     pub fn blame(&mut self, pools: &mut Pools, id: Id) {
         let without = |grounds: Grounds| Grounds {
             ran: grounds.ran & !id.bit(),
@@ -142,7 +142,7 @@ impl State {
     }
 }
 
-/// New names for the members in `used`: those of each seat are counted from its first.
+/// New IDs for the members in `used`, numbered from 0 within each seat.
 fn names(used: u64) -> Vec<(Id, Id)> {
     let mut names: Vec<(Id, Id)> = vec![];
     for old in Id::in_set(used) {

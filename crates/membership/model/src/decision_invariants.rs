@@ -1,4 +1,4 @@
-//! The invariants of a decision itself, given what was seen: 4, 6 and 7.
+//! The invariants that can be checked on a decision and its input alone, mainly 4, 6 and 7.
 
 use muster_membership::{Action, ArchiveReason, Decision, StartPlan};
 
@@ -17,7 +17,7 @@ pub fn broken(view: &View, pools: &Pools, decision: &Decision) -> Option<String>
         .or_else(|| stops_halfway(view, pools, decision))
 }
 
-/// Invariant 3: an etcd that was ended in order to leave is removed, or serves on.
+/// Invariant 3: an etcd that was stopped in order to leave is either removed or restarted.
 fn stops_halfway(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
     let id = view.wal.filter(|_| decision.memory.ended_to_leave && !view.running)?;
     let listed = |list| etcd::entry(pools.configs.get(list), id).is_some();
@@ -26,7 +26,7 @@ fn stops_halfway(view: &View, pools: &Pools, decision: &Decision) -> Option<Stri
     (member && ends).then(|| format!("quorum: {id} has ended, and is neither removed nor started again"))
 }
 
-/// A seat whose hook has asked neither joins nor gets a vote.
+/// A seat whose hook has run neither joins nor is promoted.
 fn rises_while_it_ends(view: &View, decision: &Decision) -> Option<String> {
     let own = |member: u64| Id::from_number(member).is_some_and(|id| id.seat() == view.seat);
     let rises = |action: &&Action| match action {
@@ -38,7 +38,7 @@ fn rises_while_it_ends(view: &View, decision: &Decision) -> Option<String> {
     Some(format!("it {}, although its pod is ending", phrases::action(action)))
 }
 
-/// Invariant 6: what could not be read moves nothing.
+/// Invariant 6: no action depends on a value that could not be read.
 fn acts_on_nothing(view: &View, decision: &Decision) -> Option<String> {
     let wanted = view.api.filter(|api| !api.deleting).map(|api| api.wanted);
     let knows_wanted = wanted.is_some();
@@ -69,8 +69,8 @@ fn acts_on_nothing(view: &View, decision: &Decision) -> Option<String> {
     None
 }
 
-/// The exception to invariant 6: the voter of another wanted seat is removed only by an order that names it, while its
-/// agent is silent too, and as the only one of three or more that is down.
+/// The exception to invariant 6. The voter of another wanted seat is removed only if an order names it, its agent is
+/// unresponsive too, and it is the only one of at least three voters that is down.
 fn removes_without_order(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
     let id = decision.actions.iter().find_map(|action| match action {
         Action::Remove { member } => Id::from_number(member.0),
@@ -88,14 +88,14 @@ fn removes_without_order(view: &View, pools: &Pools, decision: &Decision) -> Opt
         .then(|| format!("{id} is removed, its seat is wanted, and no order allows that now"))
 }
 
-/// Invariant 4: healthy is what answers, and votes or could.
+/// Invariant 4: a member is healthy if it responds, has a leader, and is a voter or a learner that has caught up.
 fn healthy(view: &View, id: Id) -> bool {
     let other = view.others[id.seat()].and_then(|other| other.etcd);
     let status = if id.seat() == view.seat { view.local } else { other };
     status.is_some_and(|s| s.id == id && s.leader.is_some() && (!s.learner || s.caught_up))
 }
 
-/// Invariant 7: data that may start does start, whoever does not answer.
+/// Invariant 7: data that may start is started, even if nothing else responds.
 fn stands_still(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
     let id = view.wal?;
     let removed = view

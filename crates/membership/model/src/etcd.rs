@@ -1,28 +1,28 @@
-//! etcd, as far as membership goes: who leads, what commits, what is refused, who ends.
+//! The model of etcd's membership: leadership, commits, refusals, and the exit of removed members.
 //!
-//! Raft itself is taken as correct. A change commits when the leader reaches a quorum of the membership
-//! that it changes; members that the leader reaches apply it at once, all others when they reach it again.
+//! Raft itself is assumed to be correct. A change commits when the leader reaches a quorum of the configuration that it
+//! changes. Members that the leader reaches apply it at once, and the others when they reconnect.
 
 use crate::intern::Pools;
 use crate::state::{Change, Config, Entry, Grounds, Id, Pending, SEATS, State, linked};
 
-/// The health check of etcd that an add has to pass.
+/// The health check that etcd applies to `MemberAdd`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum HealthRule {
     /// Every voter is connected (up to 3.5.29 and 3.6.10).
     Every,
-    /// A quorum of the membership that results is connected; a single voter always passes.
+    /// A quorum of the resulting configuration is connected. A single voter always passes.
     Quorum,
 }
 
-/// The answer to a request for a change of membership.
+/// etcd's response to a membership request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
     /// The request would be accepted.
     Accepted,
     /// The request is refused.
     Refused,
-    /// Nothing is to be done: the member is gone already.
+    /// The member is already removed.
     Already,
 }
 
@@ -30,12 +30,12 @@ fn voters(config: &Config) -> impl Iterator<Item = Id> {
     config.iter().filter(|e| !e.learner).map(|e| e.id)
 }
 
-/// The members that have no vote.
+/// The learners, as a bit set.
 pub fn learners(config: &Config) -> u64 {
     config.iter().filter(|e| e.learner).fold(0, |set, e| set | e.id.bit())
 }
 
-/// The seats that have members.
+/// The seats that have members, as a bit set.
 pub fn seats(config: &Config) -> u8 {
     config.iter().fold(0, |set, e| set | 1 << e.id.seat())
 }
@@ -45,7 +45,7 @@ pub fn entry(config: &Config, id: Id) -> Option<&Entry> {
     config.iter().find(|e| e.id == id)
 }
 
-/// True if some voter of `config` that is one of `live` reaches a quorum of them.
+/// Whether some voter in `live` reaches a quorum of `config` among the members in `live`.
 pub fn has_quorum(config: &Config, live: u64, cut: u16) -> bool {
     let alive = |id: &Id| live & id.bit() != 0;
     let needed = voters(config).count() / 2 + 1;
@@ -63,7 +63,7 @@ fn reaches_quorum(s: &State, config: &Config, leader: Id) -> bool {
     reached.count() > voters(config).count() / 2
 }
 
-/// The leader, if what it proposes now is committed.
+/// The leader, if it can commit now.
 pub fn working_leader(s: &State, pools: &Pools) -> Option<Id> {
     let leader = s.leader?;
     reaches_quorum(s, pools.configs.get(s.config), leader).then_some(leader)
@@ -91,8 +91,8 @@ fn serves<'a>(s: &'a State, pools: &'a Pools, working: Option<Id>, from: usize) 
     })
 }
 
-/// The members that the agent of `from` can send `change` to. It asks the leader for everything but an add,
-/// unless it has the bug of asking anybody.
+/// The members that the agent of `from` can send `change` to. Only an add may go to a follower, unless `anybody`
+/// enables the bug that sends removals to any voter.
 pub fn receivers(s: &State, pools: &Pools, from: usize, change: Change, anybody: bool) -> Vec<Id> {
     let reach = |id: &Id| s.runs(*id) && s.linked(from, id.seat());
     if matches!(change, Change::Promote(_)) || matches!(change, Change::Remove(_)) && !anybody {
@@ -108,7 +108,7 @@ pub fn receivers(s: &State, pools: &Pools, from: usize, change: Change, anybody:
         .collect()
 }
 
-/// The answer of `receiver` to `change`, by its own view of the members.
+/// The response of `receiver` to `change`, based on its own view of the membership.
 pub fn answer(s: &State, pools: &Pools, rule: HealthRule, receiver: Id, change: Change) -> Answer {
     let view = pools.configs.get(s.seats[receiver.seat()].view);
     let miscounted = |id: Id| s.seats[receiver.seat()].miscounts & 1 << id.seat() != 0;
@@ -134,7 +134,7 @@ pub fn answer(s: &State, pools: &Pools, rule: HealthRule, receiver: Id, change: 
             Some(_) => {
                 let started = view.iter().filter(|e| !e.learner && e.started && e.id != id).count();
                 let enough_started = count > 1 && started > (count - 1) / 2;
-                // A member that is not connected may go at once.
+                // etcd skips the connectivity check if the member to remove is disconnected.
                 enough_started && (!connected(id) || active > 1 + (count - 1) / 2)
             }
         },
@@ -166,9 +166,9 @@ pub fn changed(config: &Config, change: Change) -> Option<Config> {
     Some(config)
 }
 
-/// True if the members have a place for this learner. An error says that only some of them have.
+/// Whether the members have a free slot for this learner. An error if only some of them have.
 fn has_place(s: &State, config: &Config, learner: Id) -> Result<bool, String> {
-    // Who has not started yet reads all of the log later.
+    // A member that has not started yet replays the whole log later.
     let started = config.iter().map(|e| (e.id, s.seats[e.id.seat()]));
     let started: Vec<_> = started.filter(|(id, seat)| seat.wal == Some(*id)).collect();
     let places = |several| started.iter().any(|(_, seat)| seat.several == several);
@@ -181,7 +181,7 @@ fn has_place(s: &State, config: &Config, learner: Id) -> Result<bool, String> {
     }
 }
 
-/// Commits `pending`. An error says which invariant that breaks.
+/// Commits `pending`. An error names the invariant that this breaks.
 pub fn commit(s: &mut State, pools: &mut Pools, pending: Pending) -> Result<(), String> {
     let before = pools.configs.get(s.config).clone();
     if let Change::Add(id) = pending.change
@@ -199,7 +199,7 @@ pub fn commit(s: &mut State, pools: &mut Pools, pending: Pending) -> Result<(), 
         exempt,
         ..
     } = pending.grounds;
-    // Who died or was cut off after the agent had looked is not the agent's fault.
+    // A crash or partition after the agent's observation is not the agent's fault.
     let live = s.running() | ran;
     let cut = s.cut & cut;
     let (target, votes) = match pending.change {
@@ -216,10 +216,10 @@ pub fn commit(s: &mut State, pools: &mut Pools, pending: Pending) -> Result<(), 
     let died_since = Id::in_set(ran & !s.running()).any(|v| is_wanted(&v));
     if let Change::Remove(id) = pending.change
         && votes
-        // It may have been ended for this.
+        // It may have been stopped for this removal.
         && (s.runs(id) || ran & id.bit() != 0)
-        // An evicted learner may have been promoted at the last moment, and a silent member may answer again; that
-        // costs it its place, and no more.
+        // An evicted learner may have been promoted at the last moment, and an unresponsive member may have come back.
+        // Such a member only has to rejoin.
         && exempt & id.bit() == 0
         && !died_since
         && !voters(&after).any(|v| is_wanted(&v) && live & v.bit() != 0)
@@ -231,7 +231,7 @@ pub fn commit(s: &mut State, pools: &mut Pools, pending: Pending) -> Result<(), 
     s.config = pools.configs.number(&after);
     s.new_voter |= s.old_learner && matches!(pending.change, Change::Promote(_));
     s.old_learner &= learners(&after) != 0;
-    // Whoever the leader reaches has it, even if there is no quorum afterwards.
+    // Every member that the leader reaches applies the change, even if no quorum remains afterwards.
     if let Some(leader) = s.leader {
         for i in 0..SEATS {
             if s.seats[i].running && s.linked(i, leader.seat()) {
@@ -245,8 +245,8 @@ pub fn commit(s: &mut State, pools: &mut Pools, pending: Pending) -> Result<(), 
     Ok(())
 }
 
-/// Lets happen what happens by itself and at once: members that reach the leader learn what it knows, and members that
-/// learn of their own removal end.
+/// Applies the effects that follow at once: members that reach the leader catch up with its configuration, and members
+/// that learn of their own removal exit.
 pub fn spread(s: &mut State, pools: &mut Pools) {
     loop {
         let config = pools.configs.get(s.config).clone();

@@ -1,4 +1,4 @@
-//! The search of the small models, those of recoveries and of rollbacks: every state, and a fair run from each.
+//! The exhaustive search of the small models, for recoveries and rollbacks: every state, and a fair run from each.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet, VecDeque};
@@ -17,18 +17,17 @@ pub(crate) fn ensure(holds: bool, why: &str) -> Result<(), Broken> {
 
 /// A state of a small model.
 pub trait SmallWorld: Clone + Eq + Hash + Debug {
-    /// Everything that can come next.
+    /// All successor states.
     fn next(&self) -> Vec<Result<Self, Broken>>;
 
-    /// Runs without further faults; true if that ends well. Where it comes by is added to `good`, for everything that comes by
-    /// there later.
+    /// Whether a run without further faults converges. `good` caches the states of such runs, to shorten later ones.
     fn ends_well(&self, good: &mut HashSet<Self>) -> bool;
 }
 
-/// Searches everything that can come of `start`: the number of states.
+/// Searches all states reachable from `start`, and returns their number.
 ///
 /// # Errors
-/// The way to the first state that breaks an invariant, or from which the cluster does not come back.
+/// The path to the first state that breaks an invariant, or from which the cluster does not recover.
 pub fn search<W: SmallWorld>(start: W) -> Result<usize, String> {
     let mut reached = Reached::from([(fingerprint(&start), None)]);
     let mut queue = VecDeque::from([start.clone()]);
@@ -49,10 +48,11 @@ pub fn search<W: SmallWorld>(start: W) -> Result<usize, String> {
     Ok(reached.len())
 }
 
-/// The fingerprint of every state that was reached, and of the one before it. The states themselves would not fit in memory.
+/// Maps the fingerprint of each reached state to that of its predecessor. The states themselves would not fit in
+/// memory.
 type Reached = HashMap<u64, Option<u64>>;
 
-/// Plays the moves from `start` to `end` again.
+/// Replays the moves from `start` to `end`.
 fn way<W: SmallWorld>(reached: &Reached, start: &W, end: &W, broken: &str) -> String {
     let mut ahead: Vec<_> = std::iter::successors(Some(fingerprint(end)), |key| reached[key]).collect();
     ahead.pop();

@@ -1,4 +1,4 @@
-//! A counterexample, told step by step.
+//! Formats a counterexample step by step.
 
 use crate::etcd;
 use crate::model::Model;

@@ -1,7 +1,7 @@
-//! The replacement of a member by an order: a node that is lost and returns, and the operator's steps.
+//! The model of a member's replacement: a node that is lost and may return, and the operator's steps.
 //!
-//! The operator knows less here than it does in reality. It may give the order at any time, also for a healthy member or
-//! for one that is long gone, and may withdraw it until it has deleted the PVC.
+//! This operator is less careful than the real one. It may give the order at any time, even for a healthy member or one
+//! that was removed long ago, and may withdraw it until it has deleted the PVC.
 
 use crate::bugs::Bug;
 use crate::etcd;
@@ -13,15 +13,15 @@ use crate::state::{Healing, Order, Pvc, State};
 pub enum Step {
     /// The operator orders the replacement of the seat's member.
     Order,
-    /// The same by a status that is out of date: it names a member that is gone.
+    /// The same, but based on an outdated status: the order names a removed member.
     StaleOrder,
     /// The operator withdraws the order.
     Withdraw,
-    /// The operator deletes the PVC, which stays as long as the pod does.
+    /// The operator deletes the PVC, which stays until the pod is gone.
     DeletePvc,
-    /// The operator deletes the pod by force, and the PVC goes with it.
+    /// The operator force-deletes the pod, which releases the PVC.
     ForcePod,
-    /// The operator ends the order.
+    /// The operator removes the completed order.
     End,
     /// The node runs again.
     NodeReturns,
@@ -110,8 +110,8 @@ pub fn broken(pools: &Pools, s: &State) -> Option<String> {
     Some(format!("the PVC of a member is deleted: it has the data of {id}"))
 }
 
-/// Ends what holds up a fair run: the node returns, and the operator withdraws its order. Returns false if there is
-/// nothing to end, or if the agents should have carried the order out.
+/// Unblocks a fair run: the node returns, and the operator withdraws its order. Returns false if there is nothing to
+/// unblock, or if the agents should have carried out the order.
 pub fn give_up(pools: &Pools, s: &mut State) -> bool {
     let config = pools.configs.get(s.config);
     let lost = s.healing.order.and_then(|order| order.member);

@@ -1,4 +1,4 @@
-//! Pools: one copy of each large part of a state, and a number for it.
+//! Interning: each large part of a state is stored once, and states refer to it by number.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -12,23 +12,23 @@ use crate::state::{Config, Grounds, Id, Record};
 pub struct Plan {
     /// The steps.
     pub actions: Vec<Action>,
-    /// The grounds of removals and promotions.
+    /// The state in which a removal or promotion was decided.
     pub grounds: Grounds,
-    /// The seats in the membership that a start copies (etcd compares URLs, not IDs).
+    /// The seats in `--initial-cluster`, as a bit set. etcd compares URLs, not IDs.
     pub list: u8,
-    /// The record that a write compares with.
+    /// The birth record and version that a compare-and-swap expects.
     pub record: (Record, u8),
 }
 
-/// A value that names members.
+/// A value that contains member IDs.
 pub trait Names: Clone + Eq + Hash + Default {
-    /// The members that it names.
+    /// The members that it contains, as a bit set.
     fn mentions(&self) -> u64;
-    /// The value with other names; `set` renames a set of members.
+    /// The value with other member IDs. `new` maps one ID, and `set` maps a bit set.
     fn rename(&self, new: &dyn Fn(Id) -> Id, set: &dyn Fn(u64) -> u64) -> Self;
 }
 
-/// Keeps one copy of each value, and a number for it; 0 is the default.
+/// Stores each value once, and numbers it. Number 0 is the default value.
 #[derive(Debug)]
 pub struct Pool<T> {
     values: Vec<(T, u64)>,
@@ -64,13 +64,13 @@ impl<T: Names> Pool<T> {
         &self.values[number as usize].0
     }
 
-    /// The members that the value with this number names.
+    /// The members that the value with this number contains.
     #[must_use]
     pub fn mentions(&self, number: u32) -> u64 {
         self.values[number as usize].1
     }
 
-    /// The number of the same value with other names.
+    /// The number of the same value with other member IDs.
     pub fn rename(&mut self, number: u32, new: &dyn Fn(Id) -> Id, set: &dyn Fn(u64) -> u64) -> u32 {
         if self.mentions(number) == 0 {
             return number;
@@ -81,8 +81,8 @@ impl<T: Names> Pool<T> {
 }
 
 impl Pool<Memory> {
-    /// The number of the same memory without those who are no members any more. Their IDs never come back, and
-    /// the core forgets them at its next look.
+    /// The number of the same memory without removed members. Their IDs never return, and the core drops them at its
+    /// next decision.
     pub fn keep(&mut self, number: u32, members: u64) -> u32 {
         let mut memory = self.get(number).clone();
         let listed = |id: &MemberId| bit(id.0) & members != 0;

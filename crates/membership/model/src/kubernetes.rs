@@ -1,11 +1,11 @@
-//! Moves of the objects in the API server.
+//! Moves that change objects in the API server.
 
 use crate::etcd;
 use crate::intern::Pools;
 use crate::moves::{Move, Settings};
 use crate::state::{Pod, Record, State};
 
-/// The birth record is deleted, or made anew.
+/// The birth record is deleted or recreated.
 pub fn record(settings: &Settings, pools: &Pools, s: &mut State, m: Move) -> Option<()> {
     if m == Move::RecordDeleted {
         (s.record != Record::Missing).then_some(())?;
@@ -13,14 +13,14 @@ pub fn record(settings: &Settings, pools: &Pools, s: &mut State, m: Move) -> Opt
     } else {
         (s.record == Record::Missing && s.api_cut != State::API_DOWN && !s.deleting).then_some(())?;
         s.record = if settings.operator {
-            // Beside a StatefulSet it makes no other record than that of a cluster that it knows.
+            // While the StatefulSet exists, the operator recreates the record only for a cluster that it knows.
             s.published.then_some(Record::Formed {
                 claim: s.cluster,
                 founder_known: false,
             })?
         } else {
-            // A person, who says that there is no cluster. That is not modelled for one that is down, or that may
-            // be down before its leader has written the record (see the limits in FINDINGS.md).
+            // An administrator recreates it as unclaimed. That is not modeled for a cluster that is down, or may go
+            // down before its leader's agent has rewritten the record (see "Limits" in docs/design/invariants.md).
             let last = s.faults == 0;
             let young = s.cluster == 0 && (s.claims == 0 || last);
             let alive = etcd::working_leader(s, pools).is_some() && last;
@@ -32,7 +32,7 @@ pub fn record(settings: &Settings, pools: &Pools, s: &mut State, m: Move) -> Opt
     Some(())
 }
 
-/// The write that gives the claim back is carried out.
+/// The write that releases the bootstrap claim takes effect.
 pub fn returned(s: &mut State) -> Option<Result<(), String>> {
     let Record::Claimed(claim) = s.record else { return None };
     s.returning.then_some(())?;
@@ -43,15 +43,15 @@ pub fn returned(s: &mut State) -> Option<Result<(), String>> {
     Some(if founded { Err(why.into()) } else { Ok(()) })
 }
 
-/// The EtcdCluster's status learns of the cluster, from the agent beside the leader.
+/// The leader's agent publishes the cluster ID in the EtcdCluster's status.
 pub fn publish(settings: &Settings, pools: &Pools, s: &mut State) -> Option<()> {
     let leader = etcd::working_leader(s, pools)?;
-    // The look that has something to publish has the WAL noted first.
+    // The agent marks the volume as having a WAL before it publishes.
     let noted = s.seats[leader.seat()].wal_seen && s.api_answers(leader.seat());
     (settings.operator && !s.published && noted).then(|| s.published = true)
 }
 
-/// The replicas change, by hand or by the operator. Pods that are not wanted any more are deleted at once.
+/// An administrator or the operator changes the replicas. Pods above the new number start to terminate at once.
 pub fn scale(pools: &Pools, s: &mut State, m: Move) -> Option<()> {
     match m {
         Move::Scale(to) => {

@@ -1,6 +1,6 @@
-//! A model of everything around the membership core, and a checker over it.
+//! A model of the membership core's environment, and a model checker that runs the real core in it.
 //!
-//! See `README.md` for what is modelled, what is not, and how to read a counterexample.
+//! `README.md` describes what is modeled, defines the terms, and shows how to read a counterexample.
 
 pub mod bugs;
 pub mod canonical;
@@ -34,18 +34,18 @@ use moves::Settings;
 use search::{Bounds, Found, search};
 use state::{Places, State};
 
-/// The states where a search starts.
+/// Which initial states a search uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum From {
     /// Clusters that do not exist yet.
     Unborn,
-    /// Clusters at rest.
+    /// Clusters in steady state.
     Rest,
     /// Both kinds.
     All,
 }
 
-/// The states where a search starts, of every size.
+/// The initial states, for every cluster size.
 pub fn starts(model: &mut Model, from: From, faults: u8, scalings: u8) -> Vec<State> {
     let most = u8::try_from(model.settings.seats).unwrap_or(u8::MAX);
     let mut starts = vec![];
@@ -81,13 +81,13 @@ pub fn hunt(bug: Bug) -> (Model, Found) {
         bug: Some(bug),
     });
     let starts = match bug {
-        // Takes a race of a promotion, a removal, and a link that is cut.
+        // This needs a race between a promotion, a removal and a partition.
         Bug::AsksAnybodyToRemove => vec![State {
             faults: 1,
             scalings: 1,
             ..model.with_learner(3, 1)
         }],
-        // Takes many steps of one seat, before there is a cluster.
+        // This needs many steps of one seat before the cluster exists.
         Bug::KeepsTheClaimItGaveBack => vec![State {
             faults: 2,
             ..model.unborn(1, true)

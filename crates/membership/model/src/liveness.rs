@@ -1,8 +1,8 @@
-//! Liveness: when faults stop and replicas stand still, the cluster becomes what the StatefulSet wants.
+//! Liveness: once faults and scaling stop, the cluster converges to what the StatefulSet wants.
 //!
-//! From a state, a fair run: everybody reaches everybody, everything that can happen by itself happens, every
-//! agent gets its turn and every patience runs out, again and again, until nothing changes. Once with the lowest
-//! seat first in every round, and once with the highest.
+//! This is checked by a *fair run* from a state. All partitions heal. Then, in rounds, every spontaneous event happens,
+//! every agent takes its turn and every timeout expires, until nothing changes. Each run is made twice: with the lowest
+//! seat first in every round, and with the highest.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,18 +13,18 @@ use crate::model::Model;
 use crate::moves::{Move, Outcome};
 use crate::state::{Id, Pod, Record, Seat, State, fingerprint};
 
-/// The ending of a fair run.
+/// The result of a fair run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Ending {
-    /// The voters are the wanted seats, and there is nothing else.
+    /// The members are exactly the wanted seats, and all are running voters.
     Converged,
-    /// The cluster is something else, for a reason that the protocol leaves to a person.
+    /// The cluster did not converge, for a reason that the protocol leaves to an administrator.
     Excused(&'static str),
-    /// The cluster is something else, and stays so.
+    /// The cluster did not converge, and has no excuse.
     Stuck(String),
 }
 
-/// Fair runs, and the states on the way of those that ended well.
+/// Makes fair runs, and caches the states of those that converged or were excused.
 #[derive(Debug, Default)]
 pub struct FairRuns {
     /// Fair runs in which the replicas had to be raised first.
@@ -54,13 +54,12 @@ impl Order {
 const ROUNDS: usize = 120;
 
 impl FairRuns {
-    /// Runs fairly from `s`, as [`FairRuns::run`]; the ending only.
+    /// Like [`FairRuns::run`], but returns only the result.
     pub fn ending(&mut self, model: &mut Model, s: State) -> Ending {
         self.run(model, s).0
     }
 
-    /// Runs fairly from `s`, twice: the lowest seat first in every round, and the highest. The state is the one in
-    /// which the first of the two ended.
+    /// Makes both fair runs from `s`. Returns the result and final state of one that got stuck, or else of the first.
     pub fn run(&mut self, model: &mut Model, s: State) -> (Ending, State) {
         let (up, end) = self.run_in(model, s, Order::Up);
         if matches!(up, Ending::Stuck(_)) {
@@ -110,8 +109,8 @@ impl FairRuns {
             if healing::give_up(&model.pools, &mut s) {
                 continue;
             }
-            // What the operator does, or the sentence in the status tells a person to do: scale up to where the
-            // members are, and then shrink properly.
+            // Scale up to include all members, and then scale down properly. The operator does that, or the status
+            // message tells an administrator to.
             if !rescued && let Some(up) = rescue(model, &s) {
                 rescued = true;
                 self.rescues += 1;
@@ -134,7 +133,7 @@ impl FairRuns {
     }
 }
 
-/// Everything happens that can, once.
+/// One round, in which everything that can happen happens once.
 fn round(model: &mut Model, s: &mut State, order: Order) -> Result<(), String> {
     let n = model.settings.seats;
     let turn = |model: &mut Model, s: &mut State, m: Move| match model.apply(s, m) {
@@ -200,13 +199,13 @@ fn converged(model: &Model, s: &State) -> bool {
     config.len() == wanted && (0..wanted).all(right) && etcd::working_leader(s, &model.pools).is_some()
 }
 
-/// The members whose data is still on a volume.
+/// Whether the member's data is still intact on its volume.
 fn with_data(s: &State, id: Id) -> bool {
     let seat = &s.seats[id.seat()];
     seat.wal == Some(id) && !seat.corrupt
 }
 
-/// The replicas at which the members that have data, but no pod, are a quorum again.
+/// The number of replicas that restores the quorum, by giving a pod to the members that have data.
 fn rescue(model: &Model, s: &State) -> Option<u8> {
     let config = model.pools.configs.get(s.config);
     if s.cluster == 0 || etcd::working_leader(s, &model.pools).is_some() || s.wanted() == 0 {
@@ -230,7 +229,8 @@ fn excuse(model: &Model, s: &State) -> Option<&'static str> {
     if s.cluster == 0 {
         return match s.record {
             Record::Unclaimed { .. } | Record::Returned(_) => None,
-            // The operator does not make it again beside a StatefulSet; without one, somebody does.
+            // The operator does not recreate it while the StatefulSet exists. Without an operator, an administrator
+            // does.
             Record::Missing if !model.settings.operator => None,
             Record::Missing => {
                 Some("the birth record was deleted before the cluster served, and a person has to make it")

@@ -1,4 +1,4 @@
-//! One look: what the core decides from a view, once everything that it asks for has been read.
+//! A *look*: an agent calls the core and serves the reads that it requests, until it reaches a decision.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -13,25 +13,25 @@ use crate::view::View;
 /// The result of a look.
 #[derive(Debug, Clone)]
 pub struct Looked {
-    /// The sentence of the core.
+    /// The decision's message.
     pub why: String,
-    /// The actions that it wants.
+    /// Its actions.
     pub actions: Vec<Action>,
-    /// True if it answers that the member of the order is removed.
+    /// Whether it answers that the order's member is removed.
     pub removed: bool,
-    /// The number of its new memory.
+    /// The pool number of its memory.
     pub memory: u32,
     /// The invariant that the decision itself breaks, if any.
     pub broken: Option<String>,
 }
 
-/// Decisions that were made before.
+/// A cache of decisions by view.
 #[derive(Debug, Default)]
 pub struct Looks {
     known: HashMap<View, Looked>,
 }
 
-/// Lets the core decide, as often as it only asks to see more.
+/// Calls the core repeatedly, for as long as it only requests more reads.
 pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) -> Looked {
     if let Some(looked) = looks.known.get(&view) {
         return looked.clone();
@@ -51,7 +51,7 @@ pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) 
                 broken: Some(format!("asks for {:?} without end", decision.needs)),
             };
         }
-        // A wait is decided once more when what it asked for has been read, as the shell does.
+        // Like the real agent, decide again after a wait, once the reads that it requested are done.
         let goes_on = decision.actions.is_empty() && !decision.needs.is_subset(&asked);
         if !looks_on && !goes_on {
             break Looked {

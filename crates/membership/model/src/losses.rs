@@ -1,17 +1,17 @@
-//! The states where a search with orders starts: one seat has suffered a loss.
+//! The initial states of the searches with replacement orders: one seat has failed.
 
 use crate::model::Model;
 use crate::moves::{Move, Outcome};
 use crate::state::{Healing, State};
 
-/// What has happened to the seat when a search starts. It costs no fault.
+/// How the seat has failed. This does not count against the fault budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
     /// Its node is down.
     NodeDown,
-    /// Its node runs on, and reaches neither the other seats nor the API server.
+    /// Its node runs, but reaches neither the other seats nor the API server.
     NodeCutOff,
-    /// Its member is healthy, and only the API server is out of its reach.
+    /// Its member is healthy, but its agent cannot reach the API server.
     ApiCutOff,
     /// It has lost its volume, has removed its old member, and is about to join.
     Joining,

@@ -28,19 +28,19 @@ enum Command {
         /// The number of seats.
         #[arg(long, default_value_t = 3)]
         seats: usize,
-        /// The most faults on one way.
+        /// The maximum number of faults on one path.
         #[arg(long, default_value_t = 1)]
         faults: u8,
-        /// The most scalings on one way.
+        /// The maximum number of scalings on one path.
         #[arg(long, default_value_t = 1)]
         scalings: u8,
-        /// The states where the search starts.
+        /// The initial states.
         #[arg(long, default_value = "all")]
         from: From,
-        /// The most states.
+        /// The maximum number of states.
         #[arg(long, default_value_t = 20_000_000)]
         states: usize,
-        /// The number of states of which one is tried with a fair run.
+        /// Make a fair run from one in this many states.
         #[arg(long, default_value_t = 1)]
         fair_run_every: usize,
         #[command(flatten)]
@@ -49,7 +49,7 @@ enum Command {
         #[arg(long)]
         bug: Option<Bug>,
     },
-    /// Walks at random.
+    /// Makes a random walk.
     Walk {
         /// The number of seats.
         #[arg(long, default_value_t = 5)]
@@ -71,24 +71,24 @@ enum Command {
         #[arg(long)]
         orders: bool,
     },
-    /// Searches every state around a recovery from a lost quorum, in a model of its own.
+    /// Searches every state of the separate model of a recovery from quorum loss.
     Recovery {
-        /// The most faults on one way.
+        /// The maximum number of faults on one path.
         #[arg(long, default_value_t = 3)]
         faults: u8,
-        /// The most orders to go on from one seat.
+        /// The maximum number of recovery requests.
         #[arg(long, default_value_t = 1)]
         orders: u8,
     },
-    /// Searches every state around a rollback, in a model of its own.
+    /// Searches every state of the separate model of a rollback.
     Rollback {
-        /// The number of members at the beginning; the cluster grows to three.
+        /// The initial number of members; the cluster grows to three.
         #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=3))]
         members: u8,
-        /// The most faults on one way.
+        /// The maximum number of faults on one path.
         #[arg(long, default_value_t = 2)]
         faults: u8,
-        /// The most orders.
+        /// The maximum number of rollback requests.
         #[arg(long, default_value_t = 1)]
         orders: u8,
         /// The deliberate bug to search with.
@@ -97,19 +97,19 @@ enum Command {
     },
 }
 
-/// The world in which agents decide.
+/// The agents' environment.
 #[derive(Debug, clap::Args)]
 struct World {
-    /// etcd's health check is that of 3.5.29 and before: every voter must be connected.
+    /// Use the health check of etcd 3.5.29 and earlier: every voter must be connected.
     #[arg(long)]
     old_health_rule: bool,
-    /// The places for learners that members have.
+    /// The members' learner slots.
     #[arg(long, default_value = "one")]
     places: Places,
-    /// Do without an operator.
+    /// Run without an operator.
     #[arg(long)]
     no_operator: bool,
-    /// An agent may know something older from the API server than from etcd.
+    /// An agent's read of the API server may be older than its reads of etcd.
     #[arg(long)]
     stale_reads: bool,
     /// etcd has the defects that the core works around.

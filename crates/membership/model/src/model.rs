@@ -1,4 +1,4 @@
-//! The model: the states where it starts, the moves that are possible in a state, and what each leads to.
+//! The transition system: the initial states, the moves that are possible in a state, and the result of each.
 
 use std::collections::HashSet;
 use std::mem::{Discriminant, discriminant};
@@ -25,14 +25,14 @@ pub struct Next {
     pub broken: Option<String>,
 }
 
-/// The model: what is fixed, and what was computed before.
+/// The model's settings and caches.
 #[derive(Debug)]
 pub struct Model {
     /// The settings.
     pub settings: Settings,
     /// The memberships, memories and plans that states refer to.
     pub pools: Pools,
-    /// The decisions that were made before.
+    /// The cached decisions.
     pub looks: Looks,
     /// The kinds of workaround that were carried out.
     pub workarounds: HashSet<Discriminant<Action>>,
@@ -61,7 +61,7 @@ impl Model {
         }
     }
 
-    /// A cluster at rest.
+    /// A cluster in steady state.
     pub fn at_rest(&mut self, replicas: u8) -> State {
         let mut s = self.unborn(replicas, true);
         s.cluster = 1;
@@ -97,7 +97,7 @@ impl Model {
         s
     }
 
-    /// A cluster at rest, but for one seat that has caught up and was not promoted.
+    /// A cluster in steady state, except that `seat` is a learner that has caught up.
     pub fn with_learner(&mut self, replicas: u8, seat: usize) -> State {
         let mut s = self.at_rest(replicas);
         let mut config = self.pools.configs.get(s.config).clone();
@@ -222,7 +222,7 @@ impl Model {
                 next.broken = etcd::commit(&mut next.state, &mut self.pools, pending).err();
             }
             Move::Returned => next.broken = kubernetes::returned(&mut next.state)?.err(),
-            // What the leader has proposed is committed long before.
+            // A leader with a quorum commits its proposal long before any timeout expires.
             Move::Wait
                 if s.places == Places::Mixed
                     && s.pending.is_some()
@@ -237,7 +237,7 @@ impl Model {
         if let Move::Look(i) | Move::Step(i, _) = m
             && next.broken.is_none()
         {
-            // What concerns nobody else follows at once: a crash in between is the same as a crash before.
+            // Local steps follow at once, because a crash between them is equivalent to a crash before them.
             next.broken = steps::local_steps(&mut next.state, &mut self.pools, &self.settings, i).err();
             etcd::spread(&mut next.state, &mut self.pools);
         }
@@ -266,21 +266,21 @@ impl Model {
             .get(usize::from(s.seats[i].step))
     }
 
-    /// Lets a long time pass.
+    /// Lets enough time pass for every timeout to expire.
     fn wait(&mut self, s: &mut State) {
         let readable = etcd::working_leader(s, &self.pools).is_some();
         s.new_voter = false;
         s.old_learner = etcd::learners(self.pools.configs.get(s.config)) != 0;
         for seat in &mut s.seats {
             let mut memory = time::long_after(self.pools.memories.get(seat.memory));
-            // The agent has noticed that there were no members to be read.
+            // If the member list was unreadable, the agent has noticed that meanwhile.
             memory.line = memory.line.filter(|_| readable);
             seat.memory = self.pools.memories.number(&memory);
-            // What was decided so long ago is not begun any more.
+            // The agent does not act on a decision that is this old.
             seat.plan = 0;
             seat.step = 0;
             seat.read = None;
-            // etcd has published its name again.
+            // etcd has retried publishing its name.
             seat.stalled = false;
         }
     }
@@ -328,21 +328,20 @@ impl Model {
         looked.broken
     }
 
-    /// The members that seat `i` may remove without regard to what they are worth: those without a vote, and those
-    /// that it cannot reach.
+    /// The members whose removal by seat `i` is exempt from invariant 5: learners, and those that it cannot reach.
     fn exempt(&self, s: &State, i: usize) -> u64 {
         let config = self.pools.configs.get(s.config);
         let silent = config.iter().filter(|e| !s.runs(e.id) || !s.linked(i, e.id.seat()));
         silent.fold(etcd::learners(config), |set, e| set | e.id.bit())
     }
 
-    /// The sentence with which the agent of seat `i` explains its decision.
+    /// The message of the next decision of seat `i`.
     pub fn why(&mut self, s: &State, i: usize) -> String {
         let view = View::of(s, &self.pools, i);
         look::look(view, &mut self.looks, &mut self.pools, self.settings.bug).why
     }
 
-    /// Makes `id` the leader. With `keeps`, its log has what the last leader had proposed.
+    /// Makes `id` the leader. With `keeps`, its log contains the last leader's uncommitted proposal.
     fn elect(&self, s: &mut State, id: Id, keeps: bool) -> Option<()> {
         if s.leader == Some(id) || !etcd::may_lead(s, &self.pools, id) {
             return None;

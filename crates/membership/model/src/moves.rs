@@ -1,4 +1,4 @@
-//! The moves: everything that can happen next.
+//! The moves: all events that lead from one state to the next.
 
 use crate::bugs::Bug;
 use crate::etcd::HealthRule;
@@ -12,11 +12,12 @@ pub struct Settings {
     pub seats: usize,
     /// etcd's health check for an add.
     pub health: HealthRule,
-    /// The places for learners.
+    /// The members' learner slots.
     pub places: Places,
-    /// True if there is an operator: it makes the record, and the EtcdCluster's status knows the cluster.
+    /// Whether there is an operator, which creates the birth record, and an EtcdCluster, whose status can name the
+    /// cluster.
     pub operator: bool,
-    /// True if an agent may know something older from the API server than from etcd.
+    /// Whether an agent's read of the API server may be older than its reads of etcd.
     pub stale_reads: bool,
     /// True if etcd has the defects that the core works around.
     pub etcd_defects: bool,
@@ -27,13 +28,13 @@ pub struct Settings {
 /// A single event: a turn of an agent, a fault, or a step of etcd or Kubernetes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Move {
-    /// An agent reads from the API server; it goes by that at its next look.
+    /// An agent reads from the API server, and uses the result in its next decision.
     Read(usize),
-    /// An agent looks, and decides.
+    /// An agent observes and decides.
     Look(usize),
-    /// An agent takes the next step of what it decided.
+    /// An agent takes the next action of its decision.
     Step(usize, Outcome),
-    /// A long time passes, in which everybody goes on looking: every patience runs out.
+    /// Every timeout expires, while all agents keep polling.
     Wait,
     /// A fault: an agent crashes and starts again.
     AgentCrash(usize),
@@ -47,47 +48,47 @@ pub enum Move {
     PodDies(usize),
     /// A fault: the pod and its volume are gone.
     VolumeLost(usize),
-    /// A fault: the data directory is gone, but not the volume's identity.
+    /// A fault: the data directory is gone, but the volume's identity file remains.
     WalLost(usize),
-    /// A fault: etcd ends, and cannot open its data again.
+    /// A fault: etcd exits, and cannot open its data again.
     Corrupted(usize),
     /// A fault: the leader, in the first seat, counts the second seat as disconnected for as long as it runs.
     Miscounts(usize, usize),
-    /// A fault: two seats do not reach each other.
+    /// A fault: two seats are partitioned from each other.
     Cut(usize, usize),
-    /// A fault: a seat reaches no other.
+    /// A fault: a seat is partitioned from all others.
     Isolate(usize),
-    /// All cuts end: every seat reaches every other again.
+    /// All partitions between seats heal.
     Heal,
-    /// A fault: the API server does not answer.
+    /// A fault: the API server is down.
     ApiDown,
-    /// A fault: the API server does not answer one seat's agent.
+    /// A fault: one seat's agent cannot reach the API server.
     ApiCut(usize),
-    /// The API server answers everybody again.
+    /// All agents reach the API server again.
     ApiUp,
     /// The leader's agent writes the cluster's ID into the EtcdCluster's status.
     Publish,
     /// A fault: the birth record is deleted.
     RecordDeleted,
-    /// The operator, or a person with the manifest, makes the record again.
+    /// The operator, or an administrator with the manifest, recreates the birth record.
     RecordMade,
-    /// A claim is given back after all: the agent had given up waiting.
+    /// The release of a bootstrap claim takes effect after the agent's request has timed out.
     Returned,
     /// A fault: the StatefulSet is deleted.
     WorkloadDeleted,
-    /// The StatefulSet's replicas are set by somebody.
+    /// An administrator sets the StatefulSet's replicas.
     Scale(u8),
-    /// The operator writes its target.
+    /// The operator writes the target size of a scale-down.
     Shrink(u8),
     /// The operator lowers the replicas: the seats above the target have no members any more.
     Shrunk,
-    /// The StatefulSet's controller makes a pod (it deletes those that are not wanted at once).
+    /// The StatefulSet controller creates a pod. It deletes surplus pods at once, without a move.
     PodMade(usize),
-    /// A member becomes the leader; what the last leader had proposed is in its log, or is not.
+    /// A member becomes the leader, with or without the last leader's uncommitted proposal in its log.
     Elect(Id, bool),
     /// A leader notices that it has no quorum.
     StepDown,
-    /// The change that the leader has proposed commits after all.
+    /// The leader's pending proposal commits.
     Commit,
     /// A stalled learner begins to respond.
     Responds(usize),
@@ -102,12 +103,12 @@ pub enum Move {
 pub enum Outcome {
     /// The step succeeds.
     Done,
-    /// The step is refused, or cannot be asked for.
+    /// The request is refused, or cannot be sent.
     Refused,
     /// A fault, for requests to etcd: it commits, and the reply is lost.
     ReplyLost,
-    /// The step is in the leader's log when the agent gives up waiting: it may commit later. A fault, if the leader
-    /// could have committed it. The same for the write that gives a claim back.
+    /// The request times out while it is in the leader's log, and may commit later. This is a fault if the leader could
+    /// have committed it. The write that releases a bootstrap claim can be late too.
     Late,
 }
 
@@ -116,8 +117,8 @@ impl Outcome {
     pub const ALL: [Self; 4] = [Self::Done, Self::Refused, Self::ReplyLost, Self::Late];
 }
 
-/// True if a move is a fault that is counted here (a change of leader without need is counted where it happens,
-/// as are replies that are lost).
+/// Whether a move always counts against the fault budget. An unnecessary leader change and a lost reply are counted
+/// where they are applied.
 #[must_use]
 pub fn is_fault(m: Move) -> bool {
     matches!(
@@ -140,7 +141,7 @@ pub fn is_fault(m: Move) -> bool {
     )
 }
 
-/// A way into a bad state.
+/// A counterexample: a path to a state that breaks an invariant.
 #[derive(Debug, Clone)]
 pub struct Trace {
     /// The first state.

@@ -1,4 +1,4 @@
-//! Phrases for what an agent does.
+//! Describes actions for counterexamples.
 
 use muster_membership::{Action, StartPlan};
 

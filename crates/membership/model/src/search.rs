@@ -1,4 +1,4 @@
-//! The exhaustive search, breadth first, so that a counterexample is as short as can be.
+//! The exhaustive search. It is breadth-first, so a counterexample is as short as possible.
 
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -12,32 +12,32 @@ use crate::state::{State, fingerprint};
 /// The result of a search.
 #[derive(Debug, Clone, Default)]
 pub struct Found {
-    /// The number of different states.
+    /// The number of distinct states.
     pub states: usize,
     /// The number of moves between them.
     pub moves: usize,
-    /// The length of the longest of the shortest ways to a state.
+    /// The greatest distance of a state from the initial states.
     pub depth: usize,
     /// True if every state within the bounds was reached.
     pub complete: bool,
     /// The number of states from which a fair run was tried.
     pub fair_runs: usize,
-    /// The number of these that ended without what the StatefulSet wants, by reason.
+    /// The number of those that did not converge, by excuse.
     pub excused: BTreeMap<&'static str, usize>,
-    /// The way into the first bad state, if there is one.
+    /// The first counterexample, if there is one.
     pub trace: Option<Trace>,
 }
 
 /// The bounds of a search.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// The most states.
+    /// The maximum number of states.
     pub states: usize,
-    /// The number of states of which one is tried with a fair run (0: none is).
+    /// A fair run is made from one in this many states, or from none if it is 0.
     pub fair_run_every: usize,
 }
 
-/// A hasher that takes fingerprints as they are: they are as good as random already.
+/// An identity hasher, because fingerprints are already hashes.
 #[derive(Debug, Default)]
 struct AsIs(u64);
 
@@ -55,7 +55,7 @@ impl Hasher for AsIs {
     }
 }
 
-/// Every state that was reached, and the one before it on the shortest way; a start is before itself.
+/// Maps each reached state to its predecessor on the shortest path. An initial state maps to itself.
 type Reached = HashMap<u64, u64, BuildHasherDefault<AsIs>>;
 
 /// Searches everything that can be reached from `starts`.
@@ -106,7 +106,7 @@ pub fn search(model: &mut Model, starts: &[State], bounds: Bounds) -> Found {
     found
 }
 
-/// The way to `end`, made again move by move, since the moves are not kept.
+/// Reconstructs the path to `end` by replaying moves, since they are not stored.
 fn trace(
     model: &mut Model,
     reached: &Reached,

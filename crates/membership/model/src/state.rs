@@ -1,11 +1,11 @@
-//! The state of the world: seats, volumes, etcd's members, the API server's objects, and who reaches whom.
+//! The state of the main model: seats, volumes, etcd's membership, the API server's objects, and partitions.
 //!
-//! A state is small and hashed often, so what is large in it (member lists, memories, plans) is kept in
-//! pools, and the state holds their numbers.
+//! States are copied and hashed often, so their large parts (member lists, memories, plans) are interned in pools, and
+//! a state holds only their numbers.
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
 
-/// The most seats that the model knows.
+/// The maximum number of seats.
 pub const SEATS: usize = 5;
 
 /// A member's ID: its seat, and a number that tells the members of one seat apart.
@@ -27,13 +27,13 @@ impl Id {
         usize::from(self.0 / Self::PER_SEAT)
     }
 
-    /// Its place in a set of members.
+    /// Its bit in a set of members.
     #[must_use]
     pub fn bit(self) -> u64 {
         1 << self.0
     }
 
-    /// The ID as a number, as the core has it.
+    /// The ID as the core's number.
     #[must_use]
     pub fn number(self) -> u64 {
         u64::from(self.0)
@@ -98,7 +98,7 @@ pub enum Pod {
     Up,
     /// The pod was deleted; its hook waits.
     Ending,
-    /// A probe of the pod failed: the hook waits, and only the etcd container ends.
+    /// A probe failed: the hook waits, and only the etcd container will restart.
     Restarting,
 }
 
@@ -123,11 +123,11 @@ pub struct Seat {
     pub corrupt: bool,
     /// True if that happened on this volume before.
     pub corrupt_before: bool,
-    /// The claim that this volume has, counted from 1.
+    /// The number of the bootstrap claim that this volume holds, from 1; 0 for none.
     pub claim: u8,
-    /// The claim that it had under its former name.
+    /// The claim that it held under its former ID.
     pub gave_back: u8,
-    /// True if its etcd has places for several learners.
+    /// True if its etcd has several learner slots.
     pub several: bool,
     /// True if etcd is a new learner that does not respond yet.
     pub stalled: bool,
@@ -145,14 +145,14 @@ pub struct Seat {
     pub plan: u32,
     /// The number of the plan's steps that are done.
     pub step: u8,
-    /// The agent's last answer from the API server, if it goes by that at its next look.
+    /// An earlier read of the API server, which the agent will use in its next decision.
     pub read: Option<ApiRead>,
 }
 
-/// An answer of the API server.
+/// A read of the API server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ApiRead {
-    /// The seats that are wanted.
+    /// The number of wanted seats.
     pub wanted: u8,
     /// True if the StatefulSet is being deleted.
     pub deleting: bool,
@@ -171,7 +171,7 @@ pub struct Order {
     pub seat: u8,
     /// The member, unless it is gone.
     pub member: Option<Id>,
-    /// Tells it from other orders.
+    /// Distinguishes it from other orders.
     pub token: u8,
 }
 
@@ -192,7 +192,7 @@ pub enum Pvc {
 pub struct Healing {
     /// The seat.
     pub seat: u8,
-    /// True if its node is down: the pod is listed, and nothing of it runs.
+    /// True if its node is down: the pod is still listed, but none of its processes runs.
     pub node_down: bool,
     /// Orders that may still be given.
     pub orders: u8,
@@ -267,14 +267,14 @@ pub enum Record {
     /// No record.
     #[default]
     Missing,
-    /// A record that nobody has claimed.
+    /// An unclaimed record.
     Unclaimed {
-        /// True if its creator knows that there are no older volumes.
+        /// True if its creator attests that there are no older volumes.
         attested: bool,
     },
-    /// The record that seat 0 has claimed; claims are counted from 1.
+    /// A record that seat 0 has claimed, with the claim's number, from 1.
     Claimed(u8),
-    /// The same after its volume gave the claim back.
+    /// The same after the volume has released the claim.
     Returned(u8),
     /// The record of a cluster that has served.
     Formed {
@@ -290,7 +290,7 @@ pub enum Record {
 pub enum Change {
     /// Add as a learner.
     Add(Id),
-    /// Give it a vote.
+    /// Promote it.
     Promote(Id),
     /// Remove it.
     Remove(Id),
@@ -316,18 +316,19 @@ impl Change {
     }
 }
 
-/// The grounds of a step: who ran, and who was cut off from whom, when its agent looked.
+/// The state in which an action was decided. Invariants are judged against it, so that later faults do not count
+/// against the agent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct Grounds {
-    /// The members that ran.
+    /// The members that were running.
     pub ran: u64,
     /// The links that were cut.
     pub cut: u16,
-    /// The seats that were wanted, as read.
+    /// The number of wanted seats, as read.
     pub wanted: u8,
-    /// The members to be removed that had no vote, or did not answer.
+    /// The members to be removed that were learners or unreachable.
     pub exempt: u64,
-    /// For the end of an etcd: the voters that ended since by a fault. Others may have removed them by now.
+    /// For an action that stops etcd: the voters that have crashed since. Other agents may have removed them by now.
     pub lost: u64,
 }
 
@@ -336,50 +337,50 @@ pub struct Grounds {
 pub struct Pending {
     /// The change.
     pub change: Change,
-    /// Its grounds.
+    /// The state in which it was decided.
     pub grounds: Grounds,
 }
 
-/// The places for learners that the members have with which a search starts.
+/// The learner slots of the initial members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, clap::ValueEnum)]
 pub enum Places {
-    /// One each: the cluster was founded with etcd 3.5.
+    /// One each: the cluster was bootstrapped with etcd 3.5.
     #[default]
     One,
-    /// Several each: it was founded with a later release.
+    /// Several each: it was bootstrapped with a later version.
     Several,
-    /// One in seat 0 and several in the others: it was, and that seat runs etcd 3.5 again.
+    /// One in seat 0 and several in the others: that seat was downgraded to etcd 3.5.
     Mixed,
 }
 
-/// The state of the whole world.
+/// The state of the main model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct State {
     /// The seats.
     pub seats: [Seat; SEATS],
     /// The StatefulSet's replicas.
     pub replicas: u8,
-    /// The target while the operator shrinks.
+    /// The target size during a scale-down by the operator.
     pub shrink: Option<u8>,
     /// True if the StatefulSet is being deleted.
     pub deleting: bool,
-    /// The seats whose agents get no answer from the API server.
+    /// The seats whose agents cannot reach the API server, as a bit set.
     pub api_cut: u8,
-    /// True if the EtcdCluster's status knows the cluster.
+    /// True if the EtcdCluster's status names the cluster.
     pub published: bool,
     /// The links that are cut.
     pub cut: u16,
     /// The birth record.
     pub record: Record,
-    /// Counts what happened to the record behind the agents' backs (a new resourceVersion).
+    /// Counts the record's deletions and recreations, in place of a resourceVersion.
     pub record_rev: u8,
-    /// True if a write that gives the claim back may still be carried out: the record is as it was read.
+    /// True if a delayed write that releases the claim may still take effect, because the record has not changed.
     pub returning: bool,
     /// The claims made so far.
     pub claims: u8,
     /// The claim whose cluster exists (0: none).
     pub cluster: u8,
-    /// The places for learners.
+    /// The members' learner slots.
     pub places: Places,
     /// The membership.
     pub config: u32,
@@ -387,11 +388,11 @@ pub struct State {
     pub leader: Option<Id>,
     /// The change that the leader has proposed and not committed.
     pub pending: Option<Pending>,
-    /// Learners that have caught up once: etcd's own promotion check asks no more.
+    /// The learners that have caught up once, which is all that etcd's own promotion check requires.
     pub caught_up: u64,
     /// Members that ever had a WAL.
     pub born: u64,
-    /// True if there is a learner that has been one for long: somebody may be about to evict it.
+    /// True if there is a learner so old that an agent may be about to evict it.
     pub old_learner: bool,
     /// True if such a learner was promoted a moment ago.
     pub new_voter: bool,
@@ -417,16 +418,16 @@ impl State {
         seat.running && seat.wal == Some(id)
     }
 
-    /// The value of `api_cut` when nobody gets an answer from the API server.
+    /// The value of `api_cut` when the API server is down.
     pub const API_DOWN: u8 = (1 << SEATS) - 1;
 
-    /// True if the API server answers the agent of seat `i`.
+    /// True if the agent of seat `i` reaches the API server.
     #[must_use]
     pub fn api_answers(&self, i: usize) -> bool {
         self.api_cut & 1 << i == 0
     }
 
-    /// The API server's answer to the agent of seat `i`, if there is one.
+    /// What the agent of seat `i` reads from the API server, if it reaches it.
     #[must_use]
     pub fn api(&self, i: usize) -> Option<ApiRead> {
         self.api_answers(i).then(|| ApiRead {
@@ -438,7 +439,7 @@ impl State {
         })
     }
 
-    /// The seats that are wanted.
+    /// The number of wanted seats.
     #[must_use]
     pub fn wanted(&self) -> u8 {
         self.shrink.unwrap_or(self.replicas)
@@ -462,7 +463,7 @@ pub fn linked(cut: u16, a: usize, b: usize) -> bool {
     a == b || cut & link(a, b) == 0
 }
 
-/// The link between two seats.
+/// The bit of the link between two seats.
 #[must_use]
 pub fn link(a: usize, b: usize) -> u16 {
     let (low, high) = (a.min(b), a.max(b));

@@ -1,4 +1,4 @@
-//! The steps of a plan, as the agent's shell carries them out, and what may happen to each on the way.
+//! The model of the agent: how it carries out each action of a plan, and how that can fail.
 
 use muster_membership::{Action, ArchiveReason, MemberId, StartPlan};
 
@@ -10,7 +10,7 @@ use crate::moves::{Outcome, Settings};
 use crate::state::{Change, Grounds, Id, Pending, Places, Pod, Record, Seat, State, voter};
 use crate::view::token;
 
-/// Takes the next step of seat `i`'s plan. `None`: it cannot end like that. An error: an invariant is broken.
+/// Takes the next action of seat `i`'s plan. `None` if `outcome` is impossible; an error if an invariant is broken.
 pub fn step(
     s: &mut State,
     pools: &mut Pools,
@@ -42,7 +42,7 @@ pub fn step(
         None if matches!(action, Action::ReturnClaim { .. }) => return_claim(s, settings, i, &plan, outcome)?,
         None => alone(s, pools, settings, i, &plan, action, outcome)?,
     };
-    // A step that did not surely succeed ends the plan.
+    // An action that did not certainly succeed ends the plan.
     let seat = &mut s.seats[i];
     if seat.plan != 0 {
         seat.step += 1;
@@ -54,7 +54,7 @@ pub fn step(
     Some(result)
 }
 
-/// Takes the steps of seat `i`'s plan that concern only its own volume and pod, up to the next that does not.
+/// Takes the actions of seat `i`'s plan that affect only its own volume and pod, up to the first that affects more.
 pub fn local_steps(s: &mut State, pools: &mut Pools, settings: &Settings, i: usize) -> Result<(), String> {
     loop {
         let plan = pools.plans.get(s.seats[i].plan);
@@ -135,7 +135,7 @@ fn request(
     }
 }
 
-/// The volume claims the founding, or takes over the claim that is free.
+/// The volume claims the birth record, or takes over a released claim.
 fn claim(s: &mut State, i: usize) -> Result<(), String> {
     let claim = match s.record {
         Record::Claimed(free) | Record::Returned(free) => free,
@@ -151,7 +151,7 @@ fn claim(s: &mut State, i: usize) -> Result<(), String> {
     Ok(())
 }
 
-/// The volume gets another name, and the claim that it had under the old one is given back.
+/// The volume gets a new ID, and releases the claim that it held under the old one.
 fn return_claim(
     s: &mut State,
     settings: &Settings,
@@ -180,7 +180,7 @@ fn return_claim(
     }
 }
 
-/// A step that needs no agreement among etcd's members.
+/// An action that needs no raft commit.
 fn alone(
     s: &mut State,
     pools: &mut Pools,
@@ -227,8 +227,8 @@ fn alone(
             s.seats[i].running = s.seats[i].wal.is_some() && !s.seats[i].corrupt;
             Ok(())
         }
-        // Requests to etcd are carried out elsewhere; archives, publication and URLs are not modelled, and recoveries are in a
-        // model of their own.
+        // Membership requests are handled above. Pruning, publication and peer URLs are not modeled, and recoveries and
+        // rollbacks have separate models.
         Action::AddLearner
         | Action::Promote { .. }
         | Action::Remove { .. }
@@ -245,7 +245,7 @@ fn alone(
     })
 }
 
-/// True if a step that needs no agreement among etcd's members succeeds now.
+/// Whether an action that needs no raft commit succeeds now.
 fn succeeds(s: &State, pools: &Pools, i: usize, plan: &Plan, action: &Action) -> Option<bool> {
     let unchanged = s.api_answers(i) && plan.record == (s.record, s.record_rev);
     Some(match action {
@@ -288,8 +288,8 @@ fn formed(s: &mut State, founder_known: bool) -> Result<(), String> {
     Ok(())
 }
 
-/// Invariant 3: whoever is ended on purpose is no excuse for anybody. What others decided while it ran, they decided
-/// without regard to this; together with it, a quorum has to remain.
+/// Invariant 3: stopping etcd on purpose is not an excusable fault. A quorum must remain, even together with the
+/// changes that other agents decided while this member was still running.
 fn end(s: &mut State, pools: &mut Pools, i: usize, plan: &Plan) -> Result<(), String> {
     let Some(id) = s.seats[i].wal.filter(|_| s.seats[i].running) else {
         return Ok(());
@@ -301,7 +301,7 @@ fn end(s: &mut State, pools: &mut Pools, i: usize, plan: &Plan) -> Result<(), St
     if etcd::entry(&config, id).is_none() {
         return Ok(());
     }
-    // Without the faults since, these would still be members.
+    // Without the later faults, these would still be members.
     for lost in Id::in_set(lost) {
         if etcd::entry(&config, lost).is_none() {
             config.push(voter(lost));
@@ -327,7 +327,8 @@ fn start_new(s: &mut State, pools: &mut Pools, i: usize, with: &str) -> Result<(
     if s.seats[i].wal.is_some() {
         return Err("etcd is told to start anew over data".into());
     }
-    // The very volume that claimed may start once more as long as it has not noted a WAL: nobody has joined then.
+    // The volume that holds the claim may bootstrap again until it is marked as having a WAL, because no seat has
+    // joined by then.
     let alone = pools.configs.get(s.config).len() == 1;
     if s.cluster != 0 && !(s.cluster == claim && !s.seats[i].wal_seen && alone) {
         return Err(format!("one cluster: seat {i} founds one although there is one"));
@@ -365,7 +366,7 @@ fn start_existing(s: &mut State, pools: &mut Pools, i: usize, list: u8, places: 
         s.seats[i].leftovers = true;
         return Ok(());
     };
-    // A learner that has published nothing was never counted on: its acknowledgements make no quorum.
+    // A learner that has not published its name was never relied on: its acknowledgements do not count toward a quorum.
     let counted = etcd::entry(pools.configs.get(view), id).is_some_and(|e| e.started || !e.learner);
     if s.born & id.bit() != 0 && counted {
         return Err(format!(
@@ -412,7 +413,7 @@ fn release(s: &mut State, pools: &Pools, i: usize, left: bool) -> Result<(), Str
     Ok(())
 }
 
-/// Invariant 8: data makes way only for a reason.
+/// Invariant 8: data is archived only if the stated reason is true.
 fn archive(s: &mut State, pools: &Pools, i: usize, reason: ArchiveReason) -> Result<(), String> {
     let seat = s.seats[i];
     let reasonable = !seat.running

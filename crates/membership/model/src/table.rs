@@ -1,4 +1,4 @@
-//! The long searches, one line of a table for each.
+//! The long searches of `make model`, each printed as one row of a table.
 
 use std::time::Instant;
 
@@ -20,7 +20,7 @@ const PLAIN: Settings = Settings {
     bug: None,
 };
 
-/// The search that a line of the table tells of.
+/// The search behind one row.
 enum Search {
     /// Every state within the bounds.
     Exhaustive {
@@ -36,7 +36,7 @@ enum Search {
         faults: u8,
         orders: u8,
     },
-    /// Moves at random.
+    /// A random walk.
     Walk { steps: usize, seed: u64 },
 }
 
@@ -196,7 +196,7 @@ fn lines_with_orders() -> Vec<Line> {
     ]
 }
 
-/// Searches everything, or `only_orders`, and prints a line as each is done. True if something is wrong.
+/// Runs all searches, or `only_orders`, and prints a row after each. True if one failed or was incomplete.
 pub(crate) fn print(only_orders: bool) -> bool {
     let mut lines = if only_orders { vec![] } else { lines() };
     lines.extend(lines_with_orders());

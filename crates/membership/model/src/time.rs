@@ -1,5 +1,4 @@
-//! Time, which is taken out: a moment that the core remembers is either now, or so long ago that every patience
-//! has run out.
+//! Abstract time: every timestamp in the core's memory is either now, or so long ago that every timeout has expired.
 
 use std::collections::BTreeMap;
 
@@ -10,9 +9,9 @@ pub const NOW: Time = Time(1 << 40);
 /// A moment long ago.
 const LONG_AGO: Time = Time(1);
 
-/// Leaves out what makes no difference here: notes never lapse, archives and publication
-/// are not modelled, and an agent beside a follower looks at the birth record only if it has seen it before (else the
-/// searches are several times as large).
+/// Clears the parts of the memory that the model ignores. Housekeeping's timers never lapse, and archives and
+/// publication are not modeled. A follower's agent checks the birth record only if it has read it before, or the
+/// searches would be several times as large.
 #[must_use]
 pub fn without_time(memory: &Memory) -> Memory {
     Memory {
@@ -28,7 +27,7 @@ pub fn without_time(memory: &Memory) -> Memory {
     }
 }
 
-/// The same memory after a time in which every patience has run out, and in which the agent went on looking.
+/// The memory after every timeout has expired, while the agent kept polling.
 #[must_use]
 pub fn long_after(memory: &Memory) -> Memory {
     let age = |time: &Option<Time>| time.map(|_| LONG_AGO);

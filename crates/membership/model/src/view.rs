@@ -1,4 +1,4 @@
-//! A view: everything in the world that one agent's decision depends on, and the same in the core's words.
+//! A view: the part of the state that one agent's decision depends on, and its translation to the core's types.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::intern::Pools;
 use crate::state::{ApiRead, Config, Id, Order, Places, Pod, Record, SEATS, State};
 use crate::time::NOW;
 
-/// An etcd's answer to Status.
+/// A member's response to Status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Status {
     pub(crate) id: Id,
@@ -22,13 +22,13 @@ pub(crate) struct Status {
     pub(crate) caught_up: bool,
 }
 
-/// Another seat, as it is seen.
+/// Another seat, as this agent sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Other {
     pub(crate) ending: bool,
     pub(crate) etcd: Option<Status>,
     pub(crate) has_data: Option<bool>,
-    /// True if the API server does not answer its agent.
+    /// True if its agent cannot reach the API server.
     pub(crate) cut_off: bool,
     pub(crate) several: bool,
 }
@@ -49,12 +49,12 @@ pub struct View {
     pub(crate) corrupt: bool,
     pub(crate) corrupt_before: bool,
     pub(crate) founder: bool,
-    /// True if the record names this volume by its former name.
+    /// True if the record names this volume by its former ID.
     pub(crate) gave_back: bool,
     pub(crate) memory: u32,
-    /// The API server's answer; none if it did not answer.
+    /// The read of the API server; `None` if it failed.
     pub(crate) api: Option<ApiRead>,
-    /// The wanted seats, and whether the StatefulSet is being deleted, as the watch tells.
+    /// The number of wanted seats, and whether the StatefulSet is being deleted, according to the watch.
     pub(crate) hint: Option<(u8, bool)>,
     pub(crate) order_hinted: bool,
     pub(crate) status_cluster: u8,
@@ -139,13 +139,13 @@ impl View {
         }
     }
 
-    /// The view in the core's words, before anything has been asked for.
+    /// The view in the core's types, before any requested read.
     pub(crate) fn observed(&self, pools: &Pools) -> Observed {
         Observed {
             listed_at: None,
             me: self.me(),
             hook_waits: self.hook_waits,
-            // Between the hook's answer and the end of the container the model knows no moment.
+            // In the model, the container stops in the same move that releases the hook.
             container_ends: self.hook_waits,
             disk: Disk {
                 wal: self.wal.map(|id| self.identity(id)),
@@ -205,7 +205,7 @@ impl View {
         }
     }
 
-    /// Adds the answer to one need.
+    /// Adds the result of one read.
     pub(crate) fn answer(&self, o: &mut Observed, need: Need, pools: &Pools) {
         match need {
             Need::Workload => match self.api {
@@ -224,7 +224,7 @@ impl View {
                 o.status_cluster = Reading::saw(NOW, known);
             }
             Need::StatusCluster => o.status_cluster.fail(NOW, Unread::Silent),
-            // Publication is not modelled: nobody's view is said to have changed.
+            // Publication is not modeled: `view_since` is never set.
             Need::Published => o.published.fail(NOW, Unread::Silent),
             Need::Peers if self.hint.is_some() => {
                 o.endpoint = Reading::saw(NOW, Endpoint::Published);
@@ -294,7 +294,7 @@ impl View {
             cluster: (claim > 0).then(|| cluster_id(claim)),
             abandoned: None,
             of_here: true,
-            // One that is waited for delays the founding, and changes nothing else.
+            // Waiting for a snapshot would only delay the bootstrap.
             snapshot: None,
             recover: None,
             predecessors: vec![],
@@ -319,7 +319,7 @@ impl View {
                     foreign_revision: None,
                     uptime_seconds: None,
                     learner_places: match self.places {
-                        // Seat 0 runs etcd 3.5, which has one whatever it was given.
+                        // Seat 0 runs etcd 3.5, which has one slot whatever its agent reports.
                         Places::Mixed => core::LEARNER_PLACES,
                         _ if other.several => core::LEARNER_PLACES,
                         _ => 1,

@@ -1,12 +1,12 @@
-//! Long random walks, for clusters that are too large to search: some moves and faults, then a fair run, over
-//! and over.
+//! Long random walks, for clusters that are too large to search. Each repeats some random moves and faults, then a fair
+//! run.
 
 use crate::liveness::{Ending, FairRuns};
 use crate::model::Model;
 use crate::moves::{Move, Outcome, Trace, is_fault};
 use crate::state::{Record, State};
 
-/// A small generator of random numbers (SplitMix64), so that a seed always gives the same walk.
+/// A small random number generator (SplitMix64), so that a seed always gives the same walk.
 #[derive(Debug, Clone)]
 pub struct Random(u64);
 
@@ -37,17 +37,17 @@ pub struct Walked {
     pub moves: usize,
     /// The number of faults among them.
     pub faults: usize,
-    /// The number of fair runs that ended as wanted.
+    /// The number of fair runs that converged.
     pub converged: usize,
-    /// The number of these in which the replicas had to be raised first, so that a quorum was there to shrink.
+    /// The number of those in which the replicas had to be raised first, to regain the quorum for a scale-down.
     pub rescued: usize,
-    /// The number of fair runs that ended otherwise, for a reason.
+    /// The number of fair runs that were excused.
     pub excused: usize,
-    /// The way into the first bad state, if there is one.
+    /// The first counterexample, if there is one.
     pub trace: Option<Trace>,
 }
 
-/// Walks `steps` moves from the states at rest, with faults and scalings on the way.
+/// Makes `steps` random moves, including faults and scalings, from new clusters and those in steady state.
 pub fn walk(model: &mut Model, steps: usize, seed: u64) -> Walked {
     let mut walker = Walker::new(seed);
     let mut s = walker.begin(model);
@@ -98,12 +98,12 @@ impl Walker {
         }
     }
 
-    /// Makes at most `length` moves, and a fair run; returns the state where that ended, if it ended well.
+    /// Makes at most `length` moves, and then a fair run. Returns its final state if it converged.
     fn stretch(&mut self, model: &mut Model, start: State, length: usize) -> Option<State> {
         let (mut s, mut moves) = (start, vec![]);
-        // Most moves are not possible at most times; where none is, the walk goes on elsewhere.
+        // Most moves are impossible in most states, so allow many tries, but give up if none is possible.
         for _ in 0..length * 60 {
-            // Whoever deletes everything ends the walk.
+            // Little can happen once the StatefulSet is being deleted.
             if moves.len() >= length || s.deleting && moves.len() > length / 2 {
                 break;
             }
@@ -132,7 +132,7 @@ impl Walker {
         None
     }
 
-    /// Any move; faults and long waits come up rarely, so that something gets done between them.
+    /// Picks a random move. Faults and long waits are rare, so that the cluster makes progress between them.
     fn pick(&mut self, possible: &[Move]) -> Option<Move> {
         let m = *possible.get(self.random.below(possible.len()))?;
         let rare = is_fault(m)

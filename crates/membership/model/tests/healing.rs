@@ -1,4 +1,4 @@
-//! Orders to replace a member, as far as they fit into a test run. `make model` has wider bounds.
+//! Replacement orders, within bounds that fit a test run. `make model` has wider bounds.
 
 use muster_membership_model::etcd::HealthRule;
 use muster_membership_model::healing::Step;
@@ -66,14 +66,14 @@ fn an_order_is_repeated_after_any_loss() {
 }
 
 #[test]
-fn an_order_meets_a_join_while_api_reads_are_stale() {
+fn an_order_races_with_a_join_while_api_reads_are_stale() {
     let mut model = model(3, true);
     let start = losses::start(&mut model, Loss::Joining, 2, 0, 1);
     check(&mut model, start);
 }
 
 #[test]
-fn five_seats_lose_their_leaders_node_at_random() {
+fn five_seats_converge_in_random_walks_after_losing_the_leaders_node() {
     let mut model = model(5, true);
     let start = State {
         scalings: 1,

@@ -1,4 +1,4 @@
-//! The model, as far as it fits into a test run. More, by choice: `muster-membership-model check --help`.
+//! The main model, within bounds that fit a test run. For other bounds, see `muster-membership-model check --help`.
 
 use std::mem::discriminant;
 use std::time::Instant;
@@ -23,7 +23,7 @@ const SETTINGS: Settings = Settings {
     bug: None,
 };
 
-/// Searches everything with so many faults and scalings, and runs fairly from one of so many states.
+/// Searches all states within this budget, and makes a fair run from one in `fair_run_every`.
 fn check(settings: Settings, faults: u8, scalings: u8, fair_run_every: usize) {
     check_from(From::All, settings, faults, scalings, fair_run_every);
 }
@@ -61,7 +61,7 @@ fn one_seat_with_three_faults_and_two_scalings() {
     check(Settings { seats: 1, ..SETTINGS }, 3, 2, 1);
 }
 
-/// With a second fault it takes minutes: `make model` has it.
+/// A second fault takes minutes, and is in `make model`.
 #[test]
 fn two_seats_with_a_fault_and_a_scaling() {
     check(SETTINGS, 1, 1, 1);
@@ -90,17 +90,17 @@ fn three_seats_with_a_scaling() {
     check(Settings { seats: 3, ..SETTINGS }, 0, 1, 16);
 }
 
-/// Their founding with a fault takes minutes: `make model` has it.
+/// Bootstrapping three seats with a fault takes minutes, and is in `make model`.
 #[test]
-fn three_seats_at_rest_with_a_fault() {
+fn three_running_seats_with_a_fault() {
     check_from(From::Rest, Settings { seats: 3, ..SETTINGS }, 1, 0, 1);
 }
 
-/// The old health rule and no operator, which both take three seats. The rule: with two there is nobody to add beside
-/// two voters. No operator: a seat has lost its volume and needs the record, beside a quorum that does not. With a second fault it
-/// takes minutes: `make model` has it.
+/// Both settings need three seats to matter. The old health rule differs only when a seat joins two voters. Having no
+/// operator matters when a seat without a volume needs the birth record, and the quorum does not. A second fault takes
+/// minutes, and is in `make model`.
 #[test]
-fn three_seats_at_rest_with_a_fault_the_old_health_rule_and_no_operator() {
+fn three_running_seats_with_a_fault_the_old_health_rule_and_no_operator() {
     let settings = Settings {
         seats: 3,
         health: HealthRule::Every,
@@ -110,9 +110,10 @@ fn three_seats_at_rest_with_a_fault_the_old_health_rule_and_no_operator() {
     check_from(From::Rest, settings, 1, 0, 1);
 }
 
-/// Several may join at once, or one learner too many would end a member. `make model` has more of both.
+/// With several slots, seats may join at once. With mixed slots, one learner too many would crash a member. `make
+/// model` has wider bounds for both.
 #[test]
-fn three_seats_at_rest_with_places_for_several_learners_and_with_mixed_places() {
+fn three_running_seats_with_several_and_with_mixed_learner_slots() {
     for places in [Places::Several, Places::Mixed] {
         let settings = Settings {
             seats: 3,
@@ -154,7 +155,7 @@ fn a_leader_that_miscounts_is_replaced_during_a_scaling() {
 }
 
 #[test]
-fn five_seats_at_random() {
+fn five_seats_converge_in_random_walks() {
     let five = Settings {
         seats: 5,
         stale_reads: true,
@@ -207,9 +208,9 @@ fn every_deliberate_bug_is_found() {
     }
 }
 
-/// The lowest seat is down when four others are to leave, and comes back at any time.
+/// The lowest seat is down when up to four others should leave, and comes back at any time.
 #[test]
-fn five_seats_shrink_to_any_size_with_a_wanted_one_down() {
+fn five_seats_scale_down_to_any_size_with_a_wanted_seat_down() {
     let mut model = Model::new(Settings { seats: 5, ..SETTINGS });
     let mut start = model.at_rest(5);
     start.faults = 1;

@@ -1,4 +1,4 @@
-//! Every order of steps, faults and orders around a recovery, within these bounds; `make model` goes further.
+//! Every interleaving of actions, faults and requests in a recovery, within small bounds. `make model` has wider ones.
 
 use muster_membership_model::exhaustive::search;
 use muster_membership_model::recovery::{OLD, Record, SeatVolume, World};
@@ -11,17 +11,18 @@ fn ends_in_one_cluster(faults: u8, orders: u8) {
 }
 
 #[test]
-fn two_faults_and_an_order_end_in_one_cluster() {
+fn two_faults_and_a_request_end_in_one_cluster() {
     ends_in_one_cluster(2, 1);
 }
 
-/// The second order gives up what the first one has begun.
+/// The second request abandons the recovery that the first has begun.
 #[test]
-fn a_fault_and_two_orders_end_in_one_cluster() {
+fn a_fault_and_two_requests_end_in_one_cluster() {
     ends_in_one_cluster(1, 2);
 }
 
-/// A recovery from seat 0 that was given up, after which the volumes of `lost` are gone. It takes three faults to get here.
+/// An abandoned recovery from seat 0, after which the volumes of `lost` are gone. Reaching this state takes three
+/// faults.
 fn abandoned_recovery(lost: &[usize]) -> World {
     let mut world = World::serving(0, 0);
     (world.clusters, world.volumes) = (OLD + 1, 6);
@@ -44,7 +45,7 @@ fn abandoned_recovery(lost: &[usize]) -> World {
 }
 
 #[test]
-fn an_abandoned_recovery_can_be_ordered_again_or_ends_empty_once_all_volumes_are_lost() {
+fn an_abandoned_recovery_can_be_requested_again_or_ends_empty_once_all_volumes_are_lost() {
     for lost in [&[1, 2][..], &[0, 1, 2]] {
         search(abandoned_recovery(lost)).unwrap();
     }
@@ -58,7 +59,7 @@ fn the_kept_database_of_an_abandoned_recovery_keeps_an_empty_cluster_from_starti
     search(world).unwrap();
 }
 
-/// Seat 0 started the successor after the old leader had taken the record back.
+/// Seat 0 started the successor after the old leader's agent had withdrawn the claim.
 #[test]
 fn an_abandoned_successor_that_outlives_the_old_cluster_is_continued() {
     let mut world = abandoned_recovery(&[1, 2]);

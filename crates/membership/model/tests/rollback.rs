@@ -1,4 +1,4 @@
-//! Every order of steps, faults and orders around a rollback, within these bounds; `make model` goes further.
+//! Every interleaving of actions, faults and requests in a rollback, within small bounds. `make model` has wider ones.
 
 use clap::ValueEnum as _;
 use muster_membership_model::exhaustive::search;
@@ -22,7 +22,7 @@ fn a_single_member_is_rolled_back_while_it_grows() {
 }
 
 #[test]
-fn a_second_order_replaces_the_first_or_follows_it() {
+fn a_second_request_replaces_the_first_or_follows_it() {
     ends_in_one_cluster(3, 0, 2);
 }
 

@@ -1,7 +1,8 @@
-//! A model of its own for recoveries: three seats whose quorum may be gone, and a person who orders to go on from one of them.
+//! A separate model for recoveries: three seats that may lose their quorum, and an administrator who requests a
+//! recovery.
 //!
-//! The large model has one cluster. Here there may be two at a time, the old one and its successor, and what matters is which of
-//! them runs where. So membership is left out: a seat without data joins whatever cluster serves.
+//! The main model has one cluster. Here the old cluster and its successor may exist at once, and what matters is which
+//! of them runs where. Membership changes are therefore left out: a seat without data joins the cluster that serves.
 
 mod step;
 pub(crate) mod view;
@@ -15,17 +16,17 @@ use crate::time::NOW;
 
 /// The number of seats.
 pub const SEATS: usize = 3;
-/// The cluster that there is at the beginning; its successors have higher numbers.
+/// The initial cluster. Its successors have higher numbers.
 pub const OLD: u8 = 1;
 
 /// A volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct SeatVolume {
-    /// Its name.
+    /// Its ID.
     pub name: u8,
     /// The cluster whose data is on it; 0 for none.
     pub data: u8,
-    /// The cluster that it has claimed to found; 0 for none.
+    /// The cluster for which it has claimed the birth record; 0 for none.
     pub claim: u8,
     /// The cluster for which a database was kept; 0 for none.
     pub kept: u8,
@@ -34,23 +35,23 @@ pub struct SeatVolume {
 /// A seat with its agent.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct RecoveringSeat {
-    /// Its disk.
+    /// Its volume.
     pub volume: SeatVolume,
-    /// True if its pod is there.
+    /// Whether its pod exists.
     pub up: bool,
     /// True if etcd runs.
     pub running: bool,
-    /// True if it started a moment ago, and has not said anything yet.
+    /// Whether etcd has just started, and does not respond yet.
     pub starting: bool,
-    /// True if its agent has ended etcd for a successor.
+    /// Whether its agent has stopped etcd for a successor.
     pub ended: bool,
-    /// The number of its present outage.
+    /// The number of its current outage.
     pub outage: u8,
-    /// A step that was decided and not begun yet, and the record that it was decided from.
+    /// The action that it has decided on but not taken yet.
     pub plan: Option<Plan>,
 }
 
-/// A step that was decided, and what it was decided from.
+/// An action, and the birth record that it was decided from.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Plan {
     /// The step.
@@ -66,30 +67,30 @@ pub struct Record {
     pub formed: bool,
     /// The cluster.
     pub cluster: u8,
-    /// The seat and the volume that found it, if known.
+    /// The founder's seat and volume, if known.
     pub founder: Option<(u8, u8)>,
-    /// The cluster that it goes on from; 0 for none.
+    /// The cluster that it replaces; 0 for none.
     pub predecessor: u8,
-    /// The successor whose place it has taken again; 0 for none.
+    /// An abandoned successor, from which it has taken the record back; 0 for none.
     pub outdone: u8,
-    /// The cluster that a person has given up; 0 for none.
+    /// The cluster that an administrator has abandoned; 0 for none.
     pub abandoned: u8,
-    /// True if the cluster has begun: the one before it does not take the claim back.
+    /// Whether the cluster has begun, so that its predecessor cannot withdraw the claim.
     pub begun: bool,
-    /// The seat and the outage of an order.
+    /// The seat and the outage that a recovery request names.
     pub recover: Option<(u8, u8)>,
 }
 
-/// All of it.
+/// The state of this model.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct World {
     /// The seats.
     pub seats: [RecoveringSeat; SEATS],
     /// The record.
     pub record: Record,
-    /// The seat that reaches no other, if one is cut off.
+    /// The seat that is partitioned from all others, if any.
     pub cut: Option<u8>,
-    /// The seat that founds each cluster.
+    /// The founder of each cluster.
     pub founders: [u8; 6],
     /// The highest number of a cluster so far.
     pub clusters: u8,
@@ -97,12 +98,12 @@ pub struct World {
     pub volumes: u8,
     /// The clusters that ever served, as bits.
     pub served: u8,
-    /// Faults, and orders of a person, that are left.
+    /// The remaining budget of faults and of requests.
     pub left: (u8, u8),
 }
 
 impl World {
-    /// Three members that serve, with so many faults and orders to come.
+    /// Three serving members, with this budget of faults and requests.
     #[must_use]
     pub fn serving(faults: u8, orders: u8) -> Self {
         let seat = |name| RecoveringSeat {
@@ -138,7 +139,7 @@ impl World {
         one == other || ![Some(one), Some(other)].contains(&self.cut.map(usize::from))
     }
 
-    /// The seat that leads `cluster`, if that has a quorum within reach of `seat`. A successor has one from its first member on.
+    /// The seat that leads `cluster`, if that has a quorum that `seat` reaches. A successor's first member is a quorum.
     fn leader(&self, seat: usize, cluster: u8) -> Option<usize> {
         let runs = |other: &usize| {
             let it = &self.seats[*other];
@@ -156,7 +157,7 @@ impl World {
         self.leader(seat, cluster).is_some()
     }
 
-    /// The seat without an agent's memory: a step that was not begun is forgotten, and so is the outage's name.
+    /// Clears the agent's memory: its pending action and the outage's name.
     fn forget(&mut self, seat: usize) {
         let seat = &mut self.seats[seat];
         (seat.plan, seat.ended) = (None, false);
@@ -209,21 +210,21 @@ impl World {
         next
     }
 
-    /// True if no volume has the data of a successor, or will.
+    /// Whether the record names a successor whose data no volume has or will have.
     fn is_lost(&self, record: Record) -> bool {
         let has = |seat: &RecoveringSeat| [seat.volume.data, seat.volume.claim].contains(&record.cluster);
         record.predecessor > 0 && !self.seats.iter().any(has)
     }
 
-    /// True if the cluster before a successor has its quorum again, before anybody has heard that the successor serves.
+    /// Whether the predecessor has regained its quorum before the successor is recorded as formed.
     fn is_back(&self) -> bool {
         let before = self.record.predecessor;
         let serves = |seat: usize| self.seats[seat].up && self.serves(seat, before);
         !self.record.formed && before > 0 && (0..SEATS).any(serves)
     }
 
-    /// True if a successor was given up for the cluster before it, which has since lost its quorum for good, and the successor's
-    /// volume still has the data. The user then takes the giving up back.
+    /// Whether a successor was abandoned for its predecessor, which has since lost its quorum permanently, while the
+    /// successor's volume still has the data. The administrator then reverts the abandonment.
     fn is_worth_resuming(&self) -> bool {
         let Record {
             cluster,
@@ -236,7 +237,7 @@ impl World {
         abandoned == cluster && predecessor > 0 && old_members < 2 && self.seats.iter().any(has_data)
     }
 
-    /// The state after the patch that a seat without data reports when a predecessor outlives the record's cluster.
+    /// The state after the patch that an empty seat suggests when a predecessor outlives the recorded cluster.
     fn patched_as_advised(&self) -> Option<Self> {
         let record = self.record;
         let pairs = [
@@ -256,7 +257,7 @@ impl World {
         Some(after)
     }
 
-    /// True if the core's message for some seat has a patch that makes `cluster` that of the record.
+    /// Whether the core's message for some seat has a patch that writes `cluster` to the record.
     fn is_advised(&self, cluster: u8) -> bool {
         let runs = |seat: &RecoveringSeat| seat.running && seat.volume.data == cluster;
         let waits = |seat: &usize| self.seats[*seat].up && self.seats[*seat].volume.data == 0;
@@ -267,7 +268,7 @@ impl World {
         self.seats.iter().any(runs) && (0..SEATS).filter(waits).any(advises)
     }
 
-    /// An administrator applies the patch that a seat reports, or gives an order.
+    /// An administrator applies the patch that a seat suggests, or makes a request.
     fn orders(&self) -> Vec<Self> {
         let Some(left) = self.left.1.checked_sub(1) else {
             return vec![];
@@ -295,7 +296,7 @@ impl World {
         if self.is_lost(self.record) {
             after.record.abandoned = self.record.cluster;
         } else if !self.record.formed && self.record.abandoned != self.record.cluster {
-            // A successor that is under way and has not been given up needs no further order.
+            // A successor that is in progress and not abandoned needs no further request.
             return vec![];
         }
         let order = |seat: usize| {
@@ -311,7 +312,7 @@ impl World {
         }
     }
 
-    /// The same when an etcd that was started has had its time to find a leader.
+    /// The state after a newly started etcd has had time to find a leader.
     fn settled(&self, seat: usize) -> Option<Self> {
         let mut after = self.clone();
         let started = std::mem::take(&mut after.seats[seat].starting);
@@ -324,7 +325,8 @@ impl World {
         it.up && it.running && !it.starting && !self.serves(seat, it.volume.data)
     }
 
-    /// The data of a withdrawn recovery is only in the archive, from which the user restores it like any other snapshot.
+    /// Whether all seats serve one cluster, or none has data. The data of a withdrawn recovery does not count: it is
+    /// only in the archive, from which an administrator restores it like any other snapshot.
     fn is_at_its_end(&self) -> bool {
         let first = self.seats[0].volume.data;
         (0..SEATS).all(|seat| self.seats[seat].volume.data == first && self.serves(seat, first))
@@ -334,7 +336,7 @@ impl World {
                 .all(|seat| seat.volume.data == 0 && seat.volume.kept != self.record.cluster)
     }
 
-    /// Each seat takes as many steps as it can, and a person orders what they wait for.
+    /// Each seat takes as many steps as it can, and an administrator makes the request that they wait for.
     fn one_round(self) -> Self {
         let mut world = self;
         for seat in 0..SEATS {
@@ -375,8 +377,8 @@ impl SmallWorld for World {
         next
     }
 
-    /// Runs without further faults, with an administrator who orders what is needed; true if all seats serve one cluster in the end, or
-    /// nobody has data to go on from.
+    /// Runs without further faults, with an administrator who makes the necessary requests. True if in the end all
+    /// seats serve one cluster, or none has data to recover from.
     fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
         let mut world = self.clone();
         world.cut = None;

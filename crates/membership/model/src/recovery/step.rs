@@ -1,4 +1,4 @@
-//! A seat's turn: its agent looks and decides, or begins the step that it has decided.
+//! A seat's turn: its agent decides, or takes the action that it has decided on.
 
 use muster_membership::{Action, ArchiveReason, Memory, StartPlan, decide};
 
@@ -8,8 +8,8 @@ use crate::exhaustive::{Broken, ensure};
 use crate::time::NOW;
 
 impl World {
-    /// The states that can come of this seat's turn, the most useful first. A write to the record whose reply is lost is the same as one after
-    /// which the agent is restarted.
+    /// The possible results of this seat's turn, the most productive first. A lost reply to a write of the record is
+    /// not modeled, because it is equivalent to a restart of the agent after the write.
     pub(super) fn turn(&self, seat: usize) -> Vec<Result<Self, Broken>> {
         let it = &self.seats[seat];
         if !it.up {
@@ -30,7 +30,7 @@ impl World {
             .collect()
     }
 
-    /// A volume without data joins the cluster of the record, if that serves: how is the large model's business.
+    /// An empty volume joins the recorded cluster in one step, if that serves. The main model checks the join itself.
     fn joined(&self, seat: usize) -> Option<Self> {
         let (volume, record) = (self.seats[seat].volume, self.record);
         let founds = record.founder == Some((seat as u8, volume.name)) && !record.formed;
@@ -72,7 +72,7 @@ impl World {
         Some(after)
     }
 
-    /// Carries a step out. A write to the record succeeds only if that is as it was read.
+    /// Takes an action. Writes to the record are compare-and-swap.
     fn act(&mut self, seat: usize, plan: &Plan) -> Result<(), Broken> {
         let read = plan.record;
         let unchanged = self.record == read;
@@ -82,7 +82,7 @@ impl World {
             Action::ClaimBirth { .. } => self.may_start_empty(read)?,
             Action::ClaimRecovery { .. } => {
                 let cluster = self.clusters + 1;
-                // The note on the volume comes first, and stays if the write fails.
+                // The claim is recorded on the volume first, and stays there if the write fails.
                 self.clusters = cluster;
                 self.founders[usize::from(cluster)] = seat as u8;
                 self.seats[seat].volume.claim = cluster;
@@ -110,7 +110,7 @@ impl World {
                 (volume.kept, volume.data) = (read.cluster, 0);
             }
             Action::Archive(ArchiveReason::Superseded) if idle => {
-                // The record may have a claim by now, for a cluster that continues the one that was read.
+                // Check the cluster that was read: by now the record may be claimed for its successor.
                 ensure(
                     self.served >> read.cluster & 1 == 1,
                     "data makes way for a cluster that never served",
@@ -132,7 +132,8 @@ impl World {
         Ok(())
     }
 
-    /// An empty cluster starts only if the user has given the last one up and no volume has data. The model ends there.
+    /// An empty cluster starts only if an administrator has abandoned the last one and no volume has data. The model
+    /// ends there.
     fn may_start_empty(&self, read: Record) -> Result<(), Broken> {
         let all_empty = self
             .seats
@@ -144,7 +145,7 @@ impl World {
         )
     }
 
-    /// Makes the record that of the old cluster again, and forgets the claim and the order.
+    /// Makes the record name the old cluster again, and clears the claim and the request.
     fn withdraw(&mut self, seat: usize, read: Record) -> Result<(), Broken> {
         let mine = !read.formed && read.founder == Some((seat as u8, self.seats[seat].volume.name));
         let given_up = read.abandoned == read.cluster;
@@ -167,7 +168,7 @@ impl World {
         Ok(())
     }
 
-    /// Invariant 1: one cluster at a time goes on from the old one.
+    /// Invariant 1: the old cluster has only one successor at a time.
     fn found(&mut self, seat: usize, with: &str, from_snapshot: bool) -> Result<(), Broken> {
         let kept = self.seats[seat].volume.kept;
         ensure(

@@ -1,4 +1,4 @@
-//! The view that one agent has of this world.
+//! Builds one agent's observations from the state of the recovery model.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,8 @@ impl World {
         })
     }
 
-    /// A list that a linearizable read fences: of this seat's own cluster, if it has a quorum within reach, or of another one.
+    /// A fenced member list: of this seat's own cluster if that has a reachable quorum, and otherwise of another that
+    /// has.
     fn list(&self, seat: usize) -> Reading<MemberList> {
         let own = self.seats[seat].volume.data;
         let mut clusters = [own].into_iter().chain((OLD..=self.clusters).rev());
@@ -69,7 +70,7 @@ impl World {
         )
     }
 
-    /// The record, as an agent knows it.
+    /// The birth record in the core's types.
     fn birth(&self, record: Record) -> Birth {
         let id = |cluster: u8| (cluster > 0).then(|| self.id(cluster));
         Birth {
@@ -99,7 +100,7 @@ impl World {
         }
     }
 
-    /// Everything that the agent of `seat` can read now; the record only if the API server answers.
+    /// Everything that the agent of `seat` can read now. `api` says whether the API server responds.
     pub(super) fn observed(&self, seat: usize, api: bool) -> Observed {
         let it = &self.seats[seat];
         let volume = it.volume;
@@ -150,7 +151,7 @@ impl World {
         let peer = |other: usize| {
             let there = self.reach(seat, other);
             let volume = self.seats[other].volume;
-            // An abandoned claim counts only while it is that of the recovery in the record.
+            // An abandoned claim counts as data only while the record still names its recovery.
             let in_record = !self.record.formed && volume.claim == self.record.cluster;
             let claims = volume.claim > 0 && (volume.claim != self.record.abandoned || in_record);
             let report = AgentReport {

@@ -1,4 +1,4 @@
-//! What happens without an agent: faults, orders, the upload of the snapshot, `etcdutl`, and joins.
+//! The moves that no agent decides: faults, requests, the snapshot's upload, `etcdutl`, and joins.
 
 use super::{Bug, FOUNDER, Made, SEATS, Volume, World};
 use crate::time::NOW;
@@ -12,7 +12,7 @@ impl Volume {
 }
 
 impl World {
-    /// The states after one fault, or after the end of one.
+    /// The states after one fault occurs or is repaired.
     pub(super) fn after_faults(&self) -> Vec<Self> {
         let mut next = vec![];
         let mut change = |cost: u8, change: &dyn Fn(&mut Self)| {
@@ -26,7 +26,7 @@ impl World {
             }
         };
         change(0, &|world| world.cut = None);
-        // It is withdrawn, or it expires.
+        // The request is withdrawn or expires.
         change(1, &|world| world.record.request = None);
         change(1, &|world| world.seats[FOUNDER].volume.interrupt_etcdutl());
         for seat in 0..SEATS {
@@ -55,7 +55,7 @@ impl World {
         seat
     }
 
-    /// Takes a member out of the voters, as a scale-down does, whatever a rollback is doing.
+    /// Removes a voter, as a scale-down does, regardless of any rollback.
     fn take_vote(&mut self, seat: usize) {
         let cluster = self.record.cluster;
         let voters = self.config(cluster).voters;
@@ -65,7 +65,8 @@ impl World {
         }
     }
 
-    /// A seat without data or without a vote becomes a voter of the record's cluster: how is the large model's business.
+    /// An empty seat or a learner becomes a voter of the recorded cluster in one step. The main model checks the join
+    /// itself.
     pub(super) fn joined(&self, seat: usize) -> Option<Self> {
         let (it, cluster) = (&self.seats[seat], self.record.cluster);
         let voters = self.config(cluster).voters;
@@ -80,7 +81,7 @@ impl World {
         })
     }
 
-    /// The Job delivers the snapshot of the request that the founder asks for.
+    /// The Job uploads the snapshot for the request that the founder accepts.
     pub(super) fn uploaded(&self) -> Option<Self> {
         let (request, _) = self.record.request.filter(|_| !self.seats[FOUNDER].down)?;
         let is_new = self.record.progress.is_none_or(|progress| progress.request != request);
@@ -102,7 +103,7 @@ impl World {
         Some(after)
     }
 
-    /// An administrator gives up a successor whose founder has lost its volume before the cluster formed.
+    /// An administrator abandons a successor whose founder has lost its volume before the cluster formed.
     pub(super) fn given_up(&self) -> Option<Self> {
         let lost = self.record.claimed_by? != self.seats[FOUNDER].volume.name;
         (lost && self.record.abandoned != self.record.cluster).then(|| {
@@ -112,7 +113,7 @@ impl World {
         })
     }
 
-    /// An administrator orders a rollback, even in place of one that is under way.
+    /// An administrator requests a rollback, even if that replaces one in progress.
     pub(super) fn ordered(&self) -> Option<Self> {
         let mut after = self.clone();
         after.orders = self.orders.checked_sub(1)?;

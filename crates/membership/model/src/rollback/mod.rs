@@ -1,8 +1,8 @@
-//! A model of its own for rollbacks: three seats that serve, and an administrator who orders a rollback.
+//! A separate model for rollbacks: three serving seats, and an administrator who requests a rollback.
 //!
-//! Raft is reduced to what the switch depends on: a cluster serves while a majority of its voters runs together, and a change of
-//! the voters reaches the WAL of every member in that majority. Any timeout may run out at any moment, and any agent may fail to
-//! reach the API server for any time, at no cost in faults.
+//! Raft is reduced to what the switch depends on. A cluster serves while a majority of its voters runs and is
+//! connected, and a membership change reaches the WAL of every member in that majority. Any timeout may expire at any
+//! moment, and any agent may lose the API server for any time. Neither counts as a fault.
 
 mod faults;
 mod step;
@@ -15,7 +15,7 @@ use muster_membership::{Action, RollbackState};
 use crate::exhaustive::{Broken, SmallWorld, ensure};
 
 const SEATS: usize = 3;
-/// The cluster that there is at the beginning; its successors have higher numbers.
+/// The initial cluster. Its successors have higher numbers.
 const OLD: u8 = 1;
 /// The raft index up to which the first revision of prepared data is high enough. Membership changes never reach it.
 const INDEX_LIMIT: u64 = 1_000;
@@ -27,13 +27,13 @@ const FOUNDER: usize = 0;
 pub enum Bug {
     /// The founder begins without waiting for the others to stop.
     BeginsAlone,
-    /// The note that holds a volume does not survive a restart.
+    /// A volume's hold does not survive a restart.
     ForgetsTheHold,
-    /// An agent that does not know rollbacks can read a held volume.
+    /// An agent that does not support rollbacks can read a held volume.
     OldAgentReadsAHeldVolume,
     /// A seat reports without checking its WAL for membership changes.
     TrustsTheVoters,
-    /// Writes to the record are no compare-and-swap.
+    /// Writes to the record are not compare-and-swap.
     OverwritesTheRecord,
     /// A staged snapshot counts for any request.
     TakesAnyStagedSnapshot,
@@ -55,7 +55,7 @@ struct Config {
 enum Made {
     #[default]
     Nothing,
-    /// `etcdutl` runs, with the token of this cluster.
+    /// `etcdutl` is running, with the token of this cluster.
     Partly(u8),
     Failed,
     Ready(u8),
@@ -82,9 +82,9 @@ struct Seat {
     volume: Volume,
     down: bool,
     running: bool,
-    /// True if its agent does not know rollbacks.
+    /// Whether its agent does not support rollbacks.
     outdated: bool,
-    /// The steps that were decided and not begun yet, and the record that they were decided from.
+    /// The actions that it has decided on but not taken yet, and the record that they were decided from.
     plan: Option<(Vec<Action>, Record)>,
 }
 
@@ -102,7 +102,7 @@ struct Progress {
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 struct Record {
     cluster: u8,
-    /// The name of the founder's volume, until the cluster has formed.
+    /// The ID of the founder's volume, until the cluster has formed.
     claimed_by: Option<u8>,
     predecessors: Vec<u8>,
     abandoned: u8,
@@ -111,25 +111,25 @@ struct Record {
     progress: Option<Progress>,
 }
 
-/// All of it.
+/// The state of this model.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct World {
     seats: [Seat; SEATS],
     record: Record,
     /// The membership of each cluster so far, by its number. It has no voters until the cluster has started.
     configs: Vec<Config>,
-    /// The seat that reaches no other, if one is cut off.
+    /// The seat that is partitioned from all others, if any.
     cut: Option<usize>,
     /// The number of requests so far.
     requests: u8,
-    /// The faults and the orders that are left.
+    /// The remaining budget of faults and of requests.
     faults: u8,
     orders: u8,
     bug: Option<Bug>,
 }
 
 impl World {
-    /// A cluster of `members` that serves and grows to three, with so many faults and orders to come.
+    /// A serving cluster of `members` that grows to three, with this budget of faults and requests.
     #[must_use]
     pub fn serving(members: usize, faults: u8, orders: u8, bug: Option<Bug>) -> Self {
         let config = Config {
@@ -155,7 +155,7 @@ impl World {
         }
     }
 
-    /// The smallest world in which `bug` shows.
+    /// The smallest initial state and budget that expose `bug`.
     #[must_use]
     pub fn with_bug(bug: Bug) -> Self {
         let (members, faults, orders) = match bug {
@@ -217,8 +217,8 @@ impl World {
         }
     }
 
-    /// Lets members catch up, and checks invariant 1: only the record's cluster acknowledges writes, or the one before it once a
-    /// person has given that up.
+    /// Lets members catch up, and checks invariant 1: only the recorded cluster acknowledges writes, or its predecessor
+    /// once an administrator has abandoned it.
     fn settled(mut self) -> Result<Self, Broken> {
         let record = &self.record;
         let is_back = |cluster| record.abandoned == record.cluster && record.predecessors.last() == Some(&cluster);
@@ -234,7 +234,8 @@ impl World {
         Ok(self)
     }
 
-    /// The steps of agents, of the Job with the snapshot, of `etcdutl`, and of an administrator who gives up a successor without volumes.
+    /// The steps of the agents, the upload Job, `etcdutl`, and an administrator who abandons a successor without
+    /// volumes.
     fn steps(&self, late: bool) -> impl Iterator<Item = Result<Self, Broken>> {
         let turns = (0..SEATS).filter_map(move |seat| self.turn(seat, true, late));
         let others = (0..SEATS).filter_map(|seat| self.joined(seat));
@@ -261,7 +262,8 @@ impl World {
         self.record.claimed_by.is_none() && self.serves(cluster) && self.seats.iter().all(rests)
     }
 
-    /// True if too many volumes are lost for the quorum of the record's cluster, and of the one that comes back for it.
+    /// Whether too many volumes are lost for a quorum of the recorded cluster, or of its predecessor if it is
+    /// abandoned.
     fn needs_recovery(&self) -> bool {
         let record = &self.record;
         let back = record
@@ -274,7 +276,7 @@ impl World {
         voters > 0 && 2 * left.count() <= voters.count_ones() as usize
     }
 
-    /// Takes steps until there is none; timeouts run out only then.
+    /// Takes steps until none is left. Timeouts expire only when nothing else can happen.
     fn run(mut self, good: &HashSet<Self>, passed: &mut Vec<Self>) -> Option<Self> {
         for _ in 0..200 {
             if good.contains(&self) {
@@ -283,7 +285,7 @@ impl World {
             passed.push(self.clone());
             let next = self.steps(false).next().or_else(|| self.steps(true).next());
             match next {
-                // The search itself finds what is broken.
+                // The main search reports a broken invariant.
                 Some(Err(_)) | None => return Some(self),
                 Some(Ok(next)) => self = next,
             }
@@ -307,8 +309,8 @@ impl SmallWorld for World {
         next
     }
 
-    /// A founder that is down stays down at first, so the others must end a switch without it. Then all seats come to serve
-    /// one cluster, and one more order replaces that.
+    /// A founder that is down stays down at first, so the others must end a switch without it. Then all seats must come
+    /// to serve one cluster, and one more request must replace that.
     fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
         let mut world = self.clone();
         (world.cut, world.faults, world.orders) = (None, 0, 0);

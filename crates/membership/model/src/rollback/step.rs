@@ -1,4 +1,4 @@
-//! A seat's turn: its agent looks and decides, or takes the next step that it has decided.
+//! A seat's turn: its agent decides, or takes the next action that it has decided on.
 
 use muster_membership::{Action, ArchiveReason, Memory, RollbackState, RollbackStep, StartPlan, Time, decide};
 
@@ -9,7 +9,8 @@ use crate::recovery::view::token;
 use crate::time::NOW;
 
 impl World {
-    /// The state after this seat's turn, with or without an answer of the API server, and before or after the switch's timeout.
+    /// The state after this seat's turn. `api` says whether the API server responds, and `late` whether the switch has
+    /// timed out.
     pub(super) fn turn(&self, seat: usize, api: bool, late: bool) -> Option<Result<Self, Broken>> {
         let it = Some(&self.seats[seat]).filter(|it| !it.down)?;
         let Some((steps, read)) = &it.plan else {
@@ -52,8 +53,8 @@ impl World {
         steps
     }
 
-    /// Drops planned writes that can only fail, and forgets a record that no planned step depends on. They only tell equal
-    /// states apart.
+    /// Drops planned writes that can only fail, and a remembered record that no planned action depends on. They would
+    /// only distinguish equivalent states.
     pub(super) fn simplify_plans(&mut self) {
         for seat in &mut self.seats {
             let Some((steps, read)) = &mut seat.plan else { continue };
@@ -68,7 +69,7 @@ impl World {
         }
     }
 
-    /// Writes the record, if it is as it was read.
+    /// Writes the record by compare-and-swap.
     fn write(&mut self, read: &Record, change: impl FnOnce(&mut Record)) {
         if self.record == *read || self.bug == Some(Bug::OverwritesTheRecord) {
             self.record = read.clone();
@@ -191,7 +192,7 @@ fn first_progress(record: &Record, config: Config) -> Option<Progress> {
     })
 }
 
-/// Ends the switch. Its voters count for nothing afterwards, and would only tell equal states apart.
+/// Ends the switch. Its voters no longer matter, and would only distinguish equivalent states.
 fn set_state(record: &mut Record, state: RollbackState) {
     if let Some(progress) = &mut record.progress {
         (progress.state, progress.config, progress.stopped) = (state, Config::default(), 0);

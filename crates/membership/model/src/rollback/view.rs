@@ -1,4 +1,4 @@
-//! The view that one agent has of this world. Most deliberate bugs are a view that is wrong.
+//! Builds one agent's observations from the state of the rollback model. Most deliberate bugs falsify them.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -156,7 +156,7 @@ impl World {
         }
     }
 
-    /// Everything that the agent of `seat` can read now; the record only if the API server answers.
+    /// Everything that the agent of `seat` can read now. `api` says whether the API server responds.
     pub(super) fn observed(&self, seat: usize, api: bool) -> Observed {
         let it = &self.seats[seat];
         let volume = it.volume;
