@@ -2,7 +2,7 @@
 
 mod claims;
 mod leadership;
-mod moving;
+mod migration;
 mod names;
 mod orders;
 mod recovery;
