@@ -1,4 +1,4 @@
-//! The dependency rule of ARCHITECTURE.md: imports follow the layers, and no modules of a program form a cycle.
+//! The dependency rule of ARCHITECTURE.md: imports follow the layers, and no modules of a crate form a cycle.
 
 use std::collections::BTreeSet;
 
@@ -26,6 +26,11 @@ const LAYERS: &[Layers] = &[
         parent: &["cluster"],
         order: "controller > reconcile, watch > steady > status > state > cache > apply > build > plan > desired > observe > spec",
     },
+    Layers {
+        program: "crates/membership/src/",
+        parent: &[],
+        order: "decide > running > starting > recovery > advice, backoff, quorum, rejoin > types > timing",
+    },
 ];
 
 impl Layers {
@@ -44,10 +49,10 @@ impl Layers {
 /// Backward imports, modules without a layer, and cycles.
 pub(crate) fn violations(sources: &[File]) -> Vec<String> {
     let mut complaints = BTreeSet::new();
-    for program in PROGRAMS {
+    for program in PROGRAMS.iter().copied().chain(libraries(sources)) {
         let modules = Modules::of(program, sources);
         let mut imports = modules.imports();
-        for layers in LAYERS.iter().filter(|layers| layers.program == *program) {
+        for layers in LAYERS.iter().filter(|layers| layers.program == program) {
             let unplaced = modules
                 .children(layers.parent)
                 .into_iter()
@@ -68,6 +73,12 @@ pub(crate) fn violations(sources: &[File]) -> Vec<String> {
         }
     }
     complaints.into_iter().collect()
+}
+
+/// The source folders of the libraries, so that a new one is checked without being listed.
+fn libraries(sources: &[File]) -> impl Iterator<Item = &str> {
+    let roots = sources.iter().filter_map(|file| file.path.strip_suffix("lib.rs"));
+    roots.filter(|folder| folder.starts_with("crates/") && *folder != "crates/api/src/")
 }
 
 fn is_in_cycle(import: &Import, all: &[Import]) -> bool {
@@ -150,6 +161,18 @@ mod tests {
         };
         assert_eq!(with("use crate::a::Y;"), ["a/inner.rs:2", "b.rs:1", "c.rs:1"]);
         assert_eq!(with(""), [""; 0]);
+    }
+
+    #[test]
+    fn a_cycle_is_found_in_any_library() {
+        let files = [
+            ("lib.rs", ""),
+            ("a.rs", "use crate::b::B;"),
+            ("b.rs", "use crate::a::A;"),
+        ];
+        for library in ["crates/new", "crates/new/model"] {
+            assert_eq!(places(library, &files), ["a.rs:1", "b.rs:1"]);
+        }
     }
 
     #[test]
