@@ -1,0 +1,93 @@
+//! A login token is accepted by every member, including one that was replaced after the login.
+
+use anyhow::{Context as _, Result, ensure};
+use rustls::pki_types::ServerName;
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+use super::authentication::settled;
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::storage::lost_volumes::lose_volume;
+use crate::scenarios::tls::operator_ca::{connector, secret};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+    "login-token",
+    "one login token works at the JSON gateway of every member, and of one that was replaced",
+    login_token
+)];
+
+async fn login_token(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["auth"] = json!({ "enabled": true });
+    // The gateway refuses a certificate with a common name, and Muster issues one without for a user with a password.
+    let permissions = json!([{ "prefix": "/shop/", "access": "ReadWrite" }]);
+    manifest["spec"]["users"] = json!([{ "name": "shop", "authentication": "Password", "permissions": permissions }]);
+    cx.step("kubectl apply demo with the user shop");
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    settled(&cluster, true).await?;
+    until("the user to be ready", secs(60), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        let status = &object["status"];
+        ensure!(
+            status["users"][0]["ready"] == true,
+            "{} {}",
+            status["users"],
+            status["auth"]
+        );
+        Ok(())
+    })
+    .await?;
+
+    cx.step("log in at demo-0");
+    let files = secret(cx, "demo-user-shop").await?;
+    let password = std::str::from_utf8(files.get("password").context("no password")?)?;
+    let login = json!({ "name": "shop", "password": password });
+    let answer = post(&cluster, 0, "/v3/auth/authenticate", None, &login).await?;
+    let token = answer["token"].as_str().context("no token")?;
+    // In a cluster this young, a new member would learn etcd's default tokens, too, from the log.
+    ensure!(token.split('.').count() == 3, "the token is not a JWT");
+    writes_at_every_member(&cluster, token).await?;
+
+    lose_volume(&cluster, 0).await?;
+    cluster.converged(3, secs(180)).await?;
+    writes_at_every_member(&cluster, token).await
+}
+
+async fn writes_at_every_member(cluster: &Cluster<'_>, token: &str) -> Result<()> {
+    // "/shop/a" and "1", in base64.
+    let put = json!({ "key": "L3Nob3AvYQ==", "value": "MQ==" });
+    for seat in 0..3 {
+        cluster.cx.step(format!("put with the token at demo-{seat}"));
+        post(cluster, seat, "/v3/kv/put", Some(token), &put).await?;
+    }
+    Ok(())
+}
+
+/// Sends a request to one member's gateway, with the user's certificate.
+async fn post(cluster: &Cluster<'_>, seat: u32, path: &str, token: Option<&str>, body: &Value) -> Result<Value> {
+    let files = secret(cluster.cx, "demo-user-shop").await?;
+    let name = ServerName::try_from(format!("demo.{}.svc", cluster.cx.namespace))?;
+    let stream = TcpStream::connect(cluster.address(seat).await?).await?;
+    let mut stream = connector(&files["ca.crt"], Some(&files))?.connect(name, stream).await?;
+    let authorization = token
+        .map(|token| format!("authorization: {token}\r\n"))
+        .unwrap_or_default();
+    let body = body.to_string();
+    let length = body.len();
+    let request =
+        format!("POST {path} HTTP/1.0\r\nhost: demo\r\n{authorization}content-length: {length}\r\n\r\n{body}");
+    stream.write_all(request.as_bytes()).await?;
+    let mut answer = String::new();
+    let read = tokio::time::timeout(secs(15), stream.read_to_string(&mut answer)).await;
+    read.context("no answer")??;
+    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
+    ensure!(head.contains(" 200 "), "{answer}");
+    Ok(serde_json::from_str(body)?)
+}

@@ -1,0 +1,136 @@
+//! Data that other tools made: their snapshots, and the volumes of a Helm chart.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use super::stores::{revision, secret};
+use crate::cluster::{CLUSTER_LABEL, Cluster};
+use crate::ctx::Ctx;
+use crate::plain;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::recovery::quorum_loss::etcd_of;
+use crate::scenarios::shared::steps::{apply_restore, back_up, condition, delete, ready, store};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "restore-foreign",
+        "a gzipped snapshot from a file and from a store, and a bare member/snap/db, which needs skipHashCheck",
+        foreign
+    ),
+    scenario!(
+        "helm-volumes",
+        "bootstrap.volumes starts from the PVCs of a Helm chart: another user, other peer URLs, authentication, and a first member that lags",
+        helm_volumes
+    )
+    .every_version(),
+];
+
+async fn foreign(cx: &Ctx) -> Result<()> {
+    let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo"));
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    back_up(&demo, "makes-the-volume").await?;
+    let volume = cx.kubectl.volume_of("backups").await?;
+    let bucket = PathBuf::from(volume["spec"]["local"]["path"].as_str().context("no local volume")?);
+    plugin.tell("snapshot demo nightly").await?;
+    let packed = Command::new("gzip")
+        .arg("--stdout")
+        .arg(plugin.folder.join("nightly"))
+        .output()
+        .await?;
+    for folder in [&plugin.folder, &bucket] {
+        std::fs::write(folder.join("nightly.bin"), &packed.stdout)?;
+    }
+    let database = etcd_of(&demo, 0)?
+        .folder()
+        .join("root/var/lib/etcd/data/member/snap/db");
+    std::fs::write(bucket.join("db"), std::fs::read(database)?)?;
+
+    let (file, stored, bare) = (cx.cluster("file"), cx.cluster("stored"), cx.cluster("bare"));
+    apply_restore(&file, 1, &json!({ "fromFile": true })).await?;
+    apply_restore(&stored, 1, &json!({ "store": store(), "key": "nightly.bin" })).await?;
+    apply_restore(&bare, 1, &json!({ "store": store(), "key": "db" })).await?;
+    plugin.tell("restore file nightly.bin").await?;
+    bare.says("Ready", "skipHashCheck", secs(120)).await?;
+    delete(&bare).await?;
+    apply_restore(
+        &bare,
+        1,
+        &json!({ "store": store(), "key": "db", "skipHashCheck": true }),
+    )
+    .await?;
+    let saved = revision(&demo).await?;
+    for cluster in [&file, &stored, &bare] {
+        let status = ready(cluster, 1).await?;
+        ensure!(status["restoredFrom"]["revision"] == saved, "{status}");
+        ensure!(
+            condition(&status, "NotRestored").is_null(),
+            "{}",
+            condition(&status, "NotRestored")
+        );
+        cluster.check_data("before").await?;
+    }
+    let source = ready(&file, 1).await?["restoredFrom"].take();
+    ensure!(source["source"] == "a file", "{source}");
+    Ok(())
+}
+
+/// The objects of a chart such as Bitnami's. Only the pods have the label by which the harness finds them.
+fn chart(cluster: &Cluster<'_>) -> Result<Vec<Value>> {
+    let text = serde_json::to_string(&plain::objects(cluster, 3, &[]))?;
+    let text = text.replace("demo-peer", "demo-headless").replace("65532", "1001");
+    let mut objects: Vec<Value> = serde_json::from_str(&text.replace("/var/lib/etcd", "/bitnami/etcd"))?;
+    let mut labels = json!({
+        "app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "demo", "app.kubernetes.io/component": "etcd",
+    });
+    let spec = &mut objects.last_mut().context("no StatefulSet")?["spec"];
+    spec["selector"]["matchLabels"] = labels.clone();
+    labels[CLUSTER_LABEL] = json!(cluster.name());
+    spec["template"]["metadata"]["labels"] = labels;
+    Ok(objects)
+}
+
+async fn helm_volumes(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo").without_tls();
+    for object in chart(&demo)? {
+        cx.kubectl.apply(&object).await?;
+    }
+    demo.converged(3, secs(120)).await?;
+    demo.put_data("before").await?;
+    crate::scenarios::shared::steps::cut_off(&demo, 0).await?;
+    let leader = demo.address(1).await?;
+    cx.world.etcd.put(&leader, "last", "acknowledged").await?;
+    for line in ["user add root:secret", "user grant-role root root", "auth enable"] {
+        cx.kubectl
+            .run_line(&format!("exec demo-1 -c etcd -- etcdctl {line}"))
+            .await?;
+    }
+    secret(cx, "demo-etcd-root", &json!({ "password": "secret" })).await?;
+    cx.step("helm uninstall");
+    cx.kubectl
+        .run_line("delete statefulset/demo service/demo service/demo-headless")
+        .await?;
+    until("the chart's pods to go", secs(90), async || {
+        ensure!(demo.pods().await?.is_empty(), "they are there");
+        Ok(())
+    })
+    .await?;
+    cx.watch.given_up(demo.name());
+
+    let demo = demo.with_tls();
+    let mut manifest = demo.manifest(3);
+    manifest["spec"]["auth"] = json!({ "enabled": true });
+    manifest["spec"]["bootstrap"] = json!({ "volumes": {} });
+    cx.kubectl.apply(&manifest).await?;
+    let source = ready(&demo, 3).await?["restoredFrom"].take();
+    ensure!(source["revision"] == 22, "{source}");
+    let last = cx.world.etcd.range(&demo.address(0).await?, "last", true).await?;
+    ensure!(last.len() == 1, "the write that the first member lacked is lost");
+    demo.check_data("before").await
+}

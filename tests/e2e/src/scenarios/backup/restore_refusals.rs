@@ -1,0 +1,153 @@
+//! Restores that cannot work: each has its sentence, and no cluster is formed with less than was asked for.
+
+use anyhow::{Context as _, Result, ensure};
+use muster_api::sha256::Sha256;
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use super::stores::{back_up, fill};
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::procs;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::upgrade::etcd_versions::apply;
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const HARD: &[Scenario] = &[scenario!(
+    "restore-refused",
+    "a snapshot that is too new, damaged, none at all, or too large for the volume, and clones that are not there: a sentence each, and no cluster",
+    refused
+)
+.within(900)];
+
+/// The version of the original.
+const VERSION: &str = "newest-3.6";
+
+async fn refused(cx: &Ctx) -> Result<()> {
+    let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo"));
+    apply(&demo, 1, Some(&cx.world.versions.number(VERSION)?)).await?;
+    demo.converged(1, secs(120)).await?;
+    demo.put_data("before").await?;
+    fill(&demo).await?;
+    plugin.tell("snapshot demo demo.db").await?;
+    let from_file = json!({ "restore": { "fromFile": true } });
+
+    let early = begin(cx, "early", "newest-3.5", &from_file).await?;
+    not_taken(&plugin, &early, "cannot read it").await?;
+
+    let cloned = begin(cx, "cloned", VERSION, &json!({ "volumes": {} })).await?;
+    waits(&cloned, "all volumes are empty").await?;
+
+    let copy = begin(cx, "copy", VERSION, &from_file).await?;
+    let whole = std::fs::read(plugin.folder.join("demo.db"))?;
+    std::fs::write(plugin.folder.join("junk.db"), junk(&whole)?)?;
+    plugin.tell("restore copy junk.db").await?;
+    waits(&copy, "waiting for another snapshot").await?;
+    plugin.tell("restore copy demo.db").await?;
+    copy.converged(1, secs(120)).await?;
+    copy.check_data("before").await?;
+
+    too_small(&plugin, cx, &from_file).await?;
+    damaged(cx).await
+}
+
+/// A volume without room for the snapshot, then without room for the data beside it, and then with enough.
+async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<()> {
+    let small = begin(cx, "small", VERSION, from_file).await?;
+    waits(&small, "to be uploaded").await?;
+    // The bed's volumes are folders of one disk. This one becomes a file system of its own, with what it has.
+    let folder = folder_of(cx, "data-small-0").await?;
+    let node = format!("--hostname-override={}", small.pod(0).await?.node.context("no node")?);
+    let kubelet = procs::appears("the kubelet", secs(5), |process| process.command.contains(&node)).await?;
+    let mounts = format!("--mount={}", kubelet.folder().join("ns/mnt").display());
+    let on_node = move |script: &str| {
+        let mut command = Command::new("nsenter");
+        command.args([&mounts, "sh", "-ec", script, "sh", &folder]);
+        async move {
+            ensure!(command.status().await?.success(), "{command:?} failed");
+            Ok(())
+        }
+    };
+    // The end of a pod that has the folder would take the mount with it.
+    small.scale(0, By::Patch).await?;
+    on_node(r#"cd "$1"; mount -t tmpfs -o size=10m tmpfs "$1"; cp -a . "$1""#).await?;
+    cx.at_end("the small volume", on_node(r#"umount --lazy "$1""#));
+    small.ask_size(1, By::Patch).await?;
+    not_taken(plugin, &small, "No space left").await?;
+    on_node(r#"mount -o remount,size=40m "$1""#).await?;
+    plugin.tell("restore small demo.db").await?;
+    waits(&small, "no space left").await?;
+    on_node(r#"mount -o remount,size=400m "$1""#).await?;
+    small.converged(1, secs(180)).await?;
+    small.check_data("before").await
+}
+
+/// A snapshot of which the store has changed one bit.
+async fn damaged(cx: &Ctx) -> Result<()> {
+    back_up(cx).await?;
+    let folder = format!("{}/{}/demo", folder_of(cx, "backups").await?, cx.namespace);
+    let files = std::fs::read_dir(&folder).context(folder)?.flatten();
+    let data = files.max_by_key(|file| file.metadata().map_or(0, |found| found.len()));
+    let data = data.context("the store is empty")?.path();
+    let mut bytes = std::fs::read(&data)?;
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    std::fs::write(&data, bytes)?;
+    let cluster = begin(cx, "damaged", VERSION, &json!({ "restore": { "backupName": "once" } })).await?;
+    until("the reason", secs(120), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        ensure!(object["status"]["reason"] == "RestoreHeldUp", "{}", object["status"]);
+        Ok(())
+    })
+    .await?;
+    waits(&cluster, "is corrupt in the store").await
+}
+
+/// Applies a cluster of one that is to begin with something.
+async fn begin<'a>(cx: &'a Ctx, name: &str, version: &str, bootstrap: &Value) -> Result<Cluster<'a>> {
+    cx.step(format!("kubectl apply {name} with {bootstrap}"));
+    let cluster = cx.cluster(name);
+    let mut manifest = cluster.manifest(1);
+    manifest["spec"]["version"] = json!(cx.world.versions.number(version)?);
+    manifest["spec"]["bootstrap"] = bootstrap.clone();
+    cx.kubectl.apply(&manifest).await.map(|_| cluster)
+}
+
+/// Hands the good snapshot in, which has to fail with these words.
+async fn not_taken(plugin: &Plugin<'_>, cluster: &Cluster<'_>, words: &str) -> Result<()> {
+    let output = plugin.run(&format!("restore {} demo.db", cluster.name())).await?;
+    let said = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.code() == Some(1) && said.contains(words), "{said}");
+    cluster.cx.note(said.lines().last().unwrap_or_default());
+    waits(cluster, "to be uploaded").await
+}
+
+/// Waits until the status has these words, and checks that nothing was formed.
+async fn waits(cluster: &Cluster<'_>, words: &str) -> Result<()> {
+    cluster.cx.note(cluster.says("Ready", words, secs(90)).await?);
+    let served = cluster.cx.watch.cluster_ids(cluster.name());
+    ensure!(served.is_empty(), "{} has served as {served:?}", cluster.name());
+    Ok(())
+}
+
+/// A file with the two meta pages of `snapshot` and a hash that matches, and no database between them.
+fn junk(snapshot: &[u8]) -> Result<Vec<u8>> {
+    let (mut bytes, mut hash) = (snapshot[..8 << 10].to_vec(), Sha256::default());
+    bytes.resize(snapshot.len() - 32, b'x');
+    hash.update(&bytes);
+    for digits in hash.hexadecimal().as_bytes().chunks(2) {
+        bytes.push(u8::from_str_radix(str::from_utf8(digits)?, 16)?);
+    }
+    Ok(bytes)
+}
+
+/// The folder of a claim's volume on this machine.
+async fn folder_of(cx: &Ctx, claim: &str) -> Result<String> {
+    let volume = cx.kubectl.volume_of(claim).await?;
+    Ok(volume["spec"]["local"]["path"]
+        .as_str()
+        .context("no local volume")?
+        .to_owned())
+}

@@ -1,0 +1,195 @@
+//! A restore gives what was asked for, or stops and says why.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
+
+use super::stores::{fill, revision};
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::recovery::quorum_loss::{delete_volumes, has_event};
+use crate::scenarios::shared::steps::{
+    apply_restore, back_up, condition, cut_off, delete, delete_with_volumes, discard, latest_of, ready, reason,
+    run_offered, status, store, without_quorum,
+};
+use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::wait::secs;
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "restore-ambiguous",
+        "an empty cluster took the name and was backed up: latestOf stops and names both snapshots, and the key restores",
+        ambiguous
+    ),
+    scenario!(
+        "restore-doubtful",
+        "the last backup is of a member that was cut off: it is marked, recover refuses, and latestOf takes the better one",
+        doubtful
+    )
+    .within(600),
+    scenario!(
+        "restore-same-name",
+        "all PVCs are lost: the command in the status restores, revisions never repeat, and spec.bootstrap can be removed",
+        same_name
+    )
+    .every_version(),
+    scenario!(
+        "restore-second-try",
+        "after a backupName that does not exist, another one is reported truthfully, and a spec without one does not wait",
+        second_try
+    ),
+    scenario!(
+        "restore-over-quota",
+        "a database above the quota is refused before it serves, and restored once the quota is raised",
+        over_quota
+    ),
+];
+
+async fn ambiguous(cx: &Ctx) -> Result<()> {
+    let (demo, copy) = (cx.cluster("demo"), cx.cluster("copy"));
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    let good = back_up(&demo, "good").await?;
+    discard(&demo).await?;
+    demo.create(1).await?;
+    let empty = back_up(&demo, "empty").await?;
+
+    apply_restore(&copy, 1, &latest_of(&demo)).await?;
+    let said = copy.says("Ready", "Choose one", secs(120)).await?;
+    for snapshot in [&good, &empty] {
+        for field in ["key", "clusterID", "takenAt"] {
+            let fact = snapshot[field].as_str().context(field)?;
+            ensure!(said.contains(fact), "{field} {fact} is not in: {said}");
+        }
+        ensure!(said.contains(&format!("revision {}", snapshot["revision"])), "{said}");
+    }
+    cx.note(said);
+    delete(&copy).await?;
+    apply_restore(&copy, 1, &json!({ "store": store(), "key": good["key"] })).await?;
+    let source = ready(&copy, 1).await?["restoredFrom"].take();
+    for field in ["key", "clusterID", "takenAt", "revision"] {
+        ensure!(
+            source[field] == good[field],
+            "{field}: {source}, but the snapshot is {good}"
+        );
+    }
+    let (first, now) = (source["firstRevision"].as_i64(), revision(&copy).await?);
+    ensure!(
+        first == Some(now) && now < 10_i64.pow(14),
+        "revision {now} after {source}"
+    );
+    has_event(cx, "Restored").await?;
+    copy.check_data("before").await
+}
+
+async fn doubtful(cx: &Ctx) -> Result<()> {
+    let (plugin, demo, copy) = (Plugin::new(cx)?, cx.cluster("demo"), cx.cluster("copy"));
+    demo.create(3).await?;
+    let cut = cut_off(&demo, 2).await?;
+    demo.put_data("while-cut").await?;
+    let good = back_up(&demo, "good").await?;
+    delete_volumes(&demo, &[0, 1]).await?;
+    without_quorum(&demo, 2).await?;
+    let stale = back_up(&demo, "stale").await?;
+    cx.fault(&format!("heal {cut}")).await?;
+    ensure!(
+        stale["doubtful"] == true && good["doubtful"].is_null(),
+        "{stale}, {good}"
+    );
+    let listed = cx.kubectl.run_line("get etcdbackup stale").await?;
+    ensure!(listed.contains("SnapshotDoubtful"), "{listed}");
+    reason(&demo, "BackedUp", "SnapshotDoubtful", 30).await?;
+    ensure!(
+        status(&demo).await?["lastBackup"]["name"] == "good",
+        "a doubtful backup counts as good"
+    );
+
+    let refused = plugin.run("recover demo --from 2 --yes").await?;
+    let said = String::from_utf8_lossy(&refused.stderr);
+    ensure!(!refused.status.success() && said.contains("EtcdBackup good"), "{said}");
+    ensure!(!demo.birth().await?.contains_key("recover"), "the recovery was ordered");
+
+    apply_restore(&copy, 1, &latest_of(&demo)).await?;
+    let source = ready(&copy, 1).await?["restoredFrom"].take();
+    ensure!(source["key"] == good["key"], "{source}");
+    copy.check_data("while-cut").await
+}
+
+async fn same_name(cx: &Ctx) -> Result<()> {
+    let (demo, restore) = (cx.cluster("demo"), json!({ "backupName": "b" }));
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    back_up(&demo, "b").await?;
+    delete_with_volumes(&demo).await?;
+    apply_restore(&demo, 1, &restore).await?;
+    let said = reason(&demo, "Stalled", "ClusterLost", 120).await?;
+    run_offered(cx, &said).await?;
+    let status = ready(&demo, 1).await?;
+    demo.check_data("before").await?;
+    ensure!(condition(&status, "NotRestored").is_null(), "{status}");
+
+    demo.put_data("after").await?;
+    let seen = revision(&demo).await?;
+    discard(&demo).await?;
+    apply_restore(&demo, 1, &restore).await?;
+    let source = ready(&demo, 1).await?["restoredFrom"].take();
+    let now = revision(&demo).await?;
+    ensure!(
+        seen < now && now < 1 << 53,
+        "clients saw revision {seen}, and now it is {now}"
+    );
+
+    cx.step("the everyday manifest, without spec.bootstrap");
+    demo.apply(3).await?;
+    let status = ready(&demo, 3).await?;
+    ensure!(source.is_object() && status["restoredFrom"] == source, "{status}");
+    demo.check_data("before").await
+}
+
+async fn second_try(cx: &Ctx) -> Result<()> {
+    let (demo, copy, plain) = (cx.cluster("demo"), cx.cluster("copy"), cx.cluster("plain"));
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    back_up(&demo, "b").await?;
+    for cluster in [&copy, &plain] {
+        apply_restore(cluster, 1, &json!({ "backupName": "typo" })).await?;
+        cluster.says("Ready", "typo", secs(90)).await?;
+    }
+    cx.step("spec.bootstrap cannot be removed from a cluster that waits for its snapshot");
+    cx.kubectl
+        .refused(&["apply", "-f", "-"], Some(&plain.manifest(1)))
+        .await?;
+    delete(&copy).await?;
+    delete(&plain).await?;
+    apply_restore(&copy, 1, &json!({ "backupName": "b" })).await?;
+    plain.apply(1).await?;
+
+    let status = ready(&copy, 1).await?;
+    ensure!(condition(&status, "NotRestored").is_null(), "{status}");
+    ensure!(status["restoredFrom"]["source"] == "EtcdBackup b", "{status}");
+    copy.check_data("before").await?;
+    let status = ready(&plain, 1).await?;
+    ensure!(
+        status["restoredFrom"].is_null() && revision(&plain).await? == 1,
+        "{status}"
+    );
+    Ok(())
+}
+
+async fn over_quota(cx: &Ctx) -> Result<()> {
+    let (demo, copy) = (cx.cluster("demo"), cx.cluster("copy"));
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    fill(&demo).await?;
+    back_up(&demo, "b").await?;
+    let mut manifest = copy.manifest(1);
+    manifest["spec"]["bootstrap"] = json!({ "restore": { "backupName": "b" } });
+    manifest["spec"]["etcdOptions"] = json!(["--quota-backend-bytes=8000000"]);
+    cx.kubectl.apply(&manifest).await?;
+    cx.note(copy.says("Ready", "--quota-backend-bytes=", secs(120)).await?);
+    patch(&copy, &json!({ "etcdOptions": ["--quota-backend-bytes=80000000"] })).await?;
+    ready(&copy, 1).await?;
+    copy.put_data("after").await?;
+    copy.check_data("before").await
+}

@@ -1,0 +1,334 @@
+//! Backups, and new clusters from them: with a volume as the store, and with an S3 gateway.
+
+use std::rc::Rc;
+
+use anyhow::{Context as _, Result, ensure};
+use etcd_client::WatchOptions;
+use serde_json::{Value, json};
+
+use crate::bed::Bed;
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::etcd::connect;
+use crate::namespace;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file. The stores are built before: `tests/testbed/testbed build versitygw`, and `fake-gcs-server` and
+/// `azurite`.
+pub(crate) const HARD: &[Scenario] = &[
+    scenario!(
+        "backup-claim",
+        "an EtcdBackup on a volume, and another cluster from it: with the data of that time, later revisions, and both serve",
+        on_a_volume
+    )
+    .every_version(),
+    scenario!(
+        "backup-s3",
+        "a schedule with a wrong key for S3, which has an authority of its own, says so, goes on with the right one, and its newest snapshot makes a cluster in another namespace",
+        in_a_bucket
+    )
+    .within(600),
+    scenario!(
+        "backup-clouds",
+        "the same on stand-ins for Google Cloud Storage and Azure Blob Storage: of an empty etcd, in one request and in parts",
+        in_the_clouds
+    )
+    .within(600),
+];
+
+/// The credentials of the gateway, which the bed has.
+pub(crate) const SECRET_KEY: &str = "muster-secret";
+
+async fn on_a_volume(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(3).await?;
+    demo.put_data("before").await?;
+    let leader = demo.leader().await?;
+    let snapshot = back_up(cx).await?;
+    let source = source(&demo, "once").await?;
+    ensure!(
+        source != leader || demo.leader().await? != leader,
+        "the leader gave the snapshot"
+    );
+    demo.put_data("after").await?;
+
+    let copy = restored(cx, json!({ "backupName": "once" })).await?;
+    let taken = snapshot["revision"].as_i64().context("no revision in the status")?;
+    let (now, before) = (revision(&copy).await?, revision(&demo).await?);
+    ensure!(
+        now > before && now > taken,
+        "revision {now}, and {before} in the other cluster"
+    );
+    let address = copy.address(0).await?;
+    let later = cx.world.etcd.range(&address, "data/after/", true).await?;
+    ensure!(later.is_empty(), "{later:?} was written after the backup");
+    old_watchers_are_told(&copy, taken).await?;
+    cx.step("both clusters serve");
+    copy.put_data("copy").await?;
+    demo.put_data("demo").await?;
+    copy.check_data("copy").await?;
+    demo.check_data("after").await
+}
+
+/// The seat that gives a backup its snapshot, by the log of the Job.
+pub(crate) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
+    let log = cluster
+        .cx
+        .kubectl
+        .run_line(&format!("logs job/{backup} -c backup"))
+        .await?;
+    let line = log
+        .lines()
+        .find(|line| line.contains("taking snapshot "))
+        .unwrap_or_default();
+    (0..9)
+        .find(|seat| line.contains(&format!("//{}.", cluster.seat(*seat))))
+        .context(log)
+}
+
+/// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.
+pub(crate) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
+    let mut client = connect(&copy.address(0).await?).await?;
+    let options = WatchOptions::new().with_prefix().with_start_revision(revision);
+    let mut stream = client.watch("data/", Some(options)).await?;
+    let told = async {
+        loop {
+            let said = stream.message().await?.context("the stream ended")?;
+            // The first one says that the watch is made.
+            if !said.created() {
+                ensure!(said.canceled() && said.compact_revision() >= revision, "{said:?}");
+                return Ok(());
+            }
+        }
+    };
+    tokio::time::timeout(secs(10), told).await?
+}
+
+async fn in_a_bucket(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(1).await?;
+    demo.put_data("before").await?;
+    let endpoint = Bed::find()?.call(&["s3", "up"]).await?;
+    credentials(cx, "wrong").await?;
+    let store = json!({
+        "url": format!("s3://backups/{}", cx.namespace), "secretName": "s3",
+        "settings": { "AWS_ENDPOINT": endpoint, "AWS_REGION": "us-east-1" },
+    });
+    cx.step("kubectl apply a schedule whose Secret has a wrong key");
+    let schedule = json!({
+        "schedule": "* * * * *", "retention": { "last": 1 },
+        "template": { "clusterName": "demo", "store": store },
+    });
+    cx.kubectl
+        .apply(&object("EtcdBackupSchedule", "minutely", schedule))
+        .await?;
+    let name = until("a backup that says what is wrong", secs(150), async || {
+        let found = cx.kubectl.get("etcdbackups").await?.context("no list")?;
+        let first = found["items"][0].clone();
+        let reason = &first["status"]["reason"];
+        ensure!(reason == "StoreRefused", "{first}");
+        Ok(first["metadata"]["name"].as_str().unwrap_or_default().to_owned())
+    })
+    .await?;
+    cx.step("the right key: the same backup goes on");
+    credentials(cx, SECRET_KEY).await?;
+    completed(cx, &format!("etcdbackup/{name}")).await?;
+    until("the schedule to tell of it", secs(20), async || {
+        let schedule = cx
+            .kubectl
+            .get("etcdbackupschedule/minutely")
+            .await?
+            .context("no schedule")?;
+        ensure!(
+            schedule["status"]["lastCompletedAt"].is_string(),
+            "{}",
+            schedule["status"]
+        );
+        Ok(())
+    })
+    .await?;
+    only_the_newest_stays(cx, &name).await?;
+    // The store is all that another namespace, or another Kubernetes, needs.
+    let there = Rc::new(Ctx::new(Rc::clone(&cx.world), "backup-s3-there", &cx.version));
+    namespace::create(&there).await?;
+    let left = Rc::clone(&there);
+    cx.at_end("the other namespace", async move { namespace::remove(&left).await });
+    credentials(&there, SECRET_KEY).await?;
+    let latest = json!({ "store": store, "latestOf": format!("{}/demo", cx.namespace) });
+    restored(&there, latest).await.map(drop)
+}
+
+/// Has the schedule `minutely` make another backup, for which the first one goes, and then no more: a restore is to find the newest
+/// one until its end.
+async fn only_the_newest_stays(cx: &Ctx, first: &str) -> Result<()> {
+    cx.step("another backup right now: the first one goes");
+    cx.kubectl.run_line("create job again --from=cronjob/minutely").await?;
+    until("the first backup to be gone", secs(60), async || {
+        ensure!(
+            cx.kubectl.get(&format!("etcdbackup/{first}")).await?.is_none(),
+            "{first} is there"
+        );
+        Ok(())
+    })
+    .await?;
+    let suspend = r#"{"spec":{"suspend":true}}"#;
+    cx.kubectl
+        .run(&["patch", "etcdbackupschedule", "minutely", "--type=merge", "-p", suspend])
+        .await?;
+    until("no backup at work", secs(60), async || {
+        let found = cx.kubectl.get("etcdbackups").await?.context("no list")?;
+        let mut phases = found["items"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|it| &it["status"]["phase"]);
+        ensure!(phases.all(|phase| phase == "Completed" || phase == "Failed"), "{found}");
+        Ok(())
+    })
+    .await
+}
+
+/// The key of Azurite's account, which is the same everywhere.
+const AZURITE_KEY: &str = "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
+
+async fn in_the_clouds(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(1).await?;
+    let bed = Bed::find()?;
+    let (google, azure) = (bed.call(&["gcs", "up"]).await?, bed.call(&["azure", "up"]).await?);
+    let account = json!({
+        "gcs_base_url": google, "disable_oauth": true, "client_email": "", "private_key": "", "private_key_id": "",
+    });
+    secret(
+        cx,
+        "google",
+        &json!({ "GOOGLE_SERVICE_ACCOUNT_KEY": account.to_string() }),
+    )
+    .await?;
+    let account = json!({
+        "AZURE_STORAGE_ACCOUNT_NAME": "devstoreaccount1", "AZURE_STORAGE_ACCOUNT_KEY": AZURITE_KEY,
+        "AZURE_STORAGE_ENDPOINT": azure,
+    });
+    secret(cx, "azure", &account).await?;
+    let store = |scheme: &str, secret: &str| json!({ "url": format!("{scheme}://backups/{}", cx.namespace), "secretName": secret });
+    let stores = [("google", store("gs", "google")), ("azure", store("az", "azure"))];
+    for size in ["empty", "small", "large"] {
+        match size {
+            "small" => demo.put_data("before").await?,
+            "large" => fill(&demo).await?,
+            _ => {}
+        }
+        for (name, store) in &stores {
+            let name = format!("{name}-{size}");
+            cx.step(format!("kubectl apply EtcdBackup {name}"));
+            let backup = json!({ "clusterName": "demo", "store": store, "verify": true });
+            cx.kubectl.apply(&object("EtcdBackup", &name, backup)).await?;
+            let snapshot = completed(cx, &format!("etcdbackup/{name}")).await?["snapshot"].clone();
+            cx.note(format!("{name}: {} bytes", snapshot["storedSize"]));
+        }
+    }
+    for (name, store) in stores {
+        let copy = cx.cluster(&format!("copy-{name}"));
+        let latest = json!({ "store": store, "latestOf": format!("{}/demo", cx.namespace) });
+        let mut manifest = copy.manifest(1);
+        manifest["spec"]["bootstrap"] = json!({ "restore": latest });
+        cx.kubectl.apply(&manifest).await?;
+        copy.converged(1, secs(180)).await?;
+        copy.check_data("before").await?;
+    }
+    Ok(())
+}
+
+/// Writes so much that it goes into a store in parts: 24 MB that do not compress.
+pub(crate) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
+    let mut client = cluster.client().await?;
+    for n in 0..24 {
+        let mut value = vec![0; 1_000_000];
+        rand::fill(&mut value[..]);
+        client.put(format!("large/{n}"), value, None).await?;
+    }
+    Ok(())
+}
+
+/// Makes the EtcdBackup `once` of the cluster `demo` on a volume, tried before it counts; returns its snapshot.
+pub(crate) async fn back_up(cx: &Ctx) -> Result<Value> {
+    cx.step("kubectl apply an EtcdBackup");
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "verify": true });
+    cx.kubectl.apply(&object("EtcdBackup", "once", backup)).await?;
+    let snapshot = completed(cx, "etcdbackup/once").await?["snapshot"].clone();
+    ensure!(snapshot["verified"] == true, "{snapshot}");
+    Ok(snapshot)
+}
+
+/// Makes the cluster `copy` from a snapshot, and checks that it has the data from before it.
+async fn restored<'a>(cx: &'a Ctx, restore: Value) -> Result<Cluster<'a>> {
+    cx.step("kubectl apply an EtcdCluster that begins with the snapshot");
+    let copy = cx.cluster("copy");
+    let mut manifest = copy.manifest(3);
+    manifest["spec"]["bootstrap"] = json!({ "restore": restore });
+    cx.kubectl.apply(&manifest).await?;
+    copy.converged(3, secs(180)).await?;
+    copy.check_data("before").await?;
+    Ok(copy)
+}
+
+/// Waits until a backup is complete; returns its status.
+pub(crate) async fn completed(cx: &Ctx, backup: &str) -> Result<Value> {
+    until(&format!("{backup} to be complete"), secs(180), async || {
+        let backup = cx.kubectl.get(backup).await?.context("no EtcdBackup")?;
+        ensure!(backup["status"]["phase"] == "Completed", "{}", backup["status"]);
+        Ok(backup["status"].clone())
+    })
+    .await
+}
+
+/// The present revision of a cluster.
+pub(crate) async fn revision(cluster: &Cluster<'_>) -> Result<i64> {
+    let address = cluster.address(0).await?;
+    let read = async |mut client: etcd_client::Client| {
+        let answer = client.get("data/", None).await?;
+        Ok(answer.header().context("an answer without a header")?.revision())
+    };
+    cluster.cx.world.etcd.ask(&address, read).await
+}
+
+pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
+    json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": kind, "metadata": { "name": name }, "spec": spec })
+}
+
+/// The volume claim `backups`.
+pub(crate) fn volume(size: &str) -> Value {
+    let spec = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
+    json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
+}
+
+/// Applies the Secret `s3` for the gateway.
+pub(crate) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
+    let keys = json!({
+        "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": key, "ca.crt": authority(cx).await?,
+    });
+    secret(cx, "s3", &keys).await
+}
+
+/// The authority of the bed, which has signed the gateway's certificate, too.
+pub(crate) async fn authority(cx: &Ctx) -> Result<String> {
+    // Kubernetes writes it into each new namespace.
+    until("the bed's authority", secs(30), async || {
+        let known = cx
+            .kubectl
+            .get("configmap/kube-root-ca.crt")
+            .await?
+            .context("not there yet")?;
+        let text = known["data"]["ca.crt"].as_str().context("it is empty")?;
+        Ok(text.to_owned())
+    })
+    .await
+}
+
+/// Applies a Secret with these keys.
+pub(crate) async fn secret(cx: &Ctx, name: &str, data: &Value) -> Result<()> {
+    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name }, "stringData": data });
+    cx.kubectl.apply(&secret).await.map(drop)
+}

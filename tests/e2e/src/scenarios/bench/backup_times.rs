@@ -1,0 +1,233 @@
+//! The cost of a backup of 2 GB, beside `etcdctl snapshot save`: both write to the same disk. Nothing is asserted about times:
+//! the documentation has them.
+
+use std::cell::{Cell, RefCell};
+use std::fmt;
+use std::process::Stdio;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::etcd::connect;
+use crate::procs::{self, Process};
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::backup::stores::{completed, object, source, volume};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+    "backup-times",
+    "how long a backup of 2 GB takes, what memory it needs, and what writers notice, beside etcdctl snapshot save",
+    times
+)
+.within(1800)];
+
+/// The bytes of a value, and the number of values: half of a value compresses.
+const VALUE: usize = 1_000_000;
+const VALUES: u32 = 2_000;
+/// The CPU limit of a backup that has time.
+const GENTLE: &str = "50m";
+/// The MiB that a backup may take.
+const MOST_MEMORY: f64 = 64.0;
+
+/// The cost of one run.
+struct Cost {
+    seconds: f64,
+    /// The largest resident set in MiB.
+    memory: f64,
+    /// Writes in a second meanwhile.
+    writes: f64,
+}
+
+impl fmt::Display for Cost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self {
+            seconds,
+            memory,
+            writes,
+        } = self;
+        write!(f, "{seconds:.1} s, {memory:.0} MiB, {writes:.0} writes a second")
+    }
+}
+
+/// The size of a benchmark, in percent of the full one.
+pub(crate) fn percent() -> Result<u32> {
+    let text = std::env::var("MUSTER_BENCH_PERCENT").unwrap_or_else(|_| "100".to_owned());
+    let percent = text.parse().ok().filter(|percent| (1..=100).contains(percent));
+    percent.with_context(|| format!("PERCENT must be a number from 1 to 100, not {text:?}"))
+}
+
+async fn times(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").without_tls();
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["etcdOptions"] = json!(["--quota-backend-bytes=8000000000"]);
+    manifest["spec"]["storage"]["size"] = json!("10Gi");
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    fill(&cluster).await?;
+    cx.kubectl.apply(&volume("10Gi")).await?;
+    for (round, apart) in [false, false, true, true].into_iter().enumerate() {
+        let follower = (cluster.leader().await? + 1) % 3;
+        if apart {
+            cx.note("the source and its backup have one core, the other members and the client another");
+            set_apart(&cluster, follower, None).await?;
+        }
+        let idle = writes_during(&cluster, tokio::time::sleep(secs(10))).await?;
+        cx.note(format!("without a backup: {:.0} writes a second", idle.1));
+        cx.note(format!(
+            "etcdctl snapshot save: {}",
+            by_etcdctl(&cluster, follower, apart).await?
+        ));
+        let cost = by_job(&cluster, &format!("backup-{round}"), json!({}), apart).await?;
+        cx.note(format!("EtcdBackup: {cost}"));
+        if round % 2 == 1 {
+            let job = json!({ "resources": { "requests": { "cpu": "10m" }, "limits": { "cpu": GENTLE } } });
+            let cost = by_job(&cluster, &format!("gentle-{round}"), job, apart).await?;
+            cx.note(format!("EtcdBackup with a CPU limit of {GENTLE}: {cost}"));
+        }
+    }
+    Ok(())
+}
+
+async fn by_etcdctl(cluster: &Cluster<'_>, seat: u32, apart: bool) -> Result<Cost> {
+    let file = cluster.cx.world.bed.root().join("out/backup-times.db");
+    let mut etcdctl = Command::new(etcdctl(cluster.cx).await?);
+    etcdctl
+        .arg(format!("--endpoints=http://{}", cluster.address(seat).await?))
+        .args(["snapshot", "save"])
+        .arg(&file);
+    let mut child = etcdctl
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()?;
+    let saves = |process: &Process| process.command.get(2).is_some_and(|word| word == "snapshot");
+    let cost = cost_of(cluster, saves, async || Ok(apart.then_some(seat))).await?;
+    let ended = child.wait().await?;
+    ensure!(ended.success(), "etcdctl snapshot save: {ended}");
+    std::fs::remove_file(&file)?;
+    Ok(cost)
+}
+
+async fn by_job(cluster: &Cluster<'_>, name: &str, job: Value, apart: bool) -> Result<Cost> {
+    let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "job": job });
+    cluster.cx.kubectl.apply(&object("EtcdBackup", name, backup)).await?;
+    let saves = |process: &Process| process.command[0].ends_with("muster-backup");
+    let chosen = async || match apart {
+        true => until("its source", secs(20), async || source(cluster, name).await)
+            .await
+            .map(Some),
+        false => Ok(None),
+    };
+    let cost = cost_of(cluster, saves, chosen).await?;
+    completed(cluster.cx, &format!("etcdbackup/{name}")).await?;
+    ensure!(cost.memory <= MOST_MEMORY, "{cost}");
+    Ok(cost)
+}
+
+/// Gives the source of a snapshot and its reader the second core, and the other members and this program the first, as if they were
+/// two nodes. The disk stays one.
+async fn set_apart(cluster: &Cluster<'_>, source: u32, reader: Option<&Process>) -> Result<()> {
+    let mut cores = vec![(std::process::id().cast_signed(), 0)];
+    cores.extend(reader.map(|reader| (reader.pid, 1)));
+    for seat in 0..3 {
+        let etcd = procs::find(|process| process.is_etcd_of(&cluster.cx.namespace, &cluster.seat(seat)))?;
+        cores.extend(etcd.iter().map(|etcd| (etcd.pid, i32::from(seat == source))));
+    }
+    for (pid, core) in cores {
+        let mut taskset = Command::new("taskset");
+        let done = taskset
+            .args(["-a", "-c", "-p", &core.to_string(), &pid.to_string()])
+            .output()
+            .await?;
+        ensure!(
+            done.status.success(),
+            "taskset: {}",
+            String::from_utf8_lossy(&done.stderr)
+        );
+    }
+    Ok(())
+}
+
+async fn etcdctl(cx: &Ctx) -> Result<String> {
+    let version = cx.world.versions.resolve(&cx.version)?;
+    let programs = cx.world.bed.call(&["etcd-dir", &version]).await?;
+    Ok(format!("{programs}/etcdctl"))
+}
+
+/// Waits for a process, and then for its end. It is set apart with the seat that `source` names, if that names one.
+async fn cost_of(
+    cluster: &Cluster<'_>,
+    fits: impl Fn(&Process) -> bool,
+    source: impl AsyncFn() -> Result<Option<u32>>,
+) -> Result<Cost> {
+    let process = procs::appears("the program", secs(60), fits).await?;
+    let start = Instant::now();
+    if let Some(seat) = source().await? {
+        set_apart(cluster, seat, Some(&process)).await?;
+    }
+    let mut memory = 0.0_f64;
+    let work = async {
+        while let Some(highest) = highest(&process) {
+            memory = memory.max(highest);
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    let ((), writes) = writes_during(cluster, work).await?;
+    Ok(Cost {
+        seconds: start.elapsed().as_secs_f64(),
+        memory,
+        writes,
+    })
+}
+
+/// The largest resident set of a process so far, in MiB; none when it has ended.
+fn highest(process: &Process) -> Option<f64> {
+    let text = std::fs::read_to_string(process.folder().join("status")).ok()?;
+    let line = text.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    let kib: f64 = line.split_whitespace().next()?.parse().ok()?;
+    Some(kib / 1024.0)
+}
+
+/// Does something while a client writes one small value after the other; returns its writes in a second, too.
+async fn writes_during<T>(cluster: &Cluster<'_>, work: impl Future<Output = T>) -> Result<(T, f64)> {
+    // The Service would choose another member each time.
+    let client = connect(&cluster.address(cluster.leader().await?).await?).await?;
+    let (count, failure) = (Rc::new(Cell::new(0_u32)), Rc::new(RefCell::new(None)));
+    let (counted, failed) = (Rc::clone(&count), Rc::clone(&failure));
+    let writer = tokio::task::spawn_local(async move {
+        let mut client = client;
+        while failed.borrow().is_none() {
+            match client.put("small", "value", None).await {
+                Ok(_) => counted.set(counted.get() + 1),
+                Err(error) => *failed.borrow_mut() = Some(error),
+            }
+        }
+    });
+    let start = Instant::now();
+    let done = work.await;
+    let writes = f64::from(count.get()) / start.elapsed().as_secs_f64();
+    writer.abort();
+    let failure = failure.borrow_mut().take();
+    match failure {
+        Some(error) => Err(error.into()),
+        None => Ok((done, writes)),
+    }
+}
+
+async fn fill(cluster: &Cluster<'_>) -> Result<()> {
+    let mut client = cluster.client().await?;
+    let values = VALUES * percent()? / 100;
+    for n in 0..values {
+        let mut value = vec![b'x'; VALUE];
+        rand::fill(&mut value[..VALUE / 2]);
+        let put = client.put(format!("large/{n}"), value, None);
+        put.await.with_context(|| format!("value {n} of {values}"))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,35 @@
+//! What etcd's own Go client gets from a cluster, and what it notices of changes: the scenarios of `make bench-clients`.
+//! Nothing is asserted about times: docs/reference/performance.md has them.
+
+mod operations;
+pub(crate) mod program;
+mod stall;
+mod steady;
+mod throughput;
+
+use crate::scenario::{Scenario, scenario};
+
+/// The scenarios that only measure.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "client-throughput",
+        "puts, gets, lists and watches of 1 and 3 members, beside a plain StatefulSet that is tuned by hand",
+        throughput::compare
+    )
+    .alone()
+    .within(900),
+    scenario!(
+        "client-stall",
+        "how long clients stall when a node dies: with the Service or the list of members, with and without keepalive",
+        stall::kill_nodes
+    )
+    .alone(),
+];
+
+/// The scenario that is also a test. Beside others, a starved leader could lose an election.
+pub(crate) const HARD: &[Scenario] = &[scenario!(
+    "client-operations",
+    "200 writes a second through each planned operation: none is lost, none fails for a follower, one transfer for a roll-out",
+    operations::walk
+)
+.alone()];

@@ -1,0 +1,106 @@
+//! The Go program in tests/client-load, and what it must know of a cluster.
+
+use std::process::Stdio;
+
+use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+
+use crate::cluster::{Cluster, service_host};
+use crate::ctx::Ctx;
+
+/// The port of etcd's HTTP gateway, where gRPC has 2379 to itself.
+pub(super) const HTTP_PORT: u16 = 2378;
+
+/// A run of the program, which is killed when this is dropped.
+pub(crate) struct Program {
+    child: Child,
+    input: ChildStdin,
+    output: BufReader<ChildStdout>,
+}
+
+impl Program {
+    /// Starts one of its commands with a plan.
+    pub(crate) async fn start(cx: &Ctx, command: &str, plan: &Value) -> Result<Self> {
+        let mut child = Command::new(cx.world.bed.root().join("out/client-load"))
+            .arg(command)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()
+            .context("out/client-load does not start; `make e2e` builds it")?;
+        let mut program = Self {
+            input: child.stdin.take().context("no standard input")?,
+            output: BufReader::new(child.stdout.take().context("no standard output")?),
+            child,
+        };
+        program.send(&plan.to_string()).await?;
+        Ok(program)
+    }
+
+    /// Writes a line to it.
+    pub(super) async fn send(&mut self, line: &str) -> Result<()> {
+        let sent = self.input.write_all(format!("{line}\n").as_bytes()).await;
+        sent.context("client-load has exited; its error is above")
+    }
+
+    /// Reads a line of JSON from it.
+    pub(super) async fn answer<T: DeserializeOwned>(&mut self) -> Result<T> {
+        let mut line = String::new();
+        let length = self.output.read_line(&mut line).await?;
+        ensure!(length > 0, "client-load has exited; its error is above");
+        serde_json::from_str(&line).with_context(|| format!("client-load answered {line}"))
+    }
+
+    /// Waits until it exits; returns what it printed.
+    pub(crate) async fn finish(mut self) -> Result<String> {
+        let mut text = String::new();
+        self.output.read_to_string(&mut text).await?;
+        let status = self.child.wait().await?;
+        ensure!(status.success(), "client-load: {status}; its error is above\n{text}");
+        Ok(text)
+    }
+}
+
+/// The manifest of a cluster as the production checklist has it, with the gateway on its own port.
+pub(super) fn manifest(cluster: &Cluster<'_>, size: u32) -> Value {
+    let mut manifest = cluster.manifest(size);
+    manifest["spec"]["network"] = json!({ "httpPort": HTTP_PORT });
+    manifest
+}
+
+/// The entries of the Secret `CLUSTER-PURPOSE-tls`, as text.
+pub(super) async fn certificates(cluster: &Cluster<'_>, purpose: &str) -> Result<Value> {
+    let cx = cluster.cx;
+    let secrets: Api<Secret> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
+    let name = format!("{}-{purpose}-tls", cluster.name());
+    let data = secrets.get(&name).await?.data.unwrap_or_default();
+    let mut entries = json!({});
+    for key in ["ca.crt", "tls.crt", "tls.key"] {
+        let entry = data.get(key).with_context(|| format!("Secret {name} has no {key}"))?;
+        entries[key] = std::str::from_utf8(&entry.0)?.into();
+    }
+    Ok(entries)
+}
+
+/// The DNS name of a seat.
+pub(super) fn member_host(cluster: &Cluster<'_>, seat: u32) -> String {
+    let (name, namespace) = (cluster.name(), &cluster.cx.namespace);
+    format!("{}.{name}-peer.{namespace}.svc.cluster.local", cluster.seat(seat))
+}
+
+/// The client URLs of these seats.
+pub(super) fn member_urls(cluster: &Cluster<'_>, seats: impl Iterator<Item = u32>) -> Vec<String> {
+    let url = |seat| format!("https://{}:2379", member_host(cluster, seat));
+    seats.map(url).collect()
+}
+
+/// The URL of the client Service.
+pub(super) fn service_url(cluster: &Cluster<'_>) -> String {
+    let host = service_host(cluster.name(), &cluster.cx.namespace);
+    format!("https://{host}.cluster.local:2379")
+}

@@ -1,0 +1,212 @@
+//! Times that a cluster of three takes to recover from each fault: until it takes writes again, and until it is whole.
+//! Nothing is asserted about the times: docs/reference/performance.md has them.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use futures::{StreamExt as _, TryStreamExt as _};
+use serde_json::json;
+
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::etcd::connect;
+use crate::kubectl::Kubectl;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::storage::lost_volumes::lose_volume;
+use crate::wait::{secs, until_every};
+use crate::world::SYSTEM;
+use crate::writer::Writer;
+
+/// The scenarios of this file that only measure.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "recovery-times",
+        "how long writes stop, and the cluster is not whole, after each of six faults",
+        times
+    )
+    .within(600),
+    scenario!(
+        "recovery-times-large",
+        "the same when a volume with 1 GB is lost, and one with 8 GB; it takes 45 GB of disk",
+        large
+    )
+    .within(3600),
+];
+
+/// The scenario of this file that is also a test.
+pub(crate) const HARD: &[Scenario] = &[scenario!(
+    "node-silent",
+    "the leader's node dies: the status says since when its seat is silent, and the same member comes back with its volume on another node",
+    node_silent
+)
+.alone()];
+
+/// The bytes of a value: etcd keeps 15,000 entries in its memory, and sends a joiner the database only when it has had more.
+const VALUE: usize = 50_000;
+/// Writes at a time that fill a database.
+const FILLERS: usize = 32;
+/// The time for which the leader is cut off: longer than an election.
+const CUT: Duration = secs(10);
+
+/// A fault that strikes one seat.
+#[derive(Debug, Clone, Copy)]
+enum Strike {
+    Kill(&'static str),
+    /// Its pod is deleted without a grace period.
+    Delete,
+    LoseVolume,
+}
+
+async fn times(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    for (what, strike, leads) in [
+        ("the leader's etcd is killed", Strike::Kill("etcd"), true),
+        ("the leader's agent is killed", Strike::Kill("agent"), true),
+        ("the leader's pod is deleted by force", Strike::Delete, true),
+        ("a follower's pod is deleted by force", Strike::Delete, false),
+        ("a follower's volume is lost", Strike::LoseVolume, false),
+    ] {
+        measure(&cluster, what, strike, leads).await?;
+    }
+    cut_off(&cluster).await
+}
+
+async fn large(cx: &Ctx) -> Result<()> {
+    for gigabytes in [1, 8] {
+        let cluster = cx.cluster(&format!("large-{gigabytes}"));
+        let mut manifest = cluster.manifest(1);
+        manifest["spec"]["etcdOptions"] = json!(["--quota-backend-bytes=12000000000", "--snapshot-count=10000"]);
+        manifest["spec"]["storage"] = json!({ "size": "20Gi", "whenDeleted": "Delete" });
+        cx.kubectl.apply(&manifest).await?;
+        cluster.converged(1, secs(120)).await?;
+        fill(&cluster, gigabytes * 1_000).await?;
+        cluster.ask_size(3, By::Patch).await?;
+        if gigabytes > 1 {
+            cx.note(cluster.says("Ready", "MB/s", secs(300)).await?);
+        }
+        cluster.converged(3, secs(1200)).await?;
+        let what = format!("a follower's volume of {gigabytes} GB is lost");
+        measure(&cluster, &what, Strike::LoseVolume, false).await?;
+        cx.kubectl.run(&["delete", "etcdcluster", cluster.name()]).await?;
+    }
+    Ok(())
+}
+
+async fn node_silent(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["storage"]["storageClassName"] = json!("movable");
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(120)).await?;
+    // The operator would wait five minutes for another node.
+    let others = Kubectl::new(SYSTEM)
+        .run_line("get pods -o jsonpath={.items[*].spec.nodeName}")
+        .await?;
+    let mut places = cluster
+        .pods()
+        .await?
+        .into_values()
+        .filter_map(|pod| pod.seat().zip(pod.node));
+    let (seat, node) = places
+        .find(|(_, node)| !others.contains(node))
+        .context("all members are beside the operator")?;
+    cluster.lead_from(seat).await?;
+    let writer = Writer::start(&cluster).await?;
+    cx.fault_at_end(&format!("start-node {node}"));
+    let start = Instant::now();
+    cx.fault(&format!("kill-node {node}")).await?;
+    let words = format!("{} has not reported since 20", cluster.seat(seat));
+    let said = cluster.says("SeatsSilent", &words, secs(120)).await?;
+    ensure!(said.contains("its node is not responding"), "{said}");
+    cx.note(format!("after {:.1} s: {said}", start.elapsed().as_secs_f64()));
+    let taint = format!("taint node {node} node.kubernetes.io/out-of-service=dead:NoExecute");
+    cx.kubectl.run_line(&taint).await?;
+    let kubectl = cx.kubectl.clone();
+    cx.at_end("the node in service", async move {
+        kubectl.run_line(&format!("{taint}-")).await.map(drop)
+    });
+    let after = cluster.converged(3, secs(180)).await?;
+    tell(&cluster, "the leader's node dies", start.elapsed(), writer).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+    cluster.ready_once_true(3).await?;
+    ensure!(cluster.condition("SeatsSilent").await?.is_empty(), "the warning stays");
+    Ok(())
+}
+
+async fn measure(cluster: &Cluster<'_>, what: &str, strike: Strike, leads: bool) -> Result<()> {
+    // Each fault strikes a cluster at rest.
+    tokio::time::sleep(secs(8)).await;
+    let leader = cluster.leader().await?;
+    let seat = if leads { leader } else { (leader + 1) % 3 };
+    let state = async || {
+        let pod = cluster.pods().await?.remove(&cluster.seat(seat));
+        anyhow::Ok(pod.map(|pod| (pod.uid, pod.restarts)))
+    };
+    let before = state().await?;
+    let writer = Writer::start(cluster).await?;
+    let start = Instant::now();
+    match strike {
+        Strike::Kill(container) => {
+            let kill = format!("kill {} {container}", cluster.path(seat));
+            cluster.cx.fault(&kill).await?;
+        }
+        Strike::Delete => {
+            let delete = format!("delete pod {} --grace-period=0 --force", cluster.seat(seat));
+            cluster.cx.kubectl.run_line(&delete).await?;
+        }
+        Strike::LoseVolume => lose_volume(cluster, seat).await?,
+    }
+    until_every(
+        "the fault to be seen",
+        secs(60),
+        Duration::from_millis(50),
+        async || {
+            let now = state().await?;
+            ensure!(now.is_some() && now != before, "nothing has changed");
+            Ok(())
+        },
+    )
+    .await?;
+    cluster.converged(3, secs(600)).await?;
+    tell(cluster, what, start.elapsed(), writer).await
+}
+
+async fn cut_off(cluster: &Cluster<'_>) -> Result<()> {
+    tokio::time::sleep(secs(8)).await;
+    let leader = cluster.leader().await?;
+    let others: Vec<_> = (0..3).filter(|seat| *seat != leader).collect();
+    let cut = format!("{} {}", cluster.end(&[leader]), cluster.end(&others));
+    cluster.cx.fault_at_end(&format!("heal {cut}"));
+    let writer = Writer::start(cluster).await?;
+    cluster.cx.fault(&format!("cut {cut}")).await?;
+    tokio::time::sleep(CUT).await;
+    cluster.cx.fault(&format!("heal {cut}")).await?;
+    let healed = Instant::now();
+    cluster.converged(3, secs(120)).await?;
+    let what = "the leader is cut off from its peers (whole: since that ended)";
+    tell(cluster, what, healed.elapsed(), writer).await
+}
+
+async fn tell(cluster: &Cluster<'_>, what: &str, whole: Duration, writer: Writer) -> Result<()> {
+    let report = writer.finish(cluster).await?;
+    cluster.cx.note(format!(
+        "{what}: writes stop for {:.1} s, whole after {:.1} s",
+        report.longest_gap.as_secs_f64(),
+        whole.as_secs_f64()
+    ));
+    Ok(())
+}
+
+/// Makes the database as large as a joiner of a busy control plane finds it.
+pub(crate) async fn fill(cluster: &Cluster<'_>, megabytes: usize) -> Result<()> {
+    cluster.cx.step(format!("{megabytes} MB are written"));
+    let client = connect(&cluster.address(0).await?).await?;
+    let values = futures::stream::iter(0..megabytes * 1_000_000 / VALUE).map(Ok);
+    let put = async |n| {
+        let mut client = client.kv_client();
+        let put = client.put(format!("large/{n}"), vec![b'x'; VALUE], None);
+        put.await.map(drop).with_context(|| format!("value {n}"))
+    };
+    values.try_for_each_concurrent(FILLERS, put).await
+}

@@ -1,0 +1,64 @@
+//! A Kubernetes API server as the client: what a platform team runs on etcd.
+
+use anyhow::{Result, ensure};
+
+use crate::api_load::ApiLoad;
+use crate::cluster::By;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "unnoticed-3-5-3",
+        "5→3→5→3 under an API server that keeps its objects in the cluster: no request fails, also of new members",
+        unnoticed_scaling
+    )
+    .alone(),
+    scenario!(
+        "unnoticed-rollout",
+        "every pod is replaced under an API server that keeps its objects in the cluster: no request fails",
+        unnoticed_rollout
+    )
+    .alone(),
+];
+
+async fn unnoticed_scaling(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    // The API server connects to every member when it starts, and so to those that leave a moment later.
+    cluster.scale(5, By::Scale).await?;
+    let load = ApiLoad::start(&cluster).await?;
+    cluster.scale(3, By::Scale).await?;
+    cluster.scale(5, By::StatefulSet).await?;
+    cluster.scale(3, By::StatefulSet).await?;
+    let failures = load.finish(&cluster).await?;
+    ensure!(failures.is_empty(), "{} requests failed", failures.len());
+    Ok(())
+}
+
+async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    let pods = cluster.pods().await?;
+    let load = ApiLoad::start(&cluster).await?;
+    let patch = r#"{"spec":{"etcdOptions":["--heartbeat-interval=110"]}}"#;
+    cx.step("kubectl patch: other etcd options");
+    cx.kubectl
+        .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", patch])
+        .await?;
+    until("every pod to be replaced", secs(180), async || {
+        let now = cluster.pods().await?;
+        let old = pods
+            .iter()
+            .find(|(name, pod)| now.get(*name).is_none_or(|other| other.uid == pod.uid));
+        ensure!(old.is_none(), "not yet {old:?}");
+        Ok(())
+    })
+    .await?;
+    cluster.converged(3, secs(60)).await?;
+    let failures = load.finish(&cluster).await?;
+    ensure!(failures.is_empty(), "{} requests failed", failures.len());
+    Ok(())
+}

@@ -1,0 +1,111 @@
+//! The NetworkPolicy of a cluster, where somebody enforces it.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::bed::Bed;
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until};
+
+/// The scenarios of this file. kube-router is built before: `tests/testbed/testbed build kube-router`.
+pub(crate) const HARD: &[Scenario] = &[scenario!(
+    "network-policy",
+    "an enforced NetworkPolicy: 1→3→5→3; strangers reach no member; chosen clients alone; none when it is disabled",
+    network_policy
+)
+.alone()];
+
+/// Time for a node to act on a changed policy.
+const NOTICED: std::time::Duration = secs(20);
+
+async fn network_policy(cx: &Ctx) -> Result<()> {
+    cx.step("NetworkPolicies are enforced from now on");
+    Bed::find()?.call(&["policies", "up"]).await?;
+    cx.at_end("policies down", async {
+        Bed::find()?.call(&["policies", "down"]).await?;
+        Ok(())
+    });
+    let (demo, other) = (cx.cluster("demo").without_tls(), cx.cluster("other").without_tls());
+    demo.create(1).await?;
+    other.create(1).await?;
+    reached(
+        &demo,
+        &[(2379, true), (2381, true), (2382, true), (2380, false), (2383, false)],
+    )
+    .await?;
+    for size in [3, 5, 3] {
+        demo.scale(size, By::Scale).await?;
+    }
+    with_tls(cx).await?;
+    cx.step("clients from the pods of the other cluster alone");
+    let from = json!([{ "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "other" } } }]);
+    set(cx, json!({ "clientsFrom": from, "metricsFrom": from })).await?;
+    reached(&demo, &[(2379, false), (2381, false), (2382, false)]).await?;
+    let endpoint = format!("--endpoints=demo.{}.svc:2379", cx.namespace);
+    let health = [
+        "exec", "other-0", "-c", "etcd", "--", "etcdctl", &endpoint, "endpoint", "health",
+    ];
+    until("an answer to the other cluster", NOTICED, async || {
+        cx.kubectl.run(&health).await
+    })
+    .await?;
+    cx.kubectl
+        .run_line("wait --for=condition=Ready etcdcluster demo --timeout=30s")
+        .await?;
+
+    cx.step("spec.network.policy: Disabled");
+    set(
+        cx,
+        json!({ "policy": "Disabled", "clientsFrom": null, "metricsFrom": null }),
+    )
+    .await?;
+    reached(&demo, &[(2379, true), (2380, true), (2383, true)]).await?;
+    let left = cx.kubectl.get("networkpolicy/demo-members").await?;
+    ensure!(left.is_none(), "{left:?}");
+    cx.step("spec.network.policy: Enabled");
+    set(cx, json!({ "policy": "Enabled" })).await?;
+    reached(&demo, &[(2379, true), (2380, false)]).await
+}
+
+/// A cluster with every port that members have: its own pods reach them, and strangers do not.
+async fn with_tls(cx: &Ctx) -> Result<()> {
+    let secure = cx.cluster("secure").with_tls();
+    let mut manifest = secure.manifest(1);
+    manifest["spec"]["tls"] = json!({ "mode": "Auto", "plaintextClients": "Accepted" });
+    cx.step("kubectl apply secure, with TLS and without");
+    cx.kubectl.apply(&manifest).await?;
+    secure.converged(1, secs(90)).await?;
+    secure.scale(3, By::Scale).await?;
+    reached(&secure, &[(2379, true), (2380, false), (2384, false), (2385, false)]).await?;
+    set_on(&secure, json!({ "policy": "Disabled" })).await?;
+    reached(&secure, &[(2380, true), (2384, true), (2385, true)]).await
+}
+
+async fn set(cx: &Ctx, network: Value) -> Result<()> {
+    set_on(&cx.cluster("demo"), network).await
+}
+
+async fn set_on(cluster: &Cluster<'_>, network: Value) -> Result<()> {
+    let patch = json!({ "spec": { "network": network } }).to_string();
+    let patch = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
+    cluster.cx.kubectl.run(&patch).await?;
+    Ok(())
+}
+
+/// Waits until a stranger, which is no pod, reaches the ports that it should reach, and no other.
+async fn reached(cluster: &Cluster<'_>, ports: &[(u16, bool)]) -> Result<()> {
+    let host = cluster.pod(0).await?.ip.context("no address")?;
+    until("the policy to be enforced", NOTICED, async || {
+        for (port, open) in ports {
+            let connection = timeout(secs(1), TcpStream::connect((host.as_str(), *port))).await;
+            let is_open = matches!(connection, Ok(Ok(_)));
+            ensure!(is_open == *open, "port {port}: {connection:?}");
+        }
+        Ok(())
+    })
+    .await
+}

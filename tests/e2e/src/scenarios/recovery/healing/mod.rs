@@ -1,0 +1,39 @@
+//! Nodes that are lost for good, with local volumes and under writes.
+//!
+//! Each healing takes minutes, so several clusters share one failure, and each gets a verdict of its own. Only nodes that the
+//! scenario has added fail: the operator and CoreDNS run on the others.
+
+mod fleet;
+mod guard;
+mod killed_nodes;
+mod rotated_nodes;
+mod subject;
+
+use crate::scenario::{Scenario, scenario};
+
+/// The tests.
+pub(crate) const HARD: &[Scenario] = &[
+    scenario!(
+        "nodes-killed",
+        "two nodes die under eight clusters: healed, held, by hand, without room, with a killed operator, with nodes that return",
+        killed_nodes::together
+    )
+    .alone()
+    .within(1500),
+    scenario!(
+        "nodes-rotated",
+        "each member's node is deleted, drained or killed, and nobody helps; a node that only loses the API server keeps its member",
+        rotated_nodes::rotation
+    )
+    .alone()
+    .within(2100),
+];
+
+/// The measurement for `make bench-recovery`.
+pub(crate) const APART: &[Scenario] = &[scenario!(
+    "node-healed",
+    "how long writes stop, and the cluster is not whole, when the leader's node dies with its volume",
+    killed_nodes::alone
+)
+.alone()
+.within(720)];

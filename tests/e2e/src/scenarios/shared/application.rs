@@ -1,0 +1,125 @@
+//! An application that has nothing but a user's Secret.
+
+use anyhow::{Context as _, Result, ensure};
+use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
+use k8s_openapi::ByteString;
+use rustls::pki_types::ServerName;
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+use crate::cluster::Cluster;
+use crate::scenarios::tls::operator_ca::{Files, ask, connector, secret};
+use crate::wait::secs;
+
+/// A client of the first member.
+pub(crate) struct Application<'a> {
+    cluster: Cluster<'a>,
+    pub(crate) files: Files,
+}
+
+impl<'a> Application<'a> {
+    /// Reads the Secret once.
+    pub(crate) async fn of(cluster: &Cluster<'a>, name: &str) -> Result<Self> {
+        Ok(Self {
+            cluster: *cluster,
+            files: secret(cluster.cx, name).await?,
+        })
+    }
+
+    pub(crate) fn text(&self, key: &str) -> Result<&str> {
+        let bytes = self.files.get(key).with_context(|| format!("no {key} in the Secret"))?;
+        Ok(std::str::from_utf8(bytes)?)
+    }
+
+    /// The host of the first endpoint, against which the server's certificate is verified.
+    fn host(&self) -> Result<String> {
+        let rest = self.text("endpoints")?.strip_prefix("https://");
+        let host = rest.and_then(|rest| rest.split(':').next());
+        Ok(host.context("no URL in endpoints")?.to_owned())
+    }
+
+    async fn connect(&self) -> Result<Client> {
+        let tls = TlsOptions::new()
+            .domain_name(self.host()?)
+            .ca_certificate(Certificate::from_pem(self.text("ca.crt")?))
+            .identity(Identity::from_pem(self.text("tls.crt")?, self.text("tls.key")?));
+        let mut options = ConnectOptions::new().with_tls(tls).with_connect_timeout(secs(5));
+        if self.files.contains_key("password") {
+            options = options.with_user(self.text("username")?, self.text("password")?);
+        }
+        let address = format!("https://{}", self.cluster.address(0).await?);
+        Ok(Client::connect([address], Some(options.with_timeout(secs(10)))).await?)
+    }
+
+    pub(crate) async fn put(&self, key: &str) -> Result<()> {
+        self.connect().await?.put(key, "value", None).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn get(&self, key: &str) -> Result<()> {
+        self.connect().await?.get(key, None).await?;
+        Ok(())
+    }
+
+    /// Logs in at the JSON gateway, and writes there.
+    pub(crate) async fn put_as_json(&self, key: &str) -> Result<()> {
+        let header = authorization(&self.log_in().await?);
+        let put = json!({ "key": ByteString(key.into()), "value": ByteString("value".into()) });
+        self.post("/v3/kv/put", &header, &put).await.map(drop)
+    }
+
+    /// Logs in at the JSON gateway; returns the token.
+    pub(crate) async fn log_in(&self) -> Result<String> {
+        let login = json!({ "name": self.text("username")?, "password": self.text("password")? });
+        let answer = self.post("/v3/auth/authenticate", "", &login).await?;
+        Ok(answer["token"].as_str().context("no token")?.to_owned())
+    }
+
+    /// Reads a key at the JSON gateway, with the token of an earlier login.
+    pub(crate) async fn get_with(&self, token: &str, key: &str) -> Result<()> {
+        let range = json!({ "key": ByteString(key.into()) });
+        self.post("/v3/kv/range", &authorization(token), &range).await.map(drop)
+    }
+
+    async fn post(&self, path: &str, header: &str, body: &Value) -> Result<Value> {
+        let stream = TcpStream::connect(self.cluster.address(0).await?).await?;
+        let connector = connector(self.text("ca.crt")?.as_bytes(), Some(&self.files))?;
+        let mut stream = connector.connect(ServerName::try_from(self.host()?)?, stream).await?;
+        let (host, body) = (self.host()?, body.to_string());
+        let length = body.len();
+        let request = format!("POST {path} HTTP/1.0\r\nhost: {host}\r\n{header}content-length: {length}\r\n\r\n{body}");
+        stream.write_all(request.as_bytes()).await?;
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).await?;
+        let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
+        ensure!(head.contains(" 200 "), "{body}");
+        Ok(serde_json::from_str(body)?)
+    }
+
+    /// Checks that the ports for members and agents of the cluster `demo` accept an agent, but not this user.
+    pub(crate) async fn is_no_member(&self) -> Result<()> {
+        let cx = self.cluster.cx;
+        let (agent, authority) = (secret(cx, "demo-agent-tls").await?, self.text("ca.crt")?.as_bytes());
+        let host = self.cluster.pod(0).await?.ip.context("no address")?;
+        for (port, path) in [(2380, "/members"), (2384, "/status")] {
+            ask(cx, authority, Some(&agent), &host, port, path).await?;
+            let answer = ask(cx, authority, Some(&self.files), &host, port, path).await;
+            ensure!(answer.is_err(), "port {port} accepts a user: {answer:?}");
+        }
+        Ok(())
+    }
+}
+
+fn authorization(token: &str) -> String {
+    format!("authorization: {token}\r\n")
+}
+
+/// Checks that a request failed with this message, and not for another cause.
+pub(crate) fn refused(result: Result<()>, message: &str) -> Result<()> {
+    let error = result
+        .err()
+        .with_context(|| format!("expected {message:?}, but it worked"))?;
+    ensure!(format!("{error:#}").contains(message), "{error:#}");
+    Ok(())
+}

@@ -1,0 +1,172 @@
+//! The steps that the scenarios of this directory share.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenarios::backup::stores::{completed, object, volume};
+use crate::wait::{holds, secs, until};
+
+/// The store of [`back_up`].
+pub(crate) fn store() -> Value {
+    json!({ "claimName": "backups" })
+}
+
+/// Backs the cluster up to the PVC `backups`; returns `status.snapshot`.
+pub(crate) async fn back_up(cluster: &Cluster<'_>, name: &str) -> Result<Value> {
+    let cx = cluster.cx;
+    cx.step(format!("kubectl apply EtcdBackup {name}"));
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    let spec = json!({ "clusterName": cluster.name(), "store": store() });
+    cx.kubectl.apply(&object("EtcdBackup", name, spec)).await?;
+    Ok(completed(cx, &format!("etcdbackup/{name}")).await?["snapshot"].clone())
+}
+
+/// The `spec.bootstrap.restore` that asks for the newest snapshot of a cluster.
+pub(crate) fn latest_of(cluster: &Cluster<'_>) -> Value {
+    json!({ "store": store(), "latestOf": format!("{}/{}", cluster.cx.namespace, cluster.name()) })
+}
+
+/// Applies the cluster with this `spec.bootstrap.restore`.
+pub(crate) async fn apply_restore(cluster: &Cluster<'_>, size: u32, restore: &Value) -> Result<()> {
+    cluster
+        .cx
+        .step(format!("kubectl apply {} from {restore}", cluster.name()));
+    let mut manifest = cluster.manifest(size);
+    manifest["spec"]["bootstrap"] = json!({ "restore": restore });
+    cluster.cx.kubectl.apply(&manifest).await.map(drop)
+}
+
+/// Deletes the EtcdCluster, and waits until its pods are gone. PVCs, Secrets and the birth record stay.
+pub(crate) async fn delete(cluster: &Cluster<'_>) -> Result<()> {
+    let (cx, name) = (cluster.cx, cluster.name());
+    cx.step(format!("kubectl delete etcdcluster {name}"));
+    cx.kubectl.run_line(&format!("delete etcdcluster {name}")).await?;
+    until("the pods to go", secs(120), async || {
+        ensure!(cluster.stateful_set().await?.is_none(), "the StatefulSet is there");
+        let left = cluster.pods().await?;
+        ensure!(left.is_empty(), "{:?} are there", left.keys());
+        Ok(())
+    })
+    .await
+}
+
+/// Deletes the EtcdCluster and its PVCs. The birth record stays.
+pub(crate) async fn delete_with_volumes(cluster: &Cluster<'_>) -> Result<()> {
+    delete(cluster).await?;
+    let line = format!("delete persistentvolumeclaims --selector {}", cluster.selector());
+    cluster.cx.kubectl.run_line(&line).await?;
+    cluster.cx.watch.given_up(cluster.name());
+    Ok(())
+}
+
+/// Deletes the EtcdCluster, its PVCs and its birth record.
+pub(crate) async fn discard(cluster: &Cluster<'_>) -> Result<()> {
+    delete_with_volumes(cluster).await?;
+    let line = format!("delete configmap {}-birth --ignore-not-found", cluster.name());
+    cluster.cx.kubectl.run_line(&line).await.map(drop)
+}
+
+/// Runs the kubectl command at the end of a message.
+pub(crate) async fn run_offered(cx: &Ctx, message: &str) -> Result<()> {
+    let command = offered(message)?;
+    cx.step(format!("kubectl {command}"));
+    cx.kubectl.run_line(&command).await.map(drop)
+}
+
+/// The arguments of the kubectl command at the end of a message, without the shell's quotes.
+pub(crate) fn offered(message: &str) -> Result<String> {
+    let (_, command) = message.rsplit_once("kubectl ").context("the message has no command")?;
+    let words = command.trim_end_matches('.').split_whitespace();
+    let words: Vec<_> = words.map(|word| word.trim_matches('\'')).collect();
+    Ok(words.join(" "))
+}
+
+/// Runs the two commands that the reason `CertificatesLost` offers, as an administrator would copy them.
+pub(crate) async fn reissue_certificates(cluster: &Cluster<'_>, message: &str) -> Result<()> {
+    let commands = message.split("kubectl ").skip(1);
+    let commands: Vec<&str> = commands.filter_map(|rest| rest.split([',', '.']).next()).collect();
+    ensure!(commands.len() == 2, "{message}");
+    cluster.cx.kubectl.run_line(commands[0]).await?;
+    until("the pods to be gone", secs(120), async || {
+        ensure!(cluster.pods().await?.is_empty(), "there are pods");
+        Ok(())
+    })
+    .await?;
+    cluster.cx.kubectl.run_line(commands[1]).await.map(drop)
+}
+
+/// The status of the EtcdCluster.
+pub(crate) async fn status(cluster: &Cluster<'_>) -> Result<Value> {
+    Ok(cluster.object().await?.context("no EtcdCluster")?["status"].take())
+}
+
+/// The condition of this type; null without one.
+pub(crate) fn condition<'a>(status: &'a Value, kind: &str) -> &'a Value {
+    let mut conditions = status["conditions"].as_array().into_iter().flatten();
+    conditions.find(|found| found["type"] == kind).unwrap_or(&Value::Null)
+}
+
+/// Waits until a condition has this reason; returns its message.
+pub(crate) async fn reason(cluster: &Cluster<'_>, kind: &str, reason: &str, seconds: u64) -> Result<String> {
+    until(&format!("{kind} with the reason {reason}"), secs(seconds), async || {
+        let status = status(cluster).await?;
+        let found = condition(&status, kind);
+        ensure!(found["reason"] == reason, "it is {found}");
+        Ok(found["message"].as_str().unwrap_or_default().to_owned())
+    })
+    .await
+}
+
+/// Waits until the cluster has `size` members and is `Ready`; returns its status at that moment.
+pub(crate) async fn ready(cluster: &Cluster<'_>, size: u32) -> Result<Value> {
+    let settled = cluster.converged(size, secs(240)).await?;
+    let id = format!("{:016x}", settled.cluster_id);
+    until("the condition Ready", secs(60), async || {
+        let status = status(cluster).await?;
+        let is_ready = condition(&status, "Ready")["status"] == "True";
+        ensure!(is_ready && status["clusterID"] == id.as_str(), "{status}");
+        Ok(status)
+    })
+    .await
+}
+
+/// Checks that no pod is replaced for a while.
+pub(crate) async fn keeps_its_pods(cluster: &Cluster<'_>) -> Result<()> {
+    let before = cluster.uids().await?;
+    holds("the same pods", secs(10), async || {
+        let pods = cluster.pods().await?;
+        let same = pods
+            .values()
+            .filter(|pod| !pod.terminating && before.get(&pod.name) == Some(&pod.uid));
+        ensure!(same.count() == before.len(), "{before:?} became {pods:?}");
+        Ok(())
+    })
+    .await
+}
+
+/// Cuts one of three members off from the others, one of which leads; returns the cut for `fault heal`.
+pub(crate) async fn cut_off(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+    let others = others(seat);
+    cluster.lead_from(others[0]).await?;
+    let cut = format!("{} {}", cluster.end(&[seat]), cluster.end(&others));
+    cluster.cx.fault_at_end(&format!("heal {cut}"));
+    cluster.cx.fault(&format!("cut {cut}")).await?;
+    Ok(cut)
+}
+
+/// The other two of three seats.
+pub(crate) fn others(seat: u32) -> Vec<u32> {
+    (0..3).filter(|other| *other != seat).collect()
+}
+
+/// Waits until a seat reports that it has no quorum.
+pub(crate) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    until("the survivor to report the outage", secs(120), async || {
+        let status = cluster.seat_status(seat).await?;
+        ensure!(status["outage"].is_string(), "{status}");
+        Ok(())
+    })
+    .await
+}

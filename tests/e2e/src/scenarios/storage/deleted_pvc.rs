@@ -1,0 +1,92 @@
+//! An administrator's mistakes, after which an eviction or a PVC deletion by the operator would cost data.
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::{condition, keeps_its_pods, ready, reason, run_offered, status};
+use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::wait::{holds, secs, until};
+
+/// The scenarios of this file.
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        "pvc-deleted",
+        "the only PVC is deleted under its pod: that is reported, a rollout waits, and the offered command saves the data",
+        pvc_deleted
+    ),
+    scenario!(
+        "rollout-not-healed",
+        "a rollout strands a pod with a spread rule that no node meets: healing keeps its member and its PVC",
+        rollout_not_healed
+    )
+    .within(720),
+];
+
+async fn pvc_deleted(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.apply(1).await?;
+    let before = ready(&demo, 1).await?;
+    demo.put_data("before").await?;
+    let (pvc, pod) = (pvc_uid(&demo, 0).await?, demo.pod(0).await?.uid);
+    cx.step("kubectl delete pvc data-demo-0");
+    cx.kubectl.run_line("delete pvc data-demo-0 --wait=false").await?;
+    cx.note(demo.says("VolumeTerminating", "data-demo-0", secs(10)).await?);
+    let label = json!({ "podTemplate": { "metadata": { "labels": { "team": "a" } } } });
+    patch(&demo, &label).await?;
+    let held = reason(&demo, "Stalled", "RolloutHeld", 30).await?;
+    keeps_its_pods(&demo).await?;
+    ensure!(demo.pod(0).await?.uid == pod, "the only pod was replaced");
+    let events = "get events --field-selector reason=VolumeTerminating --output name";
+    ensure!(!cx.kubectl.run_line(events).await?.trim().is_empty(), "no Event");
+
+    run_offered(cx, &held).await?;
+    until("the member to move to a new volume", secs(180), async || {
+        ensure!(pvc_uid(&demo, 0).await? != pvc, "it has the old PVC");
+        let labelled = cx.kubectl.run_line("get pods --selector team=a --output name").await?;
+        ensure!(labelled.lines().count() == 3, "{labelled}");
+        Ok(())
+    })
+    .await?;
+    let after = ready(&demo, 3).await?;
+    ensure!(after["clusterID"] == before["clusterID"], "it is another cluster");
+    ensure!(condition(&after, "VolumeTerminating").is_null(), "{after}");
+    demo.check_data("before").await
+}
+
+async fn rollout_not_healed(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    let mut manifest = demo.manifest(3);
+    manifest["spec"]["healing"] = json!({ "mode": "Automatic", "after": "2m" });
+    cx.kubectl.apply(&manifest).await?;
+    let before = ready(&demo, 3).await?;
+    demo.put_data("before").await?;
+    let rule = json!({ "maxSkew": 1, "topologyKey": "e2e.test/none", "whenUnsatisfiable": "DoNotSchedule" });
+    let spread = json!({ "podTemplate": { "spec": { "topologySpreadConstraints": [rule] } } });
+    patch(&demo, &spread).await?;
+    cx.note(demo.says("Healing", "topology spread constraints", secs(90)).await?);
+    // Twice `after`, when the order would be written.
+    holds("healing to stay on hold", secs(250), async || {
+        let status = status(&demo).await?;
+        let healing = condition(&status, "Healing");
+        ensure!(healing["reason"] == "HealingHeld", "{healing}");
+        ensure!(status["replacement"].is_null(), "{status}");
+        Ok(())
+    })
+    .await?;
+
+    patch(&demo, &json!({ "podTemplate": null })).await?;
+    let after = ready(&demo, 3).await?;
+    ensure!(after["members"] == before["members"], "{before} became {after}");
+    demo.check_data("before").await
+}
+
+async fn pvc_uid(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+    let line = format!(
+        "get pvc data-{} --output jsonpath={{.metadata.uid}}",
+        cluster.seat(seat)
+    );
+    cluster.cx.kubectl.run_line(&line).await
+}

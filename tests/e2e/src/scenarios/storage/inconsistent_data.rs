@@ -1,0 +1,98 @@
+//! A disk that lies: what one member keeps is no longer what was written, and etcd does not notice.
+
+use std::fs::OpenOptions;
+use std::os::unix::fs::FileExt as _;
+
+use anyhow::{Context as _, Result, ensure};
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::backup::stores::revision;
+use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::recovery::quorum_loss::etcd_of;
+use crate::wait::{secs, until};
+
+/// The scenarios of this file.
+pub(crate) const HARD: &[Scenario] = &[scenario!(
+    "wrong-data",
+    "a byte of a member's database changes: the status names the member, which is replaced, and all data are as written",
+    wrong_data
+)
+.every_version()
+.within(600)];
+
+const KEY: &str = "paid";
+const WRITTEN: &str = "a thousand and one";
+const READ: &str = "a thousand and two";
+
+async fn wrong_data(cx: &Ctx) -> Result<()> {
+    let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
+    let before = cluster.create(3).await?;
+    cluster.put_data("before").await?;
+    let etcdctl = async |pod: &str, line: &str| {
+        let line = format!("exec {pod} -c etcd -- etcdctl {line}");
+        cx.kubectl.run_line(&line).await
+    };
+    let leader = cluster.leader().await?;
+    let liar = (leader + 1) % 3;
+    let (leader, name) = (cluster.seat(leader), cluster.seat(liar));
+    // As one word: nothing here goes through a shell.
+    let put = ["exec", &leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
+    cx.kubectl.run(&put).await?;
+    until("the changed byte to be read", secs(20), async || {
+        falsify(&cluster, liar)?;
+        // etcd may serve the value from a cached read buffer until the next write.
+        etcdctl(&leader, "put other value").await?;
+        let read = etcdctl(&name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
+        ensure!(read.trim() == READ, "{name} says {read:?}");
+        Ok(())
+    })
+    .await?;
+    let revision = revision(&cluster).await?;
+    cx.step(format!("etcd forgets the revisions before {revision}"));
+    etcdctl(&leader, &format!("compact {revision}")).await?;
+    let said = until("the status to name the member", secs(300), async || {
+        let said = cluster.condition("Degraded").await?;
+        ensure!(
+            said.contains("differs from the majority") && said.contains(&name),
+            "{said:?}"
+        );
+        Ok(said)
+    })
+    .await?;
+    cx.note(said);
+    for seat in (0..3).filter(|seat| *seat != liar) {
+        let status = cluster.seat_status(seat).await?;
+        ensure!(status["differsAt"].is_null(), "{status}");
+    }
+    plugin.tell(&format!("replace demo {liar} --yes")).await?;
+    let after = until("another member on that seat", secs(120), async || {
+        let after = cluster.converged(3, secs(5)).await?;
+        ensure!(
+            after.members.get(&name) != before.members.get(&name),
+            "it is the old one"
+        );
+        Ok(after)
+    })
+    .await?;
+    cluster.reported(&after).await?;
+    let read = etcdctl(&name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
+    ensure!(read.trim() == WRITTEN, "{name} says {read:?}");
+    cluster.check_data("before").await
+}
+
+/// Changes the value where a member's database has it, under the running etcd. It may not be there yet, or be changed already.
+fn falsify(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    let database = etcd_of(cluster, seat)?
+        .folder()
+        .join("root/var/lib/etcd/data/member/snap/db");
+    let bytes = std::fs::read(&database).with_context(|| database.display().to_string())?;
+    let file = OpenOptions::new().write(true).open(&database)?;
+    let places = bytes.windows(WRITTEN.len()).enumerate();
+    let places: Vec<_> = places.filter(|(_, bytes)| *bytes == WRITTEN.as_bytes()).collect();
+    for (at, _) in places {
+        file.write_all_at(READ.as_bytes(), at as u64)?;
+    }
+    Ok(())
+}

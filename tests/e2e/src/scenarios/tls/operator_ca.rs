@@ -1,0 +1,219 @@
+//! Clusters with TLS: who is let in, and what becomes of certificates and their authority.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::{ClientConfig, RootCertStore};
+use serde_json::json;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use crate::churn::Observation;
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until, until_every};
+use crate::writer::Writer;
+
+/// The main scenarios of this file.
+pub(crate) const MAIN: &[Scenario] = &[scenario!(
+    "tls",
+    "1→3→5→3→1 with TLS under writes; kubectl exec etcdctl works, and strangers are let in nowhere",
+    tls
+)
+.every_version()];
+
+/// The hard ones.
+pub(crate) const HARD: &[Scenario] = &[
+    scenario!(
+        "tls-authority",
+        "another certificate authority by wish, and after the Secret of the present one was deleted, under writes",
+        authority
+    )
+    .within(2_400),
+    scenario!(
+        "tls-secrets-lost",
+        "certificates that somebody deletes are made again; without the authority too, a condition says what to do",
+        secrets_lost
+    )
+    .within(900),
+];
+
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
+
+async fn tls(cx: &Ctx) -> Result<()> {
+    let (cluster, other) = (cx.cluster("demo").with_tls(), cx.cluster("other").with_tls());
+    other.apply(1).await?;
+    let settled = cluster.create(1).await?;
+    cluster.reported(&settled).await?;
+    let writer = Writer::start(&cluster).await?;
+    for size in [3, 5] {
+        cluster.scale(size, By::Scale).await?;
+    }
+    cx.step("kubectl exec etcdctl without a flag");
+    let line = "exec demo-1 -c etcd -- etcdctl endpoint health --cluster";
+    let health = cx.kubectl.run_line(line).await?;
+    ensure!(health.matches("is healthy").count() == 5, "{health}");
+    other.converged(1, secs(60)).await?;
+    strangers(cx, &cluster).await?;
+    for size in [3, 1] {
+        cluster.scale(size, By::Scale).await?;
+    }
+    let report = writer.finish(&cluster).await?;
+    ensure!(report.longest_gap < secs(5), "{report:?}");
+    Ok(())
+}
+
+/// Tries every port that lets only holders of a certificate in.
+async fn strangers(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
+    let (own, agent) = (
+        secret(cx, "demo-client-tls").await?,
+        secret(cx, "demo-agent-tls").await?,
+    );
+    let other = secret(cx, "other-agent-tls").await?;
+    let host = cluster.pod(0).await?.ip.context("no address")?;
+    for (port, path) in [(2379, "/version"), (2380, "/members"), (2384, "/status")] {
+        let ask = async |certificate| ask(cx, &own["ca.crt"], certificate, &host, port, path).await;
+        cx.step(format!(
+            "port {port}: with the certificate of the cluster, of another one, and without"
+        ));
+        ask(Some(&agent)).await.with_context(|| format!("port {port}"))?;
+        for stranger in [Some(&other), None] {
+            let answer = ask(stranger).await;
+            ensure!(answer.is_err(), "port {port} answers a stranger: {answer:?}");
+        }
+        let plain = plain(&host, port, path).await;
+        ensure!(plain.is_err(), "port {port} answers in plain text: {plain:?}");
+    }
+    cx.step("port 2380 with the certificate for clients");
+    let answer = ask(cx, &own["ca.crt"], Some(&own), &host, 2380, "/members").await;
+    ensure!(answer.is_err(), "a client is taken for a member: {answer:?}");
+    Ok(())
+}
+
+pub(crate) async fn secret(cx: &Ctx, name: &str) -> Result<Files> {
+    let api: Api<Secret> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
+    let data = api.get(name).await?.data.unwrap_or_default();
+    Ok(data.into_iter().map(|(file, bytes)| (file, bytes.0)).collect())
+}
+
+/// Asks over TLS, with a certificate or without; returns the answer's body.
+pub(crate) async fn ask(
+    cx: &Ctx,
+    authority: &[u8],
+    certificate: Option<&Files>,
+    host: &str,
+    port: u16,
+    path: &str,
+) -> Result<String> {
+    let name = ServerName::try_from(format!("demo.{}.svc", cx.namespace))?;
+    let stream = TcpStream::connect((host, port)).await?;
+    let stream = connector(authority, certificate)?.connect(name, stream).await?;
+    get(stream, path).await
+}
+
+/// Connects as the holder of a certificate, or without one.
+pub(crate) fn connector(authority: &[u8], certificate: Option<&Files>) -> Result<TlsConnector> {
+    let mut roots = RootCertStore::empty();
+    for authority in CertificateDer::pem_slice_iter(authority) {
+        roots.add(authority?)?;
+    }
+    let config = ClientConfig::builder().with_root_certificates(roots);
+    let config = match certificate {
+        Some(files) => {
+            let chain = CertificateDer::pem_slice_iter(&files["tls.crt"]).collect::<Result<_, _>>()?;
+            config.with_client_auth_cert(chain, PrivateKeyDer::from_pem_slice(&files["tls.key"])?)?
+        }
+        None => config.with_no_client_auth(),
+    };
+    Ok(TlsConnector::from(Arc::new(config)))
+}
+
+pub(crate) async fn plain(host: &str, port: u16, path: &str) -> Result<String> {
+    get(TcpStream::connect((host, port)).await?, path).await
+}
+
+async fn get(mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin, path: &str) -> Result<String> {
+    let request = format!("GET {path} HTTP/1.0\r\nhost: demo\r\n\r\n");
+    stream.write_all(request.as_bytes()).await?;
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).await?;
+    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
+    if !head.contains(" 200 ") {
+        bail!("{head}");
+    }
+    Ok(body.to_owned())
+}
+
+async fn authority(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    let mut manifest = cluster.manifest(3);
+    // Clients get a third of this for each step.
+    manifest["spec"]["tls"] = json!({ "mode": "Auto", "certificateDuration": "10m" });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    let observation = Observation::start(&cluster, 1).await?;
+    cx.step("kubectl annotate: another authority, please");
+    replaced(cx, &cluster, "annotate etcdcluster demo etcd.etcd.io/renew-ca=today").await?;
+    cx.step("kubectl delete secret demo-ca");
+    replaced(cx, &cluster, "delete secret demo-ca").await?;
+    let folder = cx.world.bed.root().join("out/tls-authority");
+    let unavailable = observation.finish(&cluster, &folder).await?;
+    ensure!(unavailable < secs(5), "no client had a success for {unavailable:?}");
+    Ok(())
+}
+
+/// Waits until only another authority is trusted than before `command`, by every pod.
+pub(crate) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
+    let before = secret(cx, "demo-client-tls").await?;
+    cx.kubectl.run_line(command).await?;
+    until_every("another authority", secs(1_000), secs(2), async || {
+        // The writer goes on with what is there now.
+        cluster.service_address().await?;
+        let now = secret(cx, "demo-client-tls").await?;
+        let trusted = CertificateDer::pem_slice_iter(&now["ca.crt"]).count();
+        ensure!(
+            trusted == 1 && now["ca.crt"] != before["ca.crt"],
+            "{trusted} authorities are trusted"
+        );
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        ensure!(object["status"]["phase"] == "Ready", "{}", object["status"]["phase"]);
+        Ok(())
+    })
+    .await?;
+    cluster.converged(3, secs(120)).await?;
+    Ok(())
+}
+
+async fn secrets_lost(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    let settled = cluster.create(3).await?;
+    cluster.reported(&settled).await?;
+    cluster.put_data("first").await?;
+    cx.step("kubectl delete secret demo-peer-tls, and a pod");
+    cx.kubectl.run_line("delete secret demo-peer-tls").await?;
+    cx.kubectl.run_line("delete pod demo-1 --wait=false").await?;
+    cluster.converged(3, secs(180)).await?;
+    cx.step("kubectl delete secret demo-peer-tls and demo-ca, and a pod");
+    cx.kubectl.run_line("delete secret demo-peer-tls demo-ca").await?;
+    cx.kubectl.run_line("delete pod demo-1 --wait=false").await?;
+    let message = until("a condition with the way out", secs(120), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();
+        let stalled = conditions.into_iter().find(|condition| condition["type"] == "Stalled");
+        let stalled = stalled.context("nothing is stalled")?;
+        ensure!(stalled["reason"] == "CertificatesLost", "{stalled}");
+        Ok(stalled["message"].as_str().unwrap_or_default().to_owned())
+    })
+    .await?;
+    crate::scenarios::shared::steps::reissue_certificates(&cluster, &message).await?;
+    let again = cluster.converged(3, secs(180)).await?;
+    ensure!(again == settled, "{settled:?} became {again:?}");
+    cluster.check_data("first").await
+}

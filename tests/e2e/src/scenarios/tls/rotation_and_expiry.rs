@@ -1,0 +1,173 @@
+//! Certificates that live for minutes: their rotation is interrupted, or does not take place until they have ended.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, ensure};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use serde_json::json;
+
+use super::operator_ca::{ask, replaced, secret};
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until, until_every};
+use crate::writer::Writer;
+
+/// The scenarios of this file.
+pub(crate) const HARD: &[Scenario] = &[
+    scenario!(
+        "tls-rotation-interrupted",
+        "another authority; at each stage operator, a pod, agents, API server and Secrets go, and Secrets get a stranger's certificate",
+        interrupted
+    )
+    .alone()
+    .within(2_400),
+    scenario!(
+        "tls-expired",
+        "the operator is paused until every certificate has ended; then the cluster comes back with all its data",
+        expired
+    )
+    .within(1_800),
+];
+
+/// Makes a cluster whose certificates end after ten minutes, the shortest time that there is.
+pub(crate) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
+    let cluster = cx.cluster("demo").with_tls();
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["tls"] = json!({ "mode": "Auto", "certificateDuration": "10m" });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    Ok(cluster)
+}
+
+async fn interrupted(cx: &Ctx) -> Result<()> {
+    let other = cx.cluster("other").with_tls();
+    other.apply(1).await?;
+    let cluster = brief(cx).await?;
+    other.converged(1, secs(120)).await?;
+    let writer = Writer::start(&cluster).await?;
+    let disturbances = async {
+        for (stage, about) in [
+            ("trusting", "both authorities are trusted, and the old one signs"),
+            ("issuing", "both are trusted, and the new one signs"),
+            ("steady", "the new one alone is trusted, and pods are replaced"),
+        ] {
+            until_every(about, secs(500), secs(1), async || {
+                let now = self::stage(cx).await?;
+                ensure!(now == stage, "it is {now}");
+                Ok(())
+            })
+            .await?;
+            disturb(&cluster).await?;
+        }
+        anyhow::Ok(())
+    };
+    let command = "annotate etcdcluster demo etcd.etcd.io/renew-ca=today";
+    futures::try_join!(replaced(cx, &cluster, command), disturbances)?;
+    cluster.converged(3, secs(120)).await?;
+    cx.watch.status_may_be_stale(false);
+    writer.finish(&cluster).await.map(drop)
+}
+
+/// The stage of a rotation, by the Secret of the authority.
+async fn stage(cx: &Ctx) -> Result<&'static str> {
+    let authority = secret(cx, "demo-ca").await?;
+    let trusted = CertificateDer::pem_slice_iter(&authority["ca.crt"]).count();
+    Ok(match (authority["next.crt"].is_empty(), trusted) {
+        (false, _) => "trusting",
+        (true, 1) => "steady",
+        (true, _) => "issuing",
+    })
+}
+
+/// Takes away each thing that a rotation needs, one after the other.
+async fn disturb(cluster: &Cluster<'_>) -> Result<()> {
+    let cx = cluster.cx;
+    cx.stop_operator().await?;
+    cx.step("kubectl delete pod demo-1, without an operator");
+    cx.kubectl.run_line("delete pod demo-1").await?;
+    cx.start_operator().await?;
+    cx.step("the certificate of another cluster in demo-server-tls and demo-agent-tls");
+    for name in ["server", "agent"] {
+        let line = format!("get secret other-{name}-tls -o jsonpath={{.data}}");
+        let data = cx.kubectl.run_line(&line).await?;
+        let patch = format!("{{\"data\":{data}}}");
+        let secret = format!("demo-{name}-tls");
+        cx.kubectl.run(&["patch", "secret", &secret, "-p", &patch]).await?;
+    }
+    cx.kubectl
+        .run_line("annotate etcdcluster demo note=look --overwrite")
+        .await?;
+    for seat in 0..3 {
+        let kill = format!("kill {} agent", cluster.path(seat));
+        // The pod that was deleted, or one that the roll-out replaces now, has none for a while.
+        until("an agent to kill", secs(90), async || cx.fault(&kill).await).await?;
+    }
+    cx.watch.status_may_be_stale(true);
+    cx.fault_at_end("api-up");
+    cx.fault("api-down").await?;
+    tokio::time::sleep(secs(20)).await;
+    cx.fault("api-up").await?;
+    cx.step("kubectl delete secret demo-peer-tls");
+    cx.kubectl.run_line("delete secret demo-peer-tls").await?;
+    Ok(())
+}
+
+async fn expired(cx: &Ctx) -> Result<()> {
+    let cluster = brief(cx).await?;
+    cluster.put_data("first").await?;
+    let before = BTreeMap::from([
+        ("client", secret(cx, "demo-client-tls").await?),
+        ("agent", secret(cx, "demo-agent-tls").await?),
+    ]);
+    let pause = async |paused: bool| {
+        cx.step(format!("spec.paused: {paused}"));
+        let patch = json!({ "spec": { "paused": paused } }).to_string();
+        let patch = ["patch", "etcdcluster", "demo", "--type=merge", "-p", &patch];
+        cx.kubectl.run(&patch).await
+    };
+    pause(true).await?;
+    until_every("a warning before the end", secs(650), secs(5), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();
+        let told = conditions
+            .iter()
+            .any(|condition| condition["type"] == "CertificatesExpiring");
+        ensure!(told, "{conditions:?}");
+        Ok(())
+    })
+    .await?;
+    let host = cluster.pod(0).await?.ip.context("no address")?;
+    until_every("new clients to be refused", secs(300), secs(5), async || {
+        let client = &before["client"];
+        let answer = ask(cx, &client["ca.crt"], Some(client), &host, 2379, "/version").await;
+        ensure!(answer.is_err(), "etcd answers {answer:?}");
+        Ok(())
+    })
+    .await?;
+    cx.step("kubectl delete pod demo-1: nobody lets it in");
+    cx.kubectl.run_line("delete pod demo-1").await?;
+    pause(false).await?;
+    cluster.converged(3, secs(300)).await?;
+    for (port, path, holder) in [(2379, "/version", "client"), (2380, "/members", "agent")] {
+        cx.step(format!(
+            "port {port}: with the certificate that has ended, and with the new one"
+        ));
+        let now = secret(cx, &format!("demo-{holder}-tls")).await?;
+        let old = &before[holder];
+        ensure!(
+            now["tls.crt"] != old["tls.crt"],
+            "{holder}: the certificate is the same"
+        );
+        ensure!(now["ca.crt"] == old["ca.crt"], "{holder}: the authority is another one");
+        let host = cluster.pod(0).await?.ip.context("no address")?;
+        ask(cx, &now["ca.crt"], Some(&now), &host, port, path).await?;
+        let answer = ask(cx, &now["ca.crt"], Some(old), &host, port, path).await;
+        ensure!(
+            answer.is_err(),
+            "port {port} takes a certificate that has ended: {answer:?}"
+        );
+    }
+    cluster.check_data("first").await
+}

@@ -1,0 +1,168 @@
+//! A running cluster that is switched from plain text to TLS, and back.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use super::operator_ca::plain;
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::judge::Settled;
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{secs, until, until_every};
+use crate::writer::Writer;
+
+/// The scenarios of this file.
+pub(crate) const HARD: &[Scenario] = &[
+    scenario!(
+        "tls-switch",
+        "plain text, both, TLS, and the way back, with a scaling in the middle, while clients without TLS and with it write",
+        switch
+    )
+    .every_version()
+    .within(1_200),
+    scenario!(
+        "tls-switch-interrupted",
+        "the same way, while the operator, all pods at once and the StatefulSet go, and somebody changes their mind",
+        interrupted
+    )
+    .alone()
+    .within(1_500),
+];
+
+async fn switch(cx: &Ctx) -> Result<()> {
+    // One cluster, as clients of both kinds see it.
+    let (open, secure) = (cx.cluster("demo").without_tls(), cx.cluster("demo").with_tls());
+    let settled = open.create(3).await?;
+    let both = json!({ "mode": "Auto", "plaintextClients": "Accepted" });
+    cx.step("TLS at once would cut clients off");
+    let refusal = set_tls(&open, &json!({ "mode": "Auto" }))
+        .await
+        .err()
+        .context("it was accepted")?;
+    ensure!(format!("{refusal:#}").contains("plaintextClients"), "{refusal:#}");
+
+    let writer = Writer::start(&open).await?;
+    reaches(&open, &settled, 3, &both, "https://", ":2385").await?;
+    served(writer, &open).await?;
+    let writer = Writer::start(&secure).await?;
+    set_tls(&open, &json!({ "plaintextClients": null })).await?;
+    secure.ask_size(5, By::Scale).await?;
+    until("status to say that the size comes first", secs(60), async || {
+        let object = secure.object().await?.context("no EtcdCluster")?;
+        let phase = &object["status"]["phase"];
+        ensure!(phase == "Growing" || phase == "Joining", "it is {phase}");
+        Ok(())
+    })
+    .await?;
+    reaches(&secure, &settled, 5, &json!({}), "https://", ":2380").await?;
+    let host = secure.pod(0).await?.ip.context("no address")?;
+    let answer = plain(&host, 2379, "/version").await;
+    ensure!(answer.is_err(), "plain text is answered: {answer:?}");
+    secure.scale(3, By::Scale).await?;
+    reaches(&secure, &settled, 3, &both, "https://", ":2385").await?;
+    served(writer, &secure).await?;
+
+    let writer = Writer::start(&open).await?;
+    let off = json!({ "mode": "Disabled", "plaintextClients": null });
+    reaches(&open, &settled, 3, &off, "http://", ":2380").await?;
+    served(writer, &open).await
+}
+
+async fn interrupted(cx: &Ctx) -> Result<()> {
+    let (open, secure) = (cx.cluster("demo").without_tls(), cx.cluster("demo").with_tls());
+    let settled = open.create(3).await?;
+    open.put_data("first").await?;
+    let both = json!({ "mode": "Auto", "plaintextClients": "Accepted" });
+    let strict = json!({ "mode": "Auto", "plaintextClients": null });
+    let off = json!({ "mode": "Disabled", "plaintextClients": null });
+
+    set_tls(&open, &both).await?;
+    until("the first new pod", secs(120), async || {
+        let pods = cx.kubectl.run_line("get pods -o jsonpath={..containerPort}").await?;
+        ensure!(pods.contains("2385"), "{pods}");
+        Ok(())
+    })
+    .await?;
+    cx.stop_operator().await?;
+    cx.step("kubectl delete pods --all, without an operator");
+    cx.kubectl.run_line("delete pods --all --wait=false").await?;
+    open.converged(3, secs(180)).await?;
+    cx.start_operator().await?;
+    reaches(&open, &settled, 3, &both, "https://", ":2385").await?;
+
+    set_tls(&open, &strict).await?;
+    cx.step("kubectl delete statefulset, in the middle");
+    cx.kubectl.run_line("delete statefulset demo").await?;
+    reaches(&secure, &settled, 3, &strict, "https://", ":2380").await?;
+
+    cx.step("back, and forth, and back");
+    for tls in [&both, &strict, &both] {
+        set_tls(&open, tls).await?;
+        tokio::time::sleep(secs(5)).await;
+    }
+    reaches(&secure, &settled, 3, &both, "https://", ":2385").await?;
+    set_tls(&open, &off).await?;
+    cx.step("kubectl delete pods --all");
+    cx.kubectl.run_line("delete pods --all --wait=false").await?;
+    reaches(&open, &settled, 3, &off, "http://", ":2380").await?;
+    open.check_data("first").await
+}
+
+async fn set_tls(cluster: &Cluster<'_>, tls: &Value) -> Result<()> {
+    let patch = json!({ "spec": { "tls": tls } }).to_string();
+    let kubectl = &cluster.cx.kubectl;
+    kubectl
+        .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch])
+        .await?;
+    Ok(())
+}
+
+/// Sets `spec.tls`, and waits until every pod is new and every member is reached at such a URL. Members stay who they are.
+pub(crate) async fn reaches(
+    cluster: &Cluster<'_>,
+    before: &Settled,
+    size: u32,
+    tls: &Value,
+    scheme: &str,
+    port: &str,
+) -> Result<()> {
+    cluster.cx.step(format!("spec.tls: {tls}"));
+    set_tls(cluster, tls).await?;
+    let begun = std::time::Instant::now();
+    until_every("all members to be moved", secs(400), secs(1), async || {
+        let object = cluster.object().await?.context("no EtcdCluster")?;
+        let status = &object["status"];
+        let members = status["members"].as_array().cloned().unwrap_or_default();
+        let urls: Vec<&str> = members.iter().filter_map(|member| member["peerURL"].as_str()).collect();
+        let moved = |url: &&str| url.starts_with(scheme) && url.ends_with(port);
+        let generation = &object["metadata"]["generation"];
+        ensure!(
+            urls.len() == size as usize && urls.iter().all(moved) && status["observedGeneration"] == *generation,
+            "{urls:?}"
+        );
+        ensure!(
+            status["phase"] == "Ready",
+            "{}: {}",
+            status["phase"],
+            status["conditions"]
+        );
+        Ok(())
+    })
+    .await?;
+    cluster
+        .cx
+        .note(format!("{tls}: {:.0} s", begun.elapsed().as_secs_f64()));
+    let now = cluster.converged(size, secs(60)).await?;
+    let same = before
+        .members
+        .iter()
+        .all(|member| now.members.get(member.0) == Some(member.1));
+    ensure!(now.cluster_id == before.cluster_id && same, "{before:?} became {now:?}");
+    Ok(())
+}
+
+async fn served(writer: Writer, cluster: &Cluster<'_>) -> Result<()> {
+    let report = writer.finish(cluster).await?;
+    ensure!(report.longest_gap < secs(5), "{report:?}");
+    Ok(())
+}
