@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::storage::lost_volumes::lose_volume;
-use crate::scenarios::tls::operator_ca::secret;
+use crate::scenarios::shared::tls::secret;
+use crate::scenarios::shared::users::auth_settled;
+use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 
@@ -71,7 +72,7 @@ async fn authentication(cx: &Ctx) -> Result<()> {
     manifest["spec"]["auth"] = json!({ "enabled": true });
     cx.kubectl.apply(&manifest).await?;
     cluster.converged(3, secs(180)).await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     let refusal = nobody.write(None).await.err().context("a stranger may write")?;
     ensure!(format!("{refusal:#}").contains("permission denied"), "{refusal:#}");
     let first = "brought-along";
@@ -102,7 +103,7 @@ async fn authentication(cx: &Ctx) -> Result<()> {
         nobody.write(Some(("root", &next))).await
     })
     .await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     cluster.scale(3, By::Scale).await?;
     lose_volume(&cluster, 1).await?;
     cluster.converged(3, secs(180)).await?;
@@ -111,7 +112,7 @@ async fn authentication(cx: &Ctx) -> Result<()> {
     cx.step("kubectl delete pod --all");
     cx.kubectl.run_line("delete pod --all").await?;
     cluster.converged(3, secs(180)).await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     by_hand(&nobody, &agents).await
 }
 
@@ -125,7 +126,7 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
     cx.step(format!("kubectl apply demo with etcd {earlier} and auth.enabled"));
     cx.kubectl.apply(&manifest).await?;
     cluster.converged(3, secs(180)).await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     let writer = Writer::start(&cluster).await?;
     manifest["spec"]["version"] = json!(later);
     cx.step(format!("kubectl apply demo with etcd {later}"));
@@ -134,7 +135,7 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
     cluster.ask_size(5, By::Scale).await?;
     runs(&cluster, 5, &later).await?;
     cluster.converged(5, secs(120)).await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     let report = writer.finish(&cluster).await?;
     ensure!(report.longest_gap < secs(5), "{report:?}");
     Ok(())
@@ -162,12 +163,12 @@ async fn runs(cluster: &Cluster<'_>, members: usize, version: &str) -> Result<()
 async fn by_hand(nobody: &Nobody<'_>, agents: &str) -> Result<()> {
     let Nobody { cx, cluster } = *nobody;
     set_auth(cx, &json!({ "enabled": false })).await?;
-    settled(cluster, false).await?;
+    auth_settled(cluster, false).await?;
     nobody.write(None).await?;
     set_auth(cx, &json!({ "enabled": true })).await?;
-    settled(cluster, true).await?;
+    auth_settled(cluster, true).await?;
     set_auth(cx, &json!({ "enabled": false })).await?;
-    settled(cluster, false).await?;
+    auth_settled(cluster, false).await?;
 
     set_auth(cx, &Value::Null).await?;
     until("the agents to leave it alone", secs(30), async || {
@@ -203,7 +204,7 @@ async fn by_hand(nobody: &Nobody<'_>, agents: &str) -> Result<()> {
     .await?;
     // Root's password is in the Secret still.
     set_auth(cx, &json!({ "enabled": true })).await?;
-    settled(cluster, true).await?;
+    auth_settled(cluster, true).await?;
     cluster.scale(1, By::Scale).await?;
     Ok(())
 }
@@ -226,17 +227,4 @@ async fn password(cx: &Ctx) -> Result<String> {
     let files = secret(cx, "demo-etcd-root").await?;
     let password = files.get("password").context("no password")?;
     Ok(String::from_utf8(password.clone())?)
-}
-
-/// Waits until the status says that authentication is as it was asked for.
-pub(crate) async fn settled(cluster: &Cluster<'_>, enabled: bool) -> Result<()> {
-    until("authentication to be settled", secs(200), async || {
-        let object = cluster.object().await?.context("no EtcdCluster")?;
-        let status = &object["status"];
-        let auth = &status["auth"];
-        ensure!(auth["enabled"] == enabled && auth["message"].is_null(), "{auth}");
-        ensure!(status["phase"] == "Ready", "{}", status["conditions"]);
-        Ok(())
-    })
-    .await
 }

@@ -3,15 +3,14 @@
 use anyhow::{Context as _, Result, ensure};
 use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::authentication::settled;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::storage::lost_volumes::lose_volume;
-use crate::scenarios::tls::operator_ca::{connector, secret};
+use crate::scenarios::shared::tls::{connector, secret};
+use crate::scenarios::shared::users::auth_settled;
+use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.
@@ -31,7 +30,7 @@ async fn login_token(cx: &Ctx) -> Result<()> {
     cx.step("kubectl apply demo with the user shop");
     cx.kubectl.apply(&manifest).await?;
     cluster.converged(3, secs(180)).await?;
-    settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     until("the user to be ready", secs(60), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
         let status = &object["status"];

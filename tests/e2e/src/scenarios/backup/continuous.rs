@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenarios::platform::plugin::Plugin;
 use crate::scenarios::shared::archive::{Archive, moment};
 use crate::scenarios::shared::contents::Contents;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
 

@@ -12,10 +12,11 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
-use super::stores::{SECRET_KEY, authority, fill};
+use super::stores::{SECRET_KEY, authority};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::fill;
 
 /// The scenarios of this file. The store is built before: `tests/testbed/testbed build versitygw`.
 pub(crate) const HARD: &[Scenario] = &[scenario!(

@@ -3,10 +3,10 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::stores::{completed, object, volume};
 use crate::ctx::Ctx;
 use crate::injector::{INJECTED, Injector, idle_container};
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::{completed, object, volume};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

@@ -7,10 +7,10 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::stores::{completed, fill, object, volume};
 use crate::ctx::Ctx;
 use crate::procs::{self, Process};
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::{completed, fill, object, volume};
 use crate::wait::{secs, until, until_every};
 
 /// The scenarios of this file.

@@ -3,9 +3,9 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::stores::{object, secret, volume};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::{object, secret, volume};
 use crate::scenarios::shared::steps::reason;
 
 /// The scenarios of this file.

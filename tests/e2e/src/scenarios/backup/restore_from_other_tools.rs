@@ -6,14 +6,15 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::stores::{revision, secret};
 use crate::cluster::{CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::plain;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::recovery::quorum_loss::etcd_of;
-use crate::scenarios::shared::steps::{apply_restore, back_up, condition, delete, ready, store};
+use crate::scenarios::shared::backups::secret;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::{
+    apply_restore, back_up, condition, cut_off, delete, etcd_of, ready, revision, store,
+};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.
@@ -103,7 +104,7 @@ async fn helm_volumes(cx: &Ctx) -> Result<()> {
     }
     demo.converged(3, secs(120)).await?;
     demo.put_data("before").await?;
-    crate::scenarios::shared::steps::cut_off(&demo, 0).await?;
+    cut_off(&demo, 0).await?;
     let leader = demo.address(1).await?;
     cx.world.etcd.put(&leader, "last", "acknowledged").await?;
     for line in ["user add root:secret", "user grant-role root root", "auth enable"] {

@@ -5,13 +5,13 @@ use muster_api::sha256::Sha256;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::stores::{back_up, fill};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::procs;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::upgrade::etcd_versions::apply;
+use crate::scenarios::shared::backups::{back_up, fill};
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::apply_version;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.
@@ -27,7 +27,7 @@ const VERSION: &str = "newest-3.6";
 
 async fn refused(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo"));
-    apply(&demo, 1, Some(&cx.world.versions.number(VERSION)?)).await?;
+    apply_version(&demo, 1, Some(&cx.world.versions.number(VERSION)?)).await?;
     demo.converged(1, secs(120)).await?;
     demo.put_data("before").await?;
     fill(&demo).await?;

@@ -3,16 +3,15 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::stores::{fill, revision};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::recovery::quorum_loss::{delete_volumes, has_event};
+use crate::scenarios::shared::backups::fill;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{
-    apply_restore, back_up, condition, cut_off, delete, delete_with_volumes, discard, latest_of, ready, reason,
-    run_offered, status, store, without_quorum,
+    apply_restore, back_up, condition, cut_off, delete, delete_with_volumes, discard, has_event, latest_of, patch,
+    ready, reason, revision, run_offered, status, store, without_quorum,
 };
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::secs;
 
 /// The scenarios of this file.

@@ -1,18 +1,17 @@
 //! Clusters that begin with a snapshot, in other circumstances than where it was taken; and with one that others made.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::stores::{back_up, completed, object, secret, volume};
 use crate::api_load;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::auth::authentication;
-use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::shared::backups::{back_up, completed, keys, object, secret, volume};
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::users::auth_settled;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.
@@ -104,26 +103,6 @@ async fn encrypted(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// The folder with `age` and `age-keygen`.
-pub(crate) async fn age_folder(cx: &Ctx) -> Result<PathBuf> {
-    let age = Command::new(cx.world.bed.root().join("hack/age.sh")).output().await?;
-    ensure!(age.status.success(), "{}", String::from_utf8_lossy(&age.stderr));
-    Ok(PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name(""))
-}
-
-/// A secret key of age, and its public one.
-pub(crate) async fn keys(cx: &Ctx) -> Result<(String, String)> {
-    let program = age_folder(cx).await?.join("age-keygen");
-    let made = String::from_utf8(Command::new(program).output().await?.stdout)?;
-    let find = |prefix: &str| {
-        let line = made.lines().find_map(|line| line.strip_prefix(prefix));
-        line.map(str::to_owned)
-            .with_context(|| format!("no {prefix:?} in the words of age-keygen"))
-    };
-    let secret = find("AGE-SECRET-KEY-")?;
-    Ok((format!("AGE-SECRET-KEY-{secret}"), find("# public key: ")?))
-}
-
 async fn users(cx: &Ctx) -> Result<()> {
     let (demo, copy) = (cx.cluster("demo").with_tls(), cx.cluster("copy").with_tls());
     let with_users = |mut manifest: Value| {
@@ -132,7 +111,7 @@ async fn users(cx: &Ctx) -> Result<()> {
     };
     cx.kubectl.apply(&with_users(demo.manifest(1))).await?;
     demo.converged(1, secs(120)).await?;
-    authentication::settled(&demo, true).await?;
+    auth_settled(&demo, true).await?;
     demo.put_data("before").await?;
     cx.kubectl
         .run_line("exec demo-0 -c etcd -- etcdctl user add somebody:secret")
@@ -150,7 +129,7 @@ async fn users(cx: &Ctx) -> Result<()> {
     cx.step("kubectl apply another cluster with its users");
     cx.kubectl.apply(&manifest).await?;
     copy.converged(3, secs(240)).await?;
-    authentication::settled(&copy, true).await?;
+    auth_settled(&copy, true).await?;
     copy.check_data("before").await?;
     let known = cx.kubectl.run_line("exec copy-0 -c etcd -- etcdctl user list").await?;
     ensure!(known.contains("somebody"), "{known}");

@@ -12,6 +12,8 @@ use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::namespace;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::{back_up, completed, fill, object, secret, source};
+use crate::scenarios::shared::steps::revision;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file. The stores are built before: `tests/testbed/testbed build versitygw`, and `fake-gcs-server` and
@@ -69,22 +71,6 @@ async fn on_a_volume(cx: &Ctx) -> Result<()> {
     demo.put_data("demo").await?;
     copy.check_data("copy").await?;
     demo.check_data("after").await
-}
-
-/// The seat that gives a backup its snapshot, by the log of the Job.
-pub(crate) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
-    let log = cluster
-        .cx
-        .kubectl
-        .run_line(&format!("logs job/{backup} -c backup"))
-        .await?;
-    let line = log
-        .lines()
-        .find(|line| line.contains("taking snapshot "))
-        .unwrap_or_default();
-    (0..9)
-        .find(|seat| line.contains(&format!("//{}.", cluster.seat(*seat))))
-        .context(log)
 }
 
 /// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.
@@ -240,28 +226,6 @@ async fn in_the_clouds(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Writes so much that it goes into a store in parts: 24 MB that do not compress.
-pub(crate) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
-    let mut client = cluster.client().await?;
-    for n in 0..24 {
-        let mut value = vec![0; 1_000_000];
-        rand::fill(&mut value[..]);
-        client.put(format!("large/{n}"), value, None).await?;
-    }
-    Ok(())
-}
-
-/// Makes the EtcdBackup `once` of the cluster `demo` on a volume, tried before it counts; returns its snapshot.
-pub(crate) async fn back_up(cx: &Ctx) -> Result<Value> {
-    cx.step("kubectl apply an EtcdBackup");
-    cx.kubectl.apply(&volume("1Gi")).await?;
-    let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "verify": true });
-    cx.kubectl.apply(&object("EtcdBackup", "once", backup)).await?;
-    let snapshot = completed(cx, "etcdbackup/once").await?["snapshot"].clone();
-    ensure!(snapshot["verified"] == true, "{snapshot}");
-    Ok(snapshot)
-}
-
 /// Makes the cluster `copy` from a snapshot, and checks that it has the data from before it.
 async fn restored<'a>(cx: &'a Ctx, restore: Value) -> Result<Cluster<'a>> {
     cx.step("kubectl apply an EtcdCluster that begins with the snapshot");
@@ -272,36 +236,6 @@ async fn restored<'a>(cx: &'a Ctx, restore: Value) -> Result<Cluster<'a>> {
     copy.converged(3, secs(180)).await?;
     copy.check_data("before").await?;
     Ok(copy)
-}
-
-/// Waits until a backup is complete; returns its status.
-pub(crate) async fn completed(cx: &Ctx, backup: &str) -> Result<Value> {
-    until(&format!("{backup} to be complete"), secs(180), async || {
-        let backup = cx.kubectl.get(backup).await?.context("no EtcdBackup")?;
-        ensure!(backup["status"]["phase"] == "Completed", "{}", backup["status"]);
-        Ok(backup["status"].clone())
-    })
-    .await
-}
-
-/// The present revision of a cluster.
-pub(crate) async fn revision(cluster: &Cluster<'_>) -> Result<i64> {
-    let address = cluster.address(0).await?;
-    let read = async |mut client: etcd_client::Client| {
-        let answer = client.get("data/", None).await?;
-        Ok(answer.header().context("an answer without a header")?.revision())
-    };
-    cluster.cx.world.etcd.ask(&address, read).await
-}
-
-pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
-    json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": kind, "metadata": { "name": name }, "spec": spec })
-}
-
-/// The volume claim `backups`.
-pub(crate) fn volume(size: &str) -> Value {
-    let spec = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
-    json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
 }
 
 /// Applies the Secret `s3` for the gateway.
@@ -325,10 +259,4 @@ pub(crate) async fn authority(cx: &Ctx) -> Result<String> {
         Ok(text.to_owned())
     })
     .await
-}
-
-/// Applies a Secret with these keys.
-pub(crate) async fn secret(cx: &Ctx, name: &str, data: &Value) -> Result<()> {
-    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name }, "stringData": data });
-    cx.kubectl.apply(&secret).await.map(drop)
 }

@@ -16,7 +16,7 @@ use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::procs::{self, Process};
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::{completed, object, source, volume};
+use crate::scenarios::shared::backups::{completed, object, source, volume};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

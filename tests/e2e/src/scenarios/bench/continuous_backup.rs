@@ -15,11 +15,10 @@ use super::client_load::program::Program;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::procs;
-use crate::scenarios::backup::restore_variants::age_folder;
-use crate::scenarios::recovery::quorum_loss::etcd_of;
 use crate::scenarios::shared::archive::Archive;
+use crate::scenarios::shared::backups::age_folder;
 use crate::scenarios::shared::contents::Contents;
-use crate::scenarios::shared::steps;
+use crate::scenarios::shared::steps::{self, etcd_of};
 use crate::scenarios::shared::writers::{self, Write};
 use crate::wait::{secs, until};
 

@@ -12,7 +12,7 @@ use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::storage::lost_volumes::lose_volume;
+use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until_every};
 use crate::world::SYSTEM;
 use crate::writer::Writer;

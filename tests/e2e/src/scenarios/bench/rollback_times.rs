@@ -11,9 +11,9 @@ use super::backup_times::percent;
 use super::recovery_times::fill;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenarios::backup::rollback::{order, phase};
-use crate::scenarios::backup::stores::{completed, object, volume};
-use crate::scenarios::recovery::quorum_loss::etcd_of;
+use crate::scenarios::shared::backups::{completed, object, volume};
+use crate::scenarios::shared::rollback::{order, phase};
+use crate::scenarios::shared::steps::etcd_of;
 use crate::scenarios::shared::writers::{self, Write};
 use crate::wait::{secs, until};
 

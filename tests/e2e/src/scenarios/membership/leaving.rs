@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::forced_scale_down as rescue;
+use super::forced_scale_down::{ends_at_one, raised_to};
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::procs;
@@ -154,7 +154,7 @@ async fn without_quorum(cx: &Ctx) -> Result<()> {
         cx.fault(&format!("stop {} etcd", cluster.path(seat))).await?;
     }
     cluster.ask_size(1, By::StatefulSet).await?;
-    rescue::raised_to(&cluster, 2).await?;
+    raised_to(&cluster, 2).await?;
     let address = cluster.address(0).await?;
     holds("seat 0 without a quorum, and as it was", secs(20), async || {
         let members = cx.world.etcd.view(&address).await?.members;
@@ -163,7 +163,7 @@ async fn without_quorum(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    let after = rescue::ends_at_one(&cluster, before.cluster_id).await?;
+    let after = ends_at_one(&cluster, before.cluster_id).await?;
     ensure!(
         after.members[&cluster.seat(0)] == before.members[&cluster.seat(0)],
         "seat 0 is another member: {before:?}, {after:?}"

@@ -7,7 +7,7 @@ use crate::agent;
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::storage::lost_volumes::{lose_volume, replaced};
+use crate::scenarios::shared::volumes::{lose_volume, replaced};
 use crate::wait::{holds, secs};
 use crate::writer::Writer;
 

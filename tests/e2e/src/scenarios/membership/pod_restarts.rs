@@ -9,6 +9,7 @@ use crate::judge::Settled;
 use crate::kubectl::Kubectl;
 use crate::page;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::{sleep_and_wake, unchanged};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.
@@ -56,15 +57,6 @@ async fn three(cx: &Ctx) -> Result<(Cluster<'_>, Settled)> {
     let settled = cluster.create(3).await?;
     cluster.put_data("before").await?;
     Ok((cluster, settled))
-}
-
-/// Waits until the cluster is exactly what it was, data included.
-async fn unchanged(cluster: &Cluster<'_>, before: &Settled) -> Result<()> {
-    let size = u32::try_from(before.members.len())?;
-    let after = cluster.converged(size, secs(150)).await?;
-    ensure!(after == *before, "the membership changed: {before:?} became {after:?}");
-    cluster.check_data("before").await?;
-    cluster.reported(&after).await
 }
 
 async fn restart_pod(cx: &Ctx) -> Result<()> {
@@ -224,23 +216,4 @@ async fn hibernate(cx: &Ctx) -> Result<()> {
     sleep_and_wake(&cluster, &before, By::StatefulSet).await?;
     let one = cluster.scale(1, By::Patch).await?;
     sleep_and_wake(&cluster, &one, By::Scale).await
-}
-
-/// Has a cluster hibernate, and wake as it was before.
-pub(crate) async fn sleep_and_wake(cluster: &Cluster<'_>, before: &Settled, by: By) -> Result<()> {
-    cluster.ask_size(0, by).await?;
-    until("all pods to go", secs(150), async || {
-        let pods = cluster.pods().await?;
-        ensure!(pods.is_empty(), "still there: {:?}", pods.keys());
-        Ok(())
-    })
-    .await?;
-    // That is what was asked for.
-    let wait = format!(
-        "wait etcdcluster {} --for condition=Ready --timeout 20s",
-        cluster.name()
-    );
-    cluster.cx.kubectl.run_line(&wait).await?;
-    cluster.ask_size(u32::try_from(before.members.len())?, by).await?;
-    unchanged(cluster, before).await
 }

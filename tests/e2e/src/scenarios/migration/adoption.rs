@@ -9,7 +9,7 @@ use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::membership::no_operator;
+use crate::scenarios::shared::manifests;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
@@ -33,7 +33,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
 ];
 
 async fn manifest(cx: &Ctx) -> Result<()> {
-    let cluster = no_operator::apply(cx, "no-operator.yaml").await?.without_tls();
+    let cluster = manifests::apply(cx, "no-operator.yaml").await?.without_tls();
     cluster.converged(1, secs(90)).await?;
     let before = cluster.scale(3, By::StatefulSet).await?;
     cluster.put_data("before").await?;
@@ -78,7 +78,7 @@ async fn manifest_with_tls(cx: &Ctx) -> Result<()> {
     for secret in secrets.collect::<Result<Vec<_>, _>>()? {
         cx.kubectl.apply(&secret).await?;
     }
-    let cluster = no_operator::apply(cx, "no-operator-tls.yaml").await?.with_tls();
+    let cluster = manifests::apply(cx, "no-operator-tls.yaml").await?.with_tls();
     cluster.converged(1, secs(90)).await?;
     let writer = Writer::start(&cluster).await?;
     let before = cluster.scale(3, By::StatefulSet).await?;

@@ -7,7 +7,7 @@ use super::join_and_retire::{all_vote, begin, end, issue_certificates, joining, 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::auth::authentication::settled;
+use crate::scenarios::shared::users::auth_settled;
 use crate::wait::secs;
 use crate::writer::Writer;
 
@@ -67,7 +67,7 @@ async fn migration(cx: &Ctx) -> Result<()> {
 
     retire(&new).await?;
     end(&new, &before).await?;
-    settled(&new, true).await?;
+    auth_settled(&new, true).await?;
     users_survive(&new).await
 }
 

@@ -13,7 +13,7 @@ use crate::etcd::{Member, connect};
 use crate::judge::Settled;
 use crate::plain;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::revision;
+use crate::scenarios::shared::steps::revision;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 

@@ -7,10 +7,8 @@ use super::join_and_retire::{all_vote, begin, join, joining, lists, retire, told
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::fill;
-use crate::scenarios::recovery::quorum_loss::etcd_of;
-use crate::scenarios::shared::steps::{keeps_its_pods, ready, reason};
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::backups::fill;
+use crate::scenarios::shared::steps::{etcd_of, keeps_its_pods, patch, ready, reason};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

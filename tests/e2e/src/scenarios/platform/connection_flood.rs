@@ -15,7 +15,7 @@ use tokio_rustls::TlsConnector;
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::tls::operator_ca::{connector, secret};
+use crate::scenarios::shared::tls::{connector, secret};
 use crate::wait::secs;
 use crate::world::SYSTEM;
 use crate::writer::Writer;

@@ -15,7 +15,7 @@ use crate::monitoring::dashboard::Dashboard;
 use crate::monitoring::prometheus::{Prometheus, Span};
 use crate::monitoring::{answers, discovery, scrape};
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::volume;
+use crate::scenarios::shared::backups::volume;
 use crate::wait::{holds, secs, until};
 use crate::world::SYSTEM;
 use crate::writer::Writer;

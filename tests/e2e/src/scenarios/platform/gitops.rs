@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::object;
+use crate::scenarios::shared::backups::object;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

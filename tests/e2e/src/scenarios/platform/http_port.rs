@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::plugin::Plugin;
 use crate::cluster::{By, Cluster, service_host};
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::back_up;
-use crate::scenarios::tls::operator_ca::{ask, connector, plain, secret};
+use crate::scenarios::shared::backups::back_up;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::tls::{ask, connector, plain, secret};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 

@@ -1,17 +1,16 @@
 //! The manual's commands, taken from its pages and run as a reader would run them.
 
-use std::env;
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
+use std::{env, fs};
 
 use anyhow::{Context as _, Result, ensure};
 use tokio::process::Command;
 
-use super::plugin::Plugin;
 use crate::ctx::Ctx;
 use crate::page;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::secs;
 
 /// The scenarios of this file.

@@ -3,10 +3,10 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::plugin::Plugin;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

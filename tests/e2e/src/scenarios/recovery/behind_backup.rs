@@ -2,12 +2,12 @@
 
 use anyhow::{Result, ensure};
 
-use super::quorum_loss::delete_volumes;
 use crate::ctx::Ctx;
-use crate::scenarios::platform::plugin::Plugin;
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps;
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 
 pub(crate) async fn archive_has_more(cx: &Ctx) -> Result<()> {

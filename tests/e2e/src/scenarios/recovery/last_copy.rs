@@ -3,10 +3,11 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::quorum_loss::{delete_volumes, go_on_from};
+use super::quorum_loss::go_on_from;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 
 /// The scenarios of this file.

@@ -3,12 +3,14 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::quorum_loss::{delete_volumes, etcd_of, go_on_from, outage};
+use super::quorum_loss::{go_on_from, outage};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::etcd_of;
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
-use crate::procs;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::{etcd_of, has_event};
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
@@ -111,14 +112,6 @@ fn damage_log(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
 
 fn procs_root(cluster: &Cluster<'_>, seat: u32) -> Result<std::path::PathBuf> {
     Ok(etcd_of(cluster, seat)?.folder().join("root"))
-}
-
-/// The process of a seat's etcd.
-pub(crate) fn etcd_of(cluster: &Cluster<'_>, seat: u32) -> Result<procs::Process> {
-    let (namespace, name) = (&cluster.cx.namespace, cluster.seat(seat));
-    procs::find(|process| process.is_etcd_of(namespace, &name))?
-        .pop()
-        .with_context(|| format!("etcd of {name} does not run"))
 }
 
 async fn lost_for_a_while(cx: &Ctx) -> Result<()> {
@@ -285,25 +278,6 @@ async fn given_up(cx: &Ctx) -> Result<()> {
     cluster.reported(&after).await
 }
 
-pub(crate) async fn delete_volumes(cluster: &Cluster<'_>, seats: &[u32]) -> Result<()> {
-    let (cx, names) = (
-        cluster.cx,
-        seats.iter().map(|seat| cluster.seat(*seat)).collect::<Vec<_>>(),
-    );
-    cx.step(format!("the volumes of seats {seats:?} are deleted, and their pods"));
-    let claims: Vec<_> = names.iter().map(|name| format!("data-{name}")).collect();
-    cx.kubectl
-        .run_line(&format!(
-            "delete persistentvolumeclaim {} --wait=false",
-            claims.join(" ")
-        ))
-        .await?;
-    cx.kubectl
-        .run_line(&format!("delete pod {} --grace-period=0 --force", names.join(" ")))
-        .await?;
-    Ok(())
-}
-
 async fn every_volume(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let before = cluster.create(3).await?;
@@ -366,18 +340,6 @@ async fn is_available(cluster: &Cluster<'_>, wanted: &str) -> Result<()> {
         .context("no condition Available")?;
     ensure!(available["status"] == wanted, "{available}");
     Ok(())
-}
-
-pub(crate) async fn has_event(cx: &Ctx, reason: &str) -> Result<()> {
-    until(&format!("the Event {reason}"), secs(30), async || {
-        let events = cx.kubectl.run_line("get events.events.k8s.io -o json").await?;
-        let events: Value = serde_json::from_str(&events)?;
-        let told = events["items"].as_array().into_iter().flatten();
-        let told = told.filter(|event| event["reason"] == reason).count();
-        ensure!(told > 0, "there is none");
-        Ok(())
-    })
-    .await
 }
 
 async fn condition(cluster: &Cluster<'_>, kind: &str) -> Result<Option<Value>> {

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+use super::tls::{Files, ask, connector, secret};
 use crate::cluster::Cluster;
-use crate::scenarios::tls::operator_ca::{Files, ask, connector, secret};
 use crate::wait::secs;
 
 /// A client of the first member.

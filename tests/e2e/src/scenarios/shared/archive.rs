@@ -8,12 +8,11 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
+use super::backups::{keys, object, secret, volume};
 use super::steps::{self, condition};
 use crate::agent;
 use crate::cluster::Cluster;
 use crate::pods::PodView;
-use crate::scenarios::backup::restore_variants::keys;
-use crate::scenarios::backup::stores::{object, secret, volume};
 use crate::wait::{secs, until, until_every};
 
 /// The archiver's HTTP port.

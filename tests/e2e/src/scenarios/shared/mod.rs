@@ -2,6 +2,13 @@
 
 pub(crate) mod application;
 pub(crate) mod archive;
+pub(crate) mod backups;
 pub(crate) mod contents;
+pub(crate) mod manifests;
+pub(crate) mod plugin;
+pub(crate) mod rollback;
 pub(crate) mod steps;
+pub(crate) mod tls;
+pub(crate) mod users;
+pub(crate) mod volumes;
 pub(crate) mod writers;

@@ -3,9 +3,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::cluster::Cluster;
+use super::backups::{completed, object, volume};
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenarios::backup::stores::{completed, object, volume};
+use crate::judge::Settled;
+use crate::procs;
 use crate::wait::{holds, secs, until};
 
 /// The store of [`back_up`].
@@ -169,4 +171,80 @@ pub(crate) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<(
         Ok(())
     })
     .await
+}
+
+/// The present revision of a cluster.
+pub(crate) async fn revision(cluster: &Cluster<'_>) -> Result<i64> {
+    let address = cluster.address(0).await?;
+    let read = async |mut client: etcd_client::Client| {
+        let answer = client.get("data/", None).await?;
+        Ok(answer.header().context("an answer without a header")?.revision())
+    };
+    cluster.cx.world.etcd.ask(&address, read).await
+}
+
+pub(crate) async fn patch(cluster: &Cluster<'_>, spec: &Value) -> Result<()> {
+    let patch = json!({ "spec": spec }).to_string();
+    cluster.cx.step(format!("kubectl patch etcdcluster: {patch}"));
+    let patch = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
+    cluster.cx.kubectl.run(&patch).await?;
+    Ok(())
+}
+
+pub(crate) async fn apply_version(cluster: &Cluster<'_>, size: u32, version: Option<&str>) -> Result<()> {
+    cluster.cx.step(format!("kubectl apply with version {version:?}"));
+    let mut manifest = cluster.manifest(size);
+    let spec = manifest["spec"].as_object_mut().context("no spec")?;
+    spec.remove("version");
+    spec.extend(version.map(|version| ("version".to_owned(), json!(version))));
+    cluster.cx.kubectl.apply(&manifest).await?;
+    Ok(())
+}
+
+/// The process of a seat's etcd.
+pub(crate) fn etcd_of(cluster: &Cluster<'_>, seat: u32) -> Result<procs::Process> {
+    let (namespace, name) = (&cluster.cx.namespace, cluster.seat(seat));
+    procs::find(|process| process.is_etcd_of(namespace, &name))?
+        .pop()
+        .with_context(|| format!("etcd of {name} does not run"))
+}
+
+pub(crate) async fn has_event(cx: &Ctx, reason: &str) -> Result<()> {
+    until(&format!("the Event {reason}"), secs(30), async || {
+        let events = cx.kubectl.run_line("get events.events.k8s.io -o json").await?;
+        let events: Value = serde_json::from_str(&events)?;
+        let told = events["items"].as_array().into_iter().flatten();
+        let told = told.filter(|event| event["reason"] == reason).count();
+        ensure!(told > 0, "there is none");
+        Ok(())
+    })
+    .await
+}
+
+/// Waits until the cluster is exactly what it was, data included.
+pub(crate) async fn unchanged(cluster: &Cluster<'_>, before: &Settled) -> Result<()> {
+    let size = u32::try_from(before.members.len())?;
+    let after = cluster.converged(size, secs(150)).await?;
+    ensure!(after == *before, "the membership changed: {before:?} became {after:?}");
+    cluster.check_data("before").await?;
+    cluster.reported(&after).await
+}
+
+/// Has a cluster hibernate, and wake as it was before.
+pub(crate) async fn sleep_and_wake(cluster: &Cluster<'_>, before: &Settled, by: By) -> Result<()> {
+    cluster.ask_size(0, by).await?;
+    until("all pods to go", secs(150), async || {
+        let pods = cluster.pods().await?;
+        ensure!(pods.is_empty(), "still there: {:?}", pods.keys());
+        Ok(())
+    })
+    .await?;
+    // That is what was asked for.
+    let wait = format!(
+        "wait etcdcluster {} --for condition=Ready --timeout 20s",
+        cluster.name()
+    );
+    cluster.cx.kubectl.run_line(&wait).await?;
+    cluster.ask_size(u32::try_from(before.members.len())?, by).await?;
+    unchanged(cluster, before).await
 }

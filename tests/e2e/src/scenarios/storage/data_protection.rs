@@ -5,11 +5,11 @@ use serde_json::json;
 
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::auth::authentication;
-use crate::scenarios::recovery::quorum_loss::has_event;
-use crate::scenarios::shared::steps::{condition, delete, keeps_its_pods, ready, reason, run_offered, status};
-use crate::scenarios::tls::operator_ca::{ask, secret};
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::steps::{
+    condition, delete, has_event, keeps_its_pods, patch, ready, reason, run_offered, status,
+};
+use crate::scenarios::shared::tls::{ask, secret};
+use crate::scenarios::shared::users::auth_settled;
 use crate::wait::{holds, secs, until};
 
 /// The scenarios of this file.
@@ -65,7 +65,7 @@ async fn pruned(cx: &Ctx) -> Result<()> {
     manifest["spec"]["auth"] = json!({ "enabled": true });
     cx.kubectl.apply(&manifest).await?;
     ready(&demo, 1).await?;
-    authentication::settled(&demo, true).await?;
+    auth_settled(&demo, true).await?;
     demo.put_data("before").await?;
     let secrets = async || {
         let names = ["demo-ca", "demo-client-tls", "demo-etcd-root"];

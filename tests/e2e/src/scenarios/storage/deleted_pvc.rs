@@ -6,8 +6,7 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::shared::steps::{condition, keeps_its_pods, ready, reason, run_offered, status};
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::steps::{condition, keeps_its_pods, patch, ready, reason, run_offered, status};
 use crate::wait::{holds, secs, until};
 
 /// The scenarios of this file.

@@ -8,9 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::revision;
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::recovery::quorum_loss::etcd_of;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::{etcd_of, revision};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

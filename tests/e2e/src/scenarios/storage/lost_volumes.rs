@@ -4,10 +4,9 @@
 use anyhow::{Context as _, Result, ensure};
 
 use crate::agent;
-use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::judge::Settled;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::volumes::{lose_volume, replaced};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
@@ -143,56 +142,4 @@ async fn birth_deleted(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await
-}
-
-/// Deletes a seat's claim with its pod.
-pub(crate) async fn lose_volume(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
-    let (cx, name) = (cluster.cx, cluster.seat(seat));
-    cx.step(format!("the volume of {name} is deleted"));
-    let uid = |claim: &serde_json::Value| claim["metadata"]["uid"].as_str().map(str::to_owned);
-    let claim = format!("persistentvolumeclaim/data-{name}");
-    let old = cx
-        .kubectl
-        .get(&claim)
-        .await?
-        .as_ref()
-        .and_then(uid)
-        .with_context(|| format!("{claim} does not exist"))?;
-    cx.kubectl.run_line(&format!("delete {claim} --wait=false")).await?;
-    cx.kubectl
-        .run_line(&format!("delete pod {name} --grace-period=1 --wait=false"))
-        .await?;
-    until(&format!("{name} on a new volume"), secs(90), async || {
-        let new = cx
-            .kubectl
-            .get(&claim)
-            .await?
-            .as_ref()
-            .and_then(uid)
-            .context("no claim")?;
-        ensure!(new != old, "it is still the old claim");
-        ensure!(cluster.pod(seat).await?.ip.is_some(), "the pod has no address");
-        Ok(())
-    })
-    .await
-}
-
-/// Waits until one seat has a new member, and only that one.
-pub(crate) async fn replaced(cluster: &Cluster<'_>, before: &Settled, seat: u32) -> Result<()> {
-    let after = cluster
-        .converged(u32::try_from(before.members.len())?, secs(240))
-        .await?;
-    ensure!(
-        after.cluster_id == before.cluster_id,
-        "it is another cluster: {before:?}, {after:?}"
-    );
-    for (name, id) in &after.members {
-        let same = before.members.get(name) == Some(id);
-        ensure!(
-            same != (*name == cluster.seat(seat)),
-            "{name}: {before:?} became {after:?}"
-        );
-    }
-    cluster.check_data("before").await?;
-    cluster.reported(&after).await
 }

@@ -9,8 +9,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::recovery::quorum_loss::has_event;
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::steps::{has_event, patch};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

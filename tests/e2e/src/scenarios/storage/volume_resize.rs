@@ -11,8 +11,8 @@ use serde_json::json;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 

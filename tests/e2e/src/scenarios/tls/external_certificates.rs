@@ -3,11 +3,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::operator_ca::{ask, secret};
 use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::tls::{ask, issuer, secret};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
@@ -44,21 +44,6 @@ async fn cert_manager(cx: &Ctx) -> Result<()> {
         .run_line("delete crd certificates.cert-manager.io --timeout=60s")
         .await?;
     cluster.scale(1, By::Scale).await?;
-    Ok(())
-}
-
-/// An issuer that signs with a certificate which another one has signed, as cert-manager's documentation has it.
-pub(crate) async fn issuer(cx: &Ctx) -> Result<()> {
-    let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
-    let authority =
-        json!({ "isCA": true, "commonName": "company", "secretName": "company", "issuerRef": { "name": "self" } });
-    for object in [
-        object("Issuer", "self", json!({ "selfSigned": {} })),
-        object("Certificate", "company", authority),
-        object("Issuer", "ca", json!({ "ca": { "secretName": "company" } })),
-    ] {
-        cx.kubectl.apply(&object).await?;
-    }
     Ok(())
 }
 

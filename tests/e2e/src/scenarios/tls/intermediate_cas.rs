@@ -5,11 +5,11 @@ use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use super::operator_ca::{ask, connector, secret};
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::tls::{ask, connector, secret};
 use crate::wait::{secs, until};
 
 /// The scenarios of this file. The scenario `cert-manager` deletes the Certificate CRD, so this one runs alone.

@@ -1,23 +1,16 @@
 //! Clusters with TLS: who is let in, and what becomes of certificates and their authority.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use anyhow::{Context as _, Result, bail, ensure};
-use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
+use anyhow::{Context as _, Result, ensure};
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
 use serde_json::json;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
-use tokio_rustls::TlsConnector;
 
 use crate::churn::Observation;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::reissue_certificates;
+use crate::scenarios::shared::tls::{ask, plain, secret};
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 
@@ -44,8 +37,6 @@ pub(crate) const HARD: &[Scenario] = &[
     )
     .within(900),
 ];
-
-pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 async fn tls(cx: &Ctx) -> Result<()> {
     let (cluster, other) = (cx.cluster("demo").with_tls(), cx.cluster("other").with_tls());
@@ -95,60 +86,6 @@ async fn strangers(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
     let answer = ask(cx, &own["ca.crt"], Some(&own), &host, 2380, "/members").await;
     ensure!(answer.is_err(), "a client is taken for a member: {answer:?}");
     Ok(())
-}
-
-pub(crate) async fn secret(cx: &Ctx, name: &str) -> Result<Files> {
-    let api: Api<Secret> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
-    let data = api.get(name).await?.data.unwrap_or_default();
-    Ok(data.into_iter().map(|(file, bytes)| (file, bytes.0)).collect())
-}
-
-/// Asks over TLS, with a certificate or without; returns the answer's body.
-pub(crate) async fn ask(
-    cx: &Ctx,
-    authority: &[u8],
-    certificate: Option<&Files>,
-    host: &str,
-    port: u16,
-    path: &str,
-) -> Result<String> {
-    let name = ServerName::try_from(format!("demo.{}.svc", cx.namespace))?;
-    let stream = TcpStream::connect((host, port)).await?;
-    let stream = connector(authority, certificate)?.connect(name, stream).await?;
-    get(stream, path).await
-}
-
-/// Connects as the holder of a certificate, or without one.
-pub(crate) fn connector(authority: &[u8], certificate: Option<&Files>) -> Result<TlsConnector> {
-    let mut roots = RootCertStore::empty();
-    for authority in CertificateDer::pem_slice_iter(authority) {
-        roots.add(authority?)?;
-    }
-    let config = ClientConfig::builder().with_root_certificates(roots);
-    let config = match certificate {
-        Some(files) => {
-            let chain = CertificateDer::pem_slice_iter(&files["tls.crt"]).collect::<Result<_, _>>()?;
-            config.with_client_auth_cert(chain, PrivateKeyDer::from_pem_slice(&files["tls.key"])?)?
-        }
-        None => config.with_no_client_auth(),
-    };
-    Ok(TlsConnector::from(Arc::new(config)))
-}
-
-pub(crate) async fn plain(host: &str, port: u16, path: &str) -> Result<String> {
-    get(TcpStream::connect((host, port)).await?, path).await
-}
-
-async fn get(mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin, path: &str) -> Result<String> {
-    let request = format!("GET {path} HTTP/1.0\r\nhost: demo\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
-    if !head.contains(" 200 ") {
-        bail!("{head}");
-    }
-    Ok(body.to_owned())
 }
 
 async fn authority(cx: &Ctx) -> Result<()> {
@@ -212,7 +149,7 @@ async fn secrets_lost(cx: &Ctx) -> Result<()> {
         Ok(stalled["message"].as_str().unwrap_or_default().to_owned())
     })
     .await?;
-    crate::scenarios::shared::steps::reissue_certificates(&cluster, &message).await?;
+    reissue_certificates(&cluster, &message).await?;
     let again = cluster.converged(3, secs(180)).await?;
     ensure!(again == settled, "{settled:?} became {again:?}");
     cluster.check_data("first").await

@@ -7,10 +7,11 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::json;
 
-use super::operator_ca::{ask, replaced, secret};
+use super::operator_ca::replaced;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::tls::{ask, secret};
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 

@@ -1,14 +1,13 @@
 //! A running cluster that is switched from plain text to TLS, and back.
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::operator_ca::plain;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::judge::Settled;
 use crate::scenario::{Scenario, scenario};
-use crate::wait::{secs, until, until_every};
+use crate::scenarios::shared::tls::{plain, reaches, set_tls};
+use crate::wait::{secs, until};
 use crate::writer::Writer;
 
 /// The scenarios of this file.
@@ -106,59 +105,6 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     cx.kubectl.run_line("delete pods --all --wait=false").await?;
     reaches(&open, &settled, 3, &off, "http://", ":2380").await?;
     open.check_data("first").await
-}
-
-async fn set_tls(cluster: &Cluster<'_>, tls: &Value) -> Result<()> {
-    let patch = json!({ "spec": { "tls": tls } }).to_string();
-    let kubectl = &cluster.cx.kubectl;
-    kubectl
-        .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch])
-        .await?;
-    Ok(())
-}
-
-/// Sets `spec.tls`, and waits until every pod is new and every member is reached at such a URL. Members stay who they are.
-pub(crate) async fn reaches(
-    cluster: &Cluster<'_>,
-    before: &Settled,
-    size: u32,
-    tls: &Value,
-    scheme: &str,
-    port: &str,
-) -> Result<()> {
-    cluster.cx.step(format!("spec.tls: {tls}"));
-    set_tls(cluster, tls).await?;
-    let begun = std::time::Instant::now();
-    until_every("all members to be moved", secs(400), secs(1), async || {
-        let object = cluster.object().await?.context("no EtcdCluster")?;
-        let status = &object["status"];
-        let members = status["members"].as_array().cloned().unwrap_or_default();
-        let urls: Vec<&str> = members.iter().filter_map(|member| member["peerURL"].as_str()).collect();
-        let moved = |url: &&str| url.starts_with(scheme) && url.ends_with(port);
-        let generation = &object["metadata"]["generation"];
-        ensure!(
-            urls.len() == size as usize && urls.iter().all(moved) && status["observedGeneration"] == *generation,
-            "{urls:?}"
-        );
-        ensure!(
-            status["phase"] == "Ready",
-            "{}: {}",
-            status["phase"],
-            status["conditions"]
-        );
-        Ok(())
-    })
-    .await?;
-    cluster
-        .cx
-        .note(format!("{tls}: {:.0} s", begun.elapsed().as_secs_f64()));
-    let now = cluster.converged(size, secs(60)).await?;
-    let same = before
-        .members
-        .iter()
-        .all(|member| now.members.get(member.0) == Some(member.1));
-    ensure!(now.cluster_id == before.cluster_id && same, "{before:?} became {now:?}");
-    Ok(())
 }
 
 async fn served(writer: Writer, cluster: &Cluster<'_>) -> Result<()> {

@@ -1,11 +1,12 @@
 //! The etcd version that wrote the data outlives whatever knew it.
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::{apply_version, patch};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
@@ -33,7 +34,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
 async fn upgrades(cx: &Ctx) -> Result<()> {
     let version = |name: &str| cx.world.versions.number(name);
     let cluster = cx.cluster("demo");
-    apply(&cluster, 3, Some(&version("newest-3.5")?)).await?;
+    apply_version(&cluster, 3, Some(&version("newest-3.5")?)).await?;
     let before = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
     for release in [version("pinned")?, version("newest-3.5")?] {
@@ -63,7 +64,7 @@ async fn downgrades(cx: &Ctx) -> Result<()> {
     let version = |name: &str| cx.world.versions.number(name);
     let (oldest, middle, newest) = (version("newest-3.5")?, version("newest-3.6")?, version("newest-3.7")?);
     let cluster = cx.cluster("demo");
-    apply(&cluster, 3, Some(&newest)).await?;
+    apply_version(&cluster, 3, Some(&newest)).await?;
     let before = cluster.converged(3, secs(180)).await?;
     let writer = Writer::start(&cluster).await?;
     ask_version(&cluster, &middle).await?;
@@ -102,14 +103,6 @@ async fn downgrades(cx: &Ctx) -> Result<()> {
 
 pub(crate) async fn ask_version(cluster: &Cluster<'_>, version: &str) -> Result<()> {
     patch(cluster, &json!({ "version": version })).await
-}
-
-pub(crate) async fn patch(cluster: &Cluster<'_>, spec: &Value) -> Result<()> {
-    let patch = json!({ "spec": spec }).to_string();
-    cluster.cx.step(format!("kubectl patch etcdcluster: {patch}"));
-    let patch = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
-    cluster.cx.kubectl.run(&patch).await?;
-    Ok(())
 }
 
 /// Waits until every member runs a version.
@@ -155,7 +148,7 @@ async fn remembered(cx: &Ctx) -> Result<()> {
     let newest = cx.world.versions.resolve("newest-3.6")?;
     let newest = newest.trim_start_matches('v');
     let jump = if ran == newest { "3.5.35" } else { newest };
-    apply(&cluster, 1, Some(jump)).await?;
+    apply_version(&cluster, 1, Some(jump)).await?;
     let refusal = async || {
         let said = cluster.condition("Stalled").await?;
         let named = ["spec.version", jump, &ran].iter().all(|part| said.contains(part));
@@ -173,7 +166,7 @@ async fn remembered(cx: &Ctx) -> Result<()> {
     cx.kubectl
         .run_line(&format!("delete etcdcluster {}", cluster.name()))
         .await?;
-    apply(&cluster, 1, None).await?;
+    apply_version(&cluster, 1, None).await?;
     unchanged(&cluster, &before, &ran).await?;
     let uid = async || anyhow::Ok(cluster.stateful_set().await?.context("no StatefulSet")?.metadata.uid);
     let old = uid().await?;
@@ -200,16 +193,6 @@ async fn unchanged(cluster: &Cluster<'_>, before: &crate::judge::Settled, versio
         Ok(())
     })
     .await
-}
-
-pub(crate) async fn apply(cluster: &Cluster<'_>, size: u32, version: Option<&str>) -> Result<()> {
-    cluster.cx.step(format!("kubectl apply with version {version:?}"));
-    let mut manifest = cluster.manifest(size);
-    let spec = manifest["spec"].as_object_mut().context("no spec")?;
-    spec.remove("version");
-    spec.extend(version.map(|version| ("version".to_owned(), json!(version))));
-    cluster.cx.kubectl.apply(&manifest).await?;
-    Ok(())
 }
 
 async fn delete(cluster: &Cluster<'_>) -> Result<()> {

@@ -5,13 +5,13 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::etcd_versions::patch;
 use super::version_skew::{EARLIER, EARLIER_DEPLOY, setting};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::membership::no_operator::{objects, replace_tag};
+use crate::scenarios::shared::manifests::{objects, replace_tag};
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{holds, secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 

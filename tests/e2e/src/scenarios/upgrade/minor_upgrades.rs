@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::etcd_versions::{apply, ask_version, patch, runs, versions};
+use super::etcd_versions::{ask_version, runs, versions};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::backup::stores::{object, volume};
-use crate::scenarios::membership::pod_restarts::sleep_and_wake;
-use crate::scenarios::recovery::quorum_loss::delete_volumes;
+use crate::scenarios::shared::backups::{object, volume};
+use crate::scenarios::shared::steps::{apply_version, patch, sleep_and_wake};
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 use crate::world::SYSTEM;
 use crate::writer::Writer;
@@ -54,7 +54,7 @@ async fn half_way_to_3_7(cx: &Ctx) -> Result<()> {
 async fn half_way(cx: &Ctx, from: &str, to: &str) -> Result<()> {
     let (from, to) = (cx.world.versions.number(from)?, cx.world.versions.number(to)?);
     let cluster = cx.cluster("demo");
-    apply(&cluster, 3, Some(&from)).await?;
+    apply_version(&cluster, 3, Some(&from)).await?;
     let before = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
     let writer = Writer::start(&cluster).await?;
@@ -116,7 +116,7 @@ async fn asleep_half_way(cx: &Ctx) -> Result<()> {
         cx.world.versions.number("newest-3.7")?,
     );
     let cluster = cx.cluster("demo");
-    apply(&cluster, 3, Some(&from)).await?;
+    apply_version(&cluster, 3, Some(&from)).await?;
     let before = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
     begin_upgrade(&cluster, &to).await?;
@@ -153,8 +153,8 @@ async fn backed_up(cx: &Ctx) -> Result<()> {
         cx.world.versions.number("newest-3.6")?,
     );
     let (cluster, alone) = (cx.cluster("demo"), cx.cluster("alone"));
-    apply(&cluster, 3, Some(&before)).await?;
-    apply(&alone, 1, Some(&before)).await?;
+    apply_version(&cluster, 3, Some(&before)).await?;
+    apply_version(&alone, 1, Some(&before)).await?;
     cluster.converged(3, secs(180)).await?;
     alone.converged(1, secs(180)).await?;
     cluster.put_data("before").await?;

@@ -3,18 +3,17 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::etcd_versions::patch;
 use super::from_release::{install_present, start_with_earlier};
 use super::version_skew::agents;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenarios::auth::users::{in_force, manifest, user};
-use crate::scenarios::backup::rollback::{order, phase};
-use crate::scenarios::platform::plugin::Plugin;
 use crate::scenarios::shared::application::Application;
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
-use crate::scenarios::shared::steps;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::rollback::{order, phase};
+use crate::scenarios::shared::steps::{self, patch};
+use crate::scenarios::shared::users::{in_force, manifest, user};
 use crate::wait::{secs, until_every};
 
 /// The lowest revision with 16 digits.

@@ -5,14 +5,14 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::etcd_versions::patch;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::membership::no_operator::{apply, read, replace_tag};
-use crate::scenarios::tls::switching::reaches;
+use crate::scenarios::shared::manifests::{apply, read, replace_tag};
+use crate::scenarios::shared::steps::patch;
+use crate::scenarios::shared::tls::reaches;
 use crate::wait::{holds, secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 use crate::writer::Writer;

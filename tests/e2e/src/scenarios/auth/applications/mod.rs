@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenarios::tls::operator_ca::{Files, secret};
+use crate::scenarios::shared::tls::{Files, secret};
 use crate::wait::{secs, until};
 
 /// Applies the manifest of a cluster of three, and waits until etcd enforces all its users.

@@ -13,7 +13,7 @@ use crate::agent;
 use crate::cluster::{By, Cluster, service_host};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::tls::operator_ca::secret;
+use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until, until_every};
 
 /// The scenarios of this file. They need `hack/patroni.sh install`, because the bed cannot reach PyPI.

@@ -5,12 +5,13 @@ use muster_api::Names;
 use muster_api::users::issued_name;
 use serde_json::json;
 
-use super::{DENIED, IN_FORCE, gone, in_force, manifest, user};
+use super::gone;
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenarios::shared::application::{Application, refused};
-use crate::scenarios::tls::external_certificates::issuer;
+use crate::scenarios::shared::tls::issuer;
+use crate::scenarios::shared::users::{DENIED, IN_FORCE, in_force, manifest, user};
 use crate::wait::{secs, until_every};
 
 pub(super) async fn rotation(cx: &Ctx) -> Result<()> {

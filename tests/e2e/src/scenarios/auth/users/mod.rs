@@ -1,5 +1,7 @@
 //! Declared users: their Secrets, their permissions in etcd, and their removal.
 
+mod certificates;
+
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
@@ -10,9 +12,8 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::application::{Application, refused};
 use crate::scenarios::shared::steps;
+use crate::scenarios::shared::users::{DENIED, IN_FORCE, auth_settled, etcdctl, has_users, in_force, manifest, user};
 use crate::wait::{secs, until, until_every};
-
-mod certificates;
 
 /// The main scenarios of this folder.
 pub(crate) const MAIN: &[Scenario] = &[scenario!(
@@ -45,44 +46,9 @@ pub(crate) const HARD: &[Scenario] = &[
     .alone(),
 ];
 
-/// The time within which a change must be in force, in seconds.
-pub(crate) const IN_FORCE: u64 = 120;
-pub(crate) const DENIED: &str = "permission denied";
 const WRONG_PASSWORD: &str = "invalid user ID or password";
 /// A name that is easily mangled.
 const ODD: &str = "Zoë, \"null\"";
-
-/// A user that may read and write below `/NAME/`.
-pub(crate) fn user(name: &str, authentication: &str) -> Value {
-    let permissions = json!([{ "prefix": format!("/{name}/"), "access": "ReadWrite" }]);
-    json!({ "name": name, "authentication": authentication, "permissions": permissions })
-}
-
-/// The EtcdCluster with authentication and these users.
-pub(crate) fn manifest(cluster: &Cluster<'_>, size: u32, users: &[Value]) -> Value {
-    let mut manifest = cluster.manifest(size);
-    manifest["spec"]["auth"] = json!({ "enabled": true });
-    if !users.is_empty() {
-        manifest["spec"]["users"] = json!(users);
-    }
-    manifest
-}
-
-/// Waits until the status of the present spec lists exactly so many users, all ready.
-pub(crate) async fn in_force(cluster: &Cluster<'_>, count: usize, seconds: u64) -> Result<()> {
-    until_every("the users to be ready", secs(seconds), secs(1), async || {
-        let object = cluster.object().await?.context("no EtcdCluster")?;
-        let status = &object["status"];
-        let is_current = status["observedGeneration"] == object["metadata"]["generation"];
-        ensure!(is_current, "the status is of an earlier spec");
-        let users = status["users"].as_array().cloned().unwrap_or_default();
-        let pending = users.iter().find(|user| user["ready"] != true);
-        ensure!(pending.is_none(), "{pending:?}");
-        ensure!(users.len() == count, "{} users are listed", users.len());
-        Ok(())
-    })
-    .await
-}
 
 async fn gone(cx: &Ctx, object: &str) -> Result<()> {
     until(&format!("{object} to be deleted"), secs(60), async || {
@@ -90,21 +56,6 @@ async fn gone(cx: &Ctx, object: &str) -> Result<()> {
         Ok(())
     })
     .await
-}
-
-pub(crate) async fn etcdctl(cluster: &Cluster<'_>, line: &str) -> Result<String> {
-    let line = format!("exec {} -c etcd -- etcdctl {line}", cluster.seat(0));
-    cluster.cx.kubectl.run_line(&line).await
-}
-
-/// Checks the users in etcd, other than root and the agents' user.
-pub(crate) async fn has_users(cluster: &Cluster<'_>, expected: &[&str]) -> Result<()> {
-    let listed = etcdctl(cluster, "user list").await?;
-    let others = listed
-        .lines()
-        .filter(|name| *name != "root" && !name.starts_with("muster-"));
-    ensure!(others.collect::<Vec<_>>() == expected, "etcd has {listed:?}");
-    Ok(())
 }
 
 async fn users(cx: &Ctx) -> Result<()> {
@@ -213,7 +164,7 @@ async fn limit(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo").with_tls();
     cx.kubectl.apply(&manifest(&cluster, 3, &[])).await?;
     cluster.converged(3, secs(180)).await?;
-    super::authentication::settled(&cluster, true).await?;
+    auth_settled(&cluster, true).await?;
     let kinds = ["Password", "Certificate"];
     let mut declared: Vec<_> = (0..LIMIT).map(|n| user(&format!("u{n}"), kinds[n % 2])).collect();
     let start = Instant::now();

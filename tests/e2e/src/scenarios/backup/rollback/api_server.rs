@@ -9,9 +9,9 @@ use serde_json::json;
 use crate::api_load;
 use crate::ctx::Ctx;
 use crate::scenarios::backup::restore_variants::objects;
-use crate::scenarios::platform::plugin::Plugin;
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps;
 use crate::wait::{secs, until, until_every};
 

@@ -7,17 +7,16 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{DeleteOptions, WatchOptions};
-use k8s_openapi::jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::stores::old_watchers_are_told;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::recovery::quorum_loss::etcd_of;
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
-use crate::scenarios::shared::steps;
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::rollback::{order, phase};
+use crate::scenarios::shared::steps::{self, etcd_of};
 use crate::scenarios::shared::writers::{self, Switch, Write};
 use crate::wait::{secs, until};
 
@@ -97,28 +96,6 @@ async fn identity(cx: &Ctx) -> Result<[String; 2]> {
     let uids = "get etcdclusters,services,persistentvolumeclaims -o jsonpath={.items[*].metadata.uid}";
     let authority = r"get secret demo-client-tls -o jsonpath={.data.ca\.crt}";
     Ok([cx.kubectl.run_line(uids).await?, cx.kubectl.run_line(authority).await?])
-}
-
-/// Gives an order for the present cluster, as docs/guides/restore.md has it; returns the annotation's value.
-pub(crate) async fn order(demo: &Cluster<'_>, source: &str) -> Result<String> {
-    let status = steps::status(demo).await?;
-    let id = status["clusterID"].as_str().context("no cluster ID")?;
-    let order = format!("cluster={id},{source},ordered={:.0}", Timestamp::now());
-    let line = format!("annotate etcdcluster demo --overwrite etcd.etcd.io/rollback={order}");
-    demo.cx.step(format!("kubectl {line}"));
-    demo.cx.kubectl.run_line(&line).await?;
-    Ok(order)
-}
-
-/// Waits until the status has an order in one of these phases; returns its message.
-pub(crate) async fn phase(demo: &Cluster<'_>, order: &str, phases: &[&str]) -> Result<Value> {
-    until(&format!("the rollback to be {phases:?}"), secs(180), async || {
-        let mut rollback = steps::status(demo).await?["rollback"].take();
-        let is_there = phases.iter().any(|phase| rollback["phase"] == *phase);
-        ensure!(rollback["order"] == order && is_there, "{rollback}");
-        Ok(rollback["message"].take())
-    })
-    .await
 }
 
 /// A revision that was never written: the plugin refuses it, and by annotation it fails. etcd does not stop for either.

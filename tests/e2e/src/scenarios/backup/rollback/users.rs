@@ -3,8 +3,8 @@
 use anyhow::Result;
 
 use crate::cluster::Cluster;
-use crate::scenarios::auth::users::{DENIED, IN_FORCE, etcdctl, has_users, in_force, manifest, user};
 use crate::scenarios::shared::application::{Application, refused};
+use crate::scenarios::shared::users::{DENIED, IN_FORCE, etcdctl, has_users, in_force, manifest, user};
 use crate::wait::secs;
 
 /// The applications of a user that stays and of one that was removed, with their Secrets of before the rollback.

@@ -8,13 +8,14 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use self::archive::Archive;
-use super::stores::{SECRET_KEY, completed, credentials, object};
+use super::stores::{SECRET_KEY, credentials};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::namespace;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups::{completed, object};
 use crate::scenarios::shared::steps::{apply_restore, ready, reason, run_offered};
-use crate::scenarios::tls::operator_ca::secret;
+use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until};
 
 /// The scenarios of this file.

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::points::Points;
 use crate::cluster::Cluster;
-use crate::scenarios::backup::stores::{completed, object};
 use crate::scenarios::shared::archive::Archive;
+use crate::scenarios::shared::backups::{completed, object};
 use crate::wait::secs;
 
 /// What was backed up so far, of every cluster that had the name.

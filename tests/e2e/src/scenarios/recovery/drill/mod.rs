@@ -24,7 +24,7 @@ use futures::StreamExt as _;
 use self::player::Player;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::shared::plugin::Plugin;
 
 /// The scenarios of this directory.
 pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(

@@ -20,7 +20,7 @@ use super::subject::{PACE, Subject};
 use super::{fleet, guard};
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
-use crate::scenarios::platform::plugin::Plugin;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{holds, secs};
 use crate::world::SYSTEM;
 use crate::writer::PAUSE;

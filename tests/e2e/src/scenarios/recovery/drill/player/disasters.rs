@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use super::{Command, Player, Trouble, manifest};
 use crate::scenarios::recovery::drill::clients::POLL;
 use crate::scenarios::recovery::drill::moves::{Form, Origin};
-use crate::scenarios::recovery::quorum_loss::delete_volumes;
 use crate::scenarios::shared::steps::{self, condition};
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until, until_every};
 
 impl Player<'_> {

@@ -6,8 +6,7 @@ use serde_json::{Value, json};
 use super::{Command, Player, Trouble};
 use crate::scenarios::recovery::drill::clients::POLL;
 use crate::scenarios::recovery::drill::moves::Form;
-use crate::scenarios::shared::steps;
-use crate::scenarios::upgrade::etcd_versions::patch;
+use crate::scenarios::shared::steps::{self, patch};
 use crate::wait::{secs, until_every};
 
 /// The kinds of the objects that make up a cluster.

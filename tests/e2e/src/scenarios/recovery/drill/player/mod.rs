@@ -12,11 +12,11 @@ use super::moves::Move;
 use super::points::Point;
 use crate::cluster::Cluster;
 use crate::judge;
-use crate::scenarios::auth::users;
-use crate::scenarios::platform::plugin::Plugin;
-use crate::scenarios::recovery::quorum_loss::delete_volumes;
 use crate::scenarios::shared::archive::moment;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{self, condition};
+use crate::scenarios::shared::users;
+use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until_every};
 
 /// What keeps the cluster from being `Ready`.

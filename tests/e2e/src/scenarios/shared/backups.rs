@@ -1,0 +1,95 @@
+//! EtcdBackups, their stores and their encryption keys.
+
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::wait::{secs, until};
+
+/// The seat that gives a backup its snapshot, by the log of the Job.
+pub(crate) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
+    let log = cluster
+        .cx
+        .kubectl
+        .run_line(&format!("logs job/{backup} -c backup"))
+        .await?;
+    let line = log
+        .lines()
+        .find(|line| line.contains("taking snapshot "))
+        .unwrap_or_default();
+    (0..9)
+        .find(|seat| line.contains(&format!("//{}.", cluster.seat(*seat))))
+        .context(log)
+}
+
+/// Writes so much that it goes into a store in parts: 24 MB that do not compress.
+pub(crate) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
+    let mut client = cluster.client().await?;
+    for n in 0..24 {
+        let mut value = vec![0; 1_000_000];
+        rand::fill(&mut value[..]);
+        client.put(format!("large/{n}"), value, None).await?;
+    }
+    Ok(())
+}
+
+/// Makes the EtcdBackup `once` of the cluster `demo` on a volume, tried before it counts; returns its snapshot.
+pub(crate) async fn back_up(cx: &Ctx) -> Result<Value> {
+    cx.step("kubectl apply an EtcdBackup");
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "verify": true });
+    cx.kubectl.apply(&object("EtcdBackup", "once", backup)).await?;
+    let snapshot = completed(cx, "etcdbackup/once").await?["snapshot"].clone();
+    ensure!(snapshot["verified"] == true, "{snapshot}");
+    Ok(snapshot)
+}
+
+/// Waits until a backup is complete; returns its status.
+pub(crate) async fn completed(cx: &Ctx, backup: &str) -> Result<Value> {
+    until(&format!("{backup} to be complete"), secs(180), async || {
+        let backup = cx.kubectl.get(backup).await?.context("no EtcdBackup")?;
+        ensure!(backup["status"]["phase"] == "Completed", "{}", backup["status"]);
+        Ok(backup["status"].clone())
+    })
+    .await
+}
+
+pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
+    json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": kind, "metadata": { "name": name }, "spec": spec })
+}
+
+/// The volume claim `backups`.
+pub(crate) fn volume(size: &str) -> Value {
+    let spec = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
+    json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
+}
+
+/// Applies a Secret with these keys.
+pub(crate) async fn secret(cx: &Ctx, name: &str, data: &Value) -> Result<()> {
+    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name }, "stringData": data });
+    cx.kubectl.apply(&secret).await.map(drop)
+}
+
+/// The folder with `age` and `age-keygen`.
+pub(crate) async fn age_folder(cx: &Ctx) -> Result<PathBuf> {
+    let age = Command::new(cx.world.bed.root().join("hack/age.sh")).output().await?;
+    ensure!(age.status.success(), "{}", String::from_utf8_lossy(&age.stderr));
+    Ok(PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name(""))
+}
+
+/// A secret key of age, and its public one.
+pub(crate) async fn keys(cx: &Ctx) -> Result<(String, String)> {
+    let program = age_folder(cx).await?.join("age-keygen");
+    let made = String::from_utf8(Command::new(program).output().await?.stdout)?;
+    let find = |prefix: &str| {
+        let line = made.lines().find_map(|line| line.strip_prefix(prefix));
+        line.map(str::to_owned)
+            .with_context(|| format!("no {prefix:?} in the words of age-keygen"))
+    };
+    let secret = find("AGE-SECRET-KEY-")?;
+    Ok((format!("AGE-SECRET-KEY-{secret}"), find("# public key: ")?))
+}

@@ -1,0 +1,108 @@
+//! Runs `kubectl muster`. kubectl finds the plugin beside this program.
+
+use std::env;
+use std::ffi::OsString;
+use std::fs::File;
+use std::path::PathBuf;
+use std::process::Output;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+use tokio::process::{Child, Command};
+
+use crate::ctx::Ctx;
+use crate::wait::secs;
+
+/// The plugin in the namespace of a scenario.
+pub(crate) struct Plugin<'a> {
+    pub(crate) cx: &'a Ctx,
+    /// Folders with programs, that of the plugin first.
+    pub(crate) path: OsString,
+    /// The folder for the files that it writes.
+    pub(crate) folder: PathBuf,
+}
+
+impl<'a> Plugin<'a> {
+    pub(crate) fn new(cx: &'a Ctx) -> Result<Self> {
+        let program = env::current_exe()?;
+        let beside = program.parent().context("a program without a folder")?.to_owned();
+        ensure!(
+            beside.join("kubectl-muster").exists(),
+            "there is no kubectl-muster in {}",
+            beside.display()
+        );
+        let usual = env::var_os("PATH").unwrap_or_default();
+        let path = env::join_paths([beside].into_iter().chain(env::split_paths(&usual)))?;
+        let folder = cx.world.bed.root().join("out/e2e").join(&cx.namespace);
+        if folder.exists() {
+            std::fs::remove_dir_all(&folder)?;
+        }
+        std::fs::create_dir_all(&folder)?;
+        Ok(Self { cx, path, folder })
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new("kubectl");
+        command.arg("muster").arg(format!("--namespace={}", self.cx.namespace));
+        command.args(line.split_whitespace()).env("PATH", &self.path);
+        command.current_dir(&self.folder).kill_on_drop(true);
+        command
+    }
+
+    /// Runs a command, whatever it ends with.
+    pub(crate) async fn run(&self, line: &str) -> Result<Output> {
+        self.cx.step(format!("kubectl muster {line}"));
+        let output = tokio::time::timeout(secs(300), self.command(line).output()).await;
+        Ok(output.with_context(|| format!("kubectl muster {line} does not end"))??)
+    }
+
+    /// Starts a command that goes on until somebody ends it.
+    pub(crate) fn watch(&self, line: &str) -> Result<Watching> {
+        self.cx.step(format!("kubectl muster {line}"));
+        let shown = self.folder.join("watched");
+        let mut command = self.command(line);
+        command.stdout(File::create(&shown)?);
+        let process = command.spawn()?;
+        Ok(Watching { process, shown })
+    }
+
+    /// Runs a command that has to succeed, and returns what it prints.
+    pub(crate) async fn tell(&self, line: &str) -> Result<String> {
+        let output = self.run(line).await?;
+        let said = String::from_utf8_lossy(&output.stderr);
+        ensure!(
+            output.status.success(),
+            "kubectl muster {line} ended with {}: {said}",
+            output.status
+        );
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
+    /// Runs a command that needs `--yes` without it, and returns the plan that it prints before it fails.
+    pub(crate) async fn unconfirmed(&self, line: &str) -> Result<String> {
+        let output = self.run(line).await?;
+        let said = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.code() == Some(1) && said.contains("Pass --yes"), "{said}");
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
+    pub(crate) async fn seats(&self) -> Result<Vec<Value>> {
+        let detail: Value = serde_json::from_str(&self.tell("status demo -o json").await?)?;
+        Ok(detail["seats"].as_array().context("no seats")?.clone())
+    }
+}
+
+/// A command that shows what changes.
+pub(crate) struct Watching {
+    process: Child,
+    /// The file with what it has shown.
+    shown: PathBuf,
+}
+
+impl Watching {
+    /// Ends the command, and returns what it has shown.
+    pub(crate) async fn end(mut self) -> Result<String> {
+        self.process.kill().await?;
+        Ok(std::fs::read_to_string(self.shown)?)
+    }
+}
