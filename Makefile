@@ -1,6 +1,7 @@
 # What can be done here. `make help` lists it.
 #
 # SCENARIO=name[,name]   e2e: only these scenarios (default: the main suite)
+# AREA=name[,name]       e2e: only these areas
 # SUITE=main|hard|all|ci e2e: which suite, when no scenario is named (ci: what `make test` runs)
 # ETCD=version           e2e: pinned, newest-3.5, newest-3.6, newest-3.7, or a version; faults: also mixed, mixed-3.7, all
 # CASE=name[,name]       faults: only these cases, or all of a step (join-added) or story (join)
@@ -33,7 +34,8 @@ SHELL := bash
 MAKEFLAGS += --no-print-directory
 
 SCENARIO ?=
-SUITE ?= main
+AREA ?=
+SUITE ?= $(if $(AREA),all,main)
 ETCD ?=
 CASE ?=
 TLS ?=
@@ -58,10 +60,8 @@ e2e := target/debug/muster-e2e
 # With a package instead of the workspace, cargo would choose other features, and compile most dependencies once more.
 program = cargo build --locked -q --workspace $(addprefix --bin ,$(1))
 comma := ,
-# What only the scenarios of that name need is built for them and for whole suites that have them; ci has one.
-suites_with = hard all $(if $(filter backup-s3,$(1)),ci)
-needed_for = $(or $(findstring $(1),$(SCENARIO)),$(if $(SCENARIO),,$(filter $(call suites_with,$(1)),$(SUITE))))
-built_for = $(if $(call needed_for,$(1)),$(testbed) build $(2),:)
+e2e_selection = --suite $(SUITE) $(if $(AREA),--area $(AREA)) $(if $(ETCD),--etcd $(ETCD)) \
+	$(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
 say = @printf '\n==> %s\n' "$(strip $(1))"
 
 ##@ The two to begin with
@@ -265,26 +265,14 @@ faults-quick: ## 26 of these cases, in which each fault occurs, and nearly each 
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick
 
 .PHONY: e2e
-e2e: ## scenarios on a real Kubernetes (SCENARIO= SUITE= ETCD= TLS= JOBS=; Linux, root)
-	$(call say,e2e: $(or $(SCENARIO),the $(SUITE) suite)$(if $(ETCD), with etcd $(ETCD))$(if $(filter 0,$(TLS)), and plain text))
-	@$(call built_for,cert-manager,cert-manager)
-	@$(call built_for,network-policy,kube-router)
-	@$(call built_for,tls-clock,watchmaker)
-	@$(call built_for,backup-s3,versitygw)
-	@$(call built_for,backup-samples,versitygw)
-	@$(call built_for,namespace-restored,versitygw)
-	@$(call built_for,archive-memory,versitygw)
-	@$(call built_for,backup-clouds,fake-gcs-server)
-	@$(call built_for,backup-clouds,azurite)
-	@$(if $(call needed_for,client-)$(call needed_for,archive-),cd tests/client-load && go build -o ../../out/client-load .,:)
-	@$(if $(call needed_for,helm),hack/helm.sh >/dev/null,:)
-	@$(if $(call needed_for,patroni),hack/patroni.sh install,:)
-	@$(if $(call needed_for,dashboards),hack/prometheus.sh prometheus >/dev/null,:)
-	@$(call program,kubectl-muster)
-	@hack/on-bed.sh $(e2e) run --suite $(SUITE) --jobs $(JOBS) $(if $(ETCD),--etcd $(ETCD)) $(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
+e2e: ## scenarios on a real Kubernetes (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root)
+	$(call say,e2e: $(or $(SCENARIO),the $(SUITE) suite$(if $(AREA), of $(AREA)))$(if $(ETCD), with etcd $(ETCD))$(if $(filter 0,$(TLS)), and plain text))
+	@$(call program,muster-e2e kubectl-muster)
+	@hack/e2e-programs.sh $(e2e_selection)
+	@hack/on-bed.sh $(e2e) run --jobs $(JOBS) $(e2e_selection)
 
 .PHONY: e2e-list
-e2e-list: ## the names of the scenarios and their suites
+e2e-list: ## list the scenarios with their areas and tiers
 	@$(call program,muster-e2e)
 	@$(e2e) list
 

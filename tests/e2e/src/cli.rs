@@ -9,7 +9,8 @@ use clap::{Args, Parser, Subcommand};
 use crate::bed::Bed;
 use crate::bench;
 use crate::churn;
-use crate::runner::{self, Plan};
+use crate::runner;
+use crate::selection::{self, Selection};
 use crate::world::World;
 
 /// End-to-end scenarios and benchmark on the test bed.
@@ -21,9 +22,13 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Print the names of the scenarios.
+    /// Print the scenarios of each area, with their tiers.
     List,
-    /// Run scenarios: those named, or a suite.
+    /// Print the scenarios that `run` would run, in the order in which they start.
+    Plan(Selection),
+    /// Print the programs that these scenarios need, for hack/e2e-programs.sh.
+    Programs(Selection),
+    /// Run scenarios: those named, an area, or a suite.
     Run(Run),
     /// Measure the steps of scaling, beside the same pods without Muster.
     Bench(bench::Plan),
@@ -39,23 +44,14 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Run {
-    /// Names of scenarios; NAME@VERSION chooses an etcd version, NAME@plain plain text.
-    names: Vec<String>,
-    /// The suite, when no scenario is named.
-    #[arg(long, default_value = "main")]
-    suite: runner::Suite,
-    /// The etcd version: pinned, newest-3.5, newest-3.6, newest-3.7, or a version.
-    #[arg(long)]
-    etcd: Option<String>,
+    #[command(flatten)]
+    selection: Selection,
     /// Keep the namespaces.
     #[arg(long)]
     keep: bool,
     /// The number of scenarios at a time, of those that do not disturb others.
     #[arg(long, default_value_t = 1)]
     jobs: usize,
-    /// Have all clusters use plain text, but for those that are about TLS.
-    #[arg(long)]
-    plain: bool,
 }
 
 #[derive(Debug, Args)]
@@ -77,8 +73,15 @@ struct Churn {
 /// Carries out the command line.
 pub(crate) async fn run() -> Result<ExitCode> {
     let command = Cli::parse().command;
-    if let Command::List = command {
-        runner::list();
+    let answer = match &command {
+        Command::List => Some(selection::list()),
+        Command::Plan(selection) => Some(selection.titles()?),
+        Command::Programs(selection) => Some(selection.programs()?),
+        _ => None,
+    };
+    if let Some(lines) = answer {
+        // In one piece, because a reader such as `head` may stop early.
+        print!("{}", lines.into_iter().map(|line| line + "\n").collect::<String>());
         return Ok(ExitCode::SUCCESS);
     }
     let bed = Bed::find()?;
@@ -91,17 +94,10 @@ pub(crate) async fn run() -> Result<ExitCode> {
     }
     let mut world = World::connect(bed).await?;
     let good = match command {
-        Command::List | Command::BenchReadme { .. } => true,
+        Command::List | Command::Plan(_) | Command::Programs(_) | Command::BenchReadme { .. } => true,
         Command::Run(run) => {
-            world.tls = !run.plain;
-            let plan = Plan {
-                names: run.names,
-                suite: run.suite,
-                etcd: run.etcd,
-                keep: run.keep,
-                jobs: run.jobs,
-            };
-            runner::run(world, &plan).await?
+            world.tls = !run.selection.plain;
+            runner::run(world, &run.selection.items()?, run.jobs, run.keep).await?
         }
         Command::Bench(plan) => {
             bench::run(world, &plan).await?;

@@ -38,6 +38,7 @@ mod runner;
 mod sampler;
 mod scenario;
 mod scenarios;
+mod selection;
 mod world;
 mod writer;
 

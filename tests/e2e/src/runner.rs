@@ -1,10 +1,9 @@
-//! Runs scenarios, each in a namespace of its own, and says how they went.
+//! Runs scenarios, each in a namespace of its own, and reports the results.
 
-use std::fmt::Write as _;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, anyhow};
 use futures::StreamExt as _;
 use futures::stream;
 
@@ -13,119 +12,30 @@ use crate::evidence;
 use crate::namespace;
 use crate::sampler;
 use crate::scenario::Scenario;
-use crate::scenarios;
+use crate::selection::Item;
 use crate::world::World;
-
-/// The version that every scenario is run with.
-const PINNED: &str = "pinned";
-/// The versions that some scenarios are run with as well.
-const NEWEST: [&str; 3] = ["newest-3.5", "newest-3.6", "newest-3.7"];
-
-/// The word in the place of a version that has a scenario run in plain text.
-const PLAIN: &str = "plain";
-/// The main scenarios that are run in plain text as well.
-const IN_PLAIN_TEXT: [&str; 3] = ["create-3", "scale-by-scale", "restart-pod"];
-
-/// The plan of a run.
-pub(crate) struct Plan {
-    /// Names of scenarios; all of the suite when empty.
-    pub(crate) names: Vec<String>,
-    /// The suite, when no scenario is named.
-    pub(crate) suite: Suite,
-    /// The etcd version to run with, instead of the usual ones.
-    pub(crate) etcd: Option<String>,
-    /// True to keep the namespaces.
-    pub(crate) keep: bool,
-    /// The number of scenarios at a time.
-    pub(crate) jobs: usize,
-}
-
-/// A collection of scenarios.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum Suite {
-    /// The main scenarios: what a user does, and what happens to every cluster.
-    Main,
-    /// The hard scenarios: what breaks at the worst moment.
-    Hard,
-    /// The main scenarios and the hard ones.
-    All,
-    /// The suite of `make test`: a choice of both.
-    Ci,
-}
-
-/// The choice of `make test`: each kind of change and of loss once, and the versions of etcd in turn. A quarter of an hour on 2
-/// cores; the suites have the rest.
-const CI: [&str; 31] = [
-    "self-check",
-    "create-3@newest-3.7",
-    "create-3@plain",
-    "scale-by-scale",
-    "writes-1-3-5-3-1@newest-3.6",
-    "no-operator",
-    "restart-pod@newest-3.7",
-    "kill-agent",
-    "refused-at-admission",
-    "foreign-volume",
-    "crash-while-joining@newest-3.7",
-    "leader-leaves@newest-3.6",
-    "hook-killed",
-    "founder-loses-volume@newest-3.6",
-    "empty-volume-isolated",
-    "corrupt-minority@newest-3.7",
-    "quorum-lost-for-good",
-    "backup-claim",
-    "continuous-backup@newest-3.6",
-    "manual-tutorial",
-    "manual-backup",
-    "restore-ambiguous",
-    "restore-same-name@newest-3.7",
-    "backup-s3@newest-3.7",
-    "move-in@newest-3.7",
-    "writes-without-operator",
-    "drain-node",
-    "unreadable-object",
-    "unnoticed-3-5-3",
-    "deleted-objects",
-    "pvc-deleted",
-];
-
-impl Suite {
-    fn scenarios(self) -> impl Iterator<Item = &'static Scenario> {
-        let main = if self == Self::Hard { &[] } else { scenarios::MAIN };
-        let hard = if self == Self::Main { &[] } else { scenarios::HARD };
-        main.iter().chain(hard).copied().flatten()
-    }
-}
-
-/// A scenario with a version.
-struct Item {
-    scenario: &'static Scenario,
-    title: String,
-    version: String,
-    /// True if it is run in plain text, whatever the others have.
-    plain: bool,
-}
 
 /// The outcome of a scenario.
 struct Outcome {
     title: String,
     took: Duration,
     notes: Vec<String>,
-    /// The longest time for which a status said more than was true.
+    /// The longest time for which a status was ahead of the actual state.
     lag: Duration,
     problems: Vec<String>,
 }
 
-/// Runs the plan; true if everything passed.
-pub(crate) async fn run(world: World, plan: &Plan) -> Result<bool> {
-    let items = items(&world, plan)?;
+/// Runs the items, `jobs` at a time, and then those that must run alone. Returns true if all passed.
+pub(crate) async fn run(world: World, items: &[Item], jobs: usize, keep: bool) -> Result<bool> {
+    let resolve = |item: &Item| world.versions.resolve(&item.etcd);
+    let versions: Vec<_> = items.iter().map(resolve).collect::<Result<_>>()?;
     let world = Rc::new(world);
     world.operator_traffic.start_count().await?;
-    let (alone, together): (Vec<_>, Vec<_>) = items.into_iter().partition(|item| item.scenario.alone);
+    let (alone, together): (Vec<_>, Vec<_>) = items.iter().zip(versions).partition(|(item, _)| item.scenario.alone);
     let mut outcomes = Vec::new();
-    for (items, jobs) in [(together, plan.jobs.max(1)), (alone, 1)] {
+    for (items, jobs) in [(together, jobs.max(1)), (alone, 1)] {
         let mut results = stream::iter(items.iter())
-            .map(|item| run_one(&world, item, plan.keep, jobs))
+            .map(|(item, version)| run_one(&world, item, version, keep, jobs))
             .buffer_unordered(jobs);
         while let Some(outcome) = results.next().await {
             print_outcome(&outcome);
@@ -135,84 +45,9 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<bool> {
     Ok(print_summary(&outcomes))
 }
 
-/// Prints the names and descriptions of all scenarios, in one piece: a reader such as `head` may stop early.
-pub(crate) fn list() {
-    let mut text = String::new();
-    for (heading, suite) in [("main", Suite::Main), ("hard", Suite::Hard)] {
-        let _ = writeln!(text, "{heading}:");
-        for scenario in suite.scenarios() {
-            let versions = if scenario.every_version {
-                " (every etcd version)"
-            } else {
-                ""
-            };
-            let _ = writeln!(text, "  {:24} {}{versions}", scenario.name, scenario.about);
-        }
-    }
-    print!("{text}");
-}
-
-/// The scenarios of a plan: names as on the command line, with a version behind the `@` if it is not the usual one.
-fn titles(plan: &Plan, tls: bool) -> Vec<String> {
-    if !plan.names.is_empty() {
-        return plan.names.clone();
-    }
-    if plan.suite == Suite::Ci {
-        // A version that is asked for takes the place of these.
-        let chosen = |title| match named(title) {
-            (name, Some(version)) if version != PLAIN && plan.etcd.is_some() => name,
-            _ => title,
-        };
-        return CI.map(|title| chosen(title).to_owned()).to_vec();
-    }
-    let mut titles = Vec::new();
-    for scenario in plan.suite.scenarios() {
-        titles.push(scenario.name.to_owned());
-        let newest = NEWEST.iter().filter(|_| scenario.every_version && plan.etcd.is_none());
-        let plain = Some(&PLAIN).filter(|_| IN_PLAIN_TEXT.contains(&scenario.name) && tls);
-        titles.extend(
-            newest
-                .chain(plain)
-                .map(|version| format!("{}@{version}", scenario.name)),
-        );
-    }
-    titles
-}
-
-fn items(world: &World, plan: &Plan) -> Result<Vec<Item>> {
-    titles(plan, world.tls)
-        .into_iter()
-        .map(|title| {
-            let (name, version) = named(&title);
-            let Some(scenario) = scenarios::all().find(|scenario| scenario.name == name) else {
-                bail!("there is no scenario {name}; `muster-e2e list` prints them");
-            };
-            let etcd = plan.etcd.as_deref();
-            let plain = version == Some(PLAIN);
-            Ok(Item {
-                scenario,
-                title: version
-                    .or(etcd)
-                    .map_or(name.to_owned(), |version| format!("{name}@{version}")),
-                version: world
-                    .versions
-                    .resolve(version.filter(|_| !plain).or(etcd).unwrap_or(PINNED))?,
-                plain,
-            })
-        })
-        .collect()
-}
-
-/// The name of a scenario, and what it is to be run with, if that is said.
-fn named(title: &str) -> (&str, Option<&str>) {
-    title
-        .split_once('@')
-        .map_or((title, None), |(name, version)| (name, Some(version)))
-}
-
-async fn run_one(world: &Rc<World>, item: &Item, keep: bool, at_a_time: usize) -> Outcome {
-    println!("=== {} (etcd {}): {}", item.title, item.version, item.scenario.about);
-    let mut cx = Ctx::new(Rc::clone(world), &item.title, &item.version);
+async fn run_one(world: &Rc<World>, item: &Item, version: &str, keep: bool, at_a_time: usize) -> Outcome {
+    println!("=== {} (etcd {version}): {}", item.title, item.scenario.about);
+    let mut cx = Ctx::new(Rc::clone(world), &item.title, version);
     cx.tls &= !item.plain;
     let start = Instant::now();
     let mut problems = Vec::new();
@@ -317,20 +152,4 @@ fn print_summary(outcomes: &[Outcome]) -> bool {
     println!();
     println!("{} passed, {failed} failed", outcomes.len() - failed);
     failed == 0
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_make_test_chooses_exists() {
-        for title in CI {
-            let (name, version) = named(title);
-            assert!(scenarios::all().any(|scenario| scenario.name == name), "{name}");
-            assert!(version.is_none_or(|it| it == PLAIN || NEWEST.contains(&it)), "{title}");
-        }
-        let main: Vec<_> = Suite::Main.scenarios().map(|scenario| scenario.name).collect();
-        assert!(IN_PLAIN_TEXT.iter().all(|name| main.contains(name)), "{main:?}");
-    }
 }

@@ -13,9 +13,9 @@ use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "authentication",
         "3→5→3 with etcd's authentication on; lost users, passwords, volumes and pods come back; off, and on by hand",
         authentication
@@ -23,6 +23,7 @@ pub(crate) const HARD: &[Scenario] = &[
     .every_version()
     .within(1_800),
     scenario!(
+        Hard,
         "authentication-upgrade",
         "etcd 3.5 becomes 3.6 with authentication on, under writes, and 3→5 in the middle",
         upgrade

@@ -13,8 +13,8 @@ use crate::scenarios::shared::users::auth_settled;
 use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "login-token",
     "one login token works at the JSON gateway of every member, and of one that was replaced",
     login_token

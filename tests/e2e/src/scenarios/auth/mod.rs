@@ -1,6 +1,16 @@
 //! etcd's authentication, declared users and login tokens.
 
-pub(crate) mod applications;
-pub(crate) mod authentication;
-pub(crate) mod login_token;
-pub(crate) mod users;
+mod applications;
+mod authentication;
+mod login_token;
+mod users;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    login_token::SCENARIOS,
+    users::SCENARIOS,
+    applications::api_servers::SCENARIOS,
+    applications::patroni::SCENARIOS,
+    authentication::SCENARIOS,
+];

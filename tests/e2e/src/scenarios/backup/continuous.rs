@@ -7,16 +7,25 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::archive::{Archive, moment};
 use crate::scenarios::shared::contents::Contents;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
 
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
+    "continuous-backup",
+    "an encrypted continuous backup survives a killed archiver and hibernation, and restores a revision, a time and its end",
+    continuous_backup
+)
+.per_commit(&[Variant::Etcd36])];
+
 /// The TTL of all leases, in seconds.
 const TTL: i64 = 900;
 
-pub(crate) async fn continuous_backup(cx: &Ctx) -> Result<()> {
+async fn continuous_backup(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo").with_tls());
     demo.apply(1).await?;
     let archive = Archive::apply(&demo, secs(1)).await?;

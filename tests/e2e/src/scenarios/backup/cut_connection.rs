@@ -15,16 +15,17 @@ use tokio::process::Command;
 use super::stores::{SECRET_KEY, authority};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::fill;
 
-/// The scenarios of this file. The store is built before: `tests/testbed/testbed build versitygw`.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "backup-s3-cut",
     "the connection to S3 is cut at many bytes, for a moment and for good: each snapshot in the list is whole, and the next one works",
     cut_anywhere
 )
-.within(900)];
+.within(900)
+.needs(&[Tool::Versitygw])];
 
 /// Cuts in each direction.
 const CUTS: u64 = 24;

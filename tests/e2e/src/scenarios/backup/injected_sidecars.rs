@@ -9,14 +9,15 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{completed, object, volume};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "injected-sidecar",
         "every pod gets a sidecar and variables that etcd would misread: the cluster forms, backups complete, a schedule goes on, and a restore works",
         succeeds
     ),
     scenario!(
+        Main,
         "injected-failure",
         "beside a sidecar, a backup that fails is attempted four times; an injected init container that hangs is named",
         fails

@@ -9,8 +9,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{completed, object, volume};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "job-limits",
     "a mistyped schedule is refused or makes BackedUp false at once; a Job's defaults fit a LimitRange, and a refused pod is reported",
     job_limits

@@ -13,8 +13,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{completed, fill, object, volume};
 use crate::wait::{secs, until, until_every};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "backup-killed",
     "a backup is killed as it writes, and then the members that it may read from; a restore is killed twice: each goes on by itself, and the data is whole",
     killed

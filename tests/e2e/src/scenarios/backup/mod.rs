@@ -1,16 +1,35 @@
 //! Snapshots, continuous backups, restores and rollbacks.
 
-pub(crate) mod continuous;
-pub(crate) mod cut_connection;
-pub(crate) mod injected_sidecars;
-pub(crate) mod job_limits;
-pub(crate) mod killed_jobs;
-pub(crate) mod overdue_schedule;
-pub(crate) mod restore_from_other_tools;
-pub(crate) mod restore_refusals;
-pub(crate) mod restore_source;
-pub(crate) mod restore_variants;
-pub(crate) mod rollback;
-pub(crate) mod samples;
-pub(crate) mod stores;
-pub(crate) mod velero;
+mod continuous;
+mod cut_connection;
+mod injected_sidecars;
+mod job_limits;
+mod killed_jobs;
+mod overdue_schedule;
+mod restore_from_other_tools;
+mod restore_refusals;
+mod restore_source;
+mod restore_variants;
+mod rollback;
+mod samples;
+mod stores;
+mod velero;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    injected_sidecars::SCENARIOS,
+    job_limits::SCENARIOS,
+    stores::SCENARIOS,
+    samples::SCENARIOS,
+    cut_connection::SCENARIOS,
+    killed_jobs::SCENARIOS,
+    restore_variants::SCENARIOS,
+    restore_refusals::SCENARIOS,
+    restore_source::SCENARIOS,
+    overdue_schedule::SCENARIOS,
+    velero::SCENARIOS,
+    restore_from_other_tools::SCENARIOS,
+    continuous::SCENARIOS,
+    rollback::SCENARIOS,
+];

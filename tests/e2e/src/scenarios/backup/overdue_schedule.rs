@@ -8,8 +8,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{object, secret, volume};
 use crate::scenarios::shared::steps::reason;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "backup-pod-stuck",
     "the store's Secret is deleted, so the next Job's pod cannot start: the schedule is overdue after 11 minutes",
     pod_stuck

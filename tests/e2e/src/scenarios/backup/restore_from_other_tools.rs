@@ -17,14 +17,15 @@ use crate::scenarios::shared::steps::{
 };
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "restore-foreign",
         "a gzipped snapshot from a file and from a store, and a bare member/snap/db, which needs skipHashCheck",
         foreign
     ),
     scenario!(
+        Hard,
         "helm-volumes",
         "bootstrap.volumes starts from the PVCs of a Helm chart: another user, other peer URLs, authentication, and a first member that lags",
         helm_volumes

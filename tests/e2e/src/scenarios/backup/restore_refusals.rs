@@ -14,8 +14,8 @@ use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::apply_version;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "restore-refused",
     "a snapshot that is too new, damaged, none at all, or too large for the volume, and clones that are not there: a sentence each, and no cluster",
     refused

@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::backups::fill;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{
@@ -14,31 +14,37 @@ use crate::scenarios::shared::steps::{
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::secs;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "restore-ambiguous",
         "an empty cluster took the name and was backed up: latestOf stops and names both snapshots, and the key restores",
         ambiguous
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "restore-doubtful",
         "the last backup is of a member that was cut off: it is marked, recover refuses, and latestOf takes the better one",
         doubtful
     )
     .within(600),
     scenario!(
+        Hard,
         "restore-same-name",
         "all PVCs are lost: the command in the status restores, revisions never repeat, and spec.bootstrap can be removed",
         same_name
     )
-    .every_version(),
+    .every_version()
+    .per_commit(&[Variant::Etcd37]),
     scenario!(
+        Hard,
         "restore-second-try",
         "after a backupName that does not exist, another one is reported truthfully, and a spec without one does not wait",
         second_try
     ),
     scenario!(
+        Hard,
         "restore-over-quota",
         "a database above the quota is refused before it serves, and restored once the quota is raised",
         over_quota

@@ -14,26 +14,29 @@ use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::users::auth_settled;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "restore-elsewhere",
         "a snapshot of one member with TLS: three members without volumes and in plain text begin with it, and one of another version",
         elsewhere
     )
     .every_version(),
     scenario!(
+        Hard,
         "restore-users",
         "a snapshot with users in it, tried before it counts: the new cluster knows them, and its agents settle in",
         users
     )
     .every_version(),
     scenario!(
+        Hard,
         "restore-encrypted",
         "an encrypted snapshot: without its key, and in a cluster of an earlier etcd, nothing is formed and the status says why; with the key it is",
         encrypted
     ),
     scenario!(
+        Hard,
         "restore-kubernetes",
         "a snapshot of the etcd under a Kubernetes, taken with etcdctl: an API server on the new cluster has every object",
         kubernetes
@@ -193,7 +196,7 @@ async fn kubernetes(cx: &Ctx) -> Result<()> {
 }
 
 /// The UIDs of all objects of an API server, by kind, namespace and name.
-pub(crate) async fn objects(cx: &Ctx, server: Option<&str>) -> Result<BTreeMap<String, String>> {
+pub(super) async fn objects(cx: &Ctx, server: Option<&str>) -> Result<BTreeMap<String, String>> {
     let server = server.map(|url| format!("--server={url}"));
     let kubectl = async |arguments: &[&str]| {
         let all: Vec<_> = server.as_deref().into_iter().chain(arguments.iter().copied()).collect();

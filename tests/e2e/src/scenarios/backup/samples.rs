@@ -7,17 +7,18 @@ use super::stores::{SECRET_KEY, authority};
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{completed, secret, volume};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "backup-samples",
     "the samples of a backup, a schedule and a restore, and a backup of the schedule right now: as docs/guides/backup.md has them",
     samples
 )
-.within(600)];
+.within(600)
+.needs(&[Tool::Versitygw])];
 
 async fn samples(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("etcd");

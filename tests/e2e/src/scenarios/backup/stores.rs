@@ -11,36 +11,41 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::namespace;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::backups::{back_up, completed, fill, object, secret, source};
 use crate::scenarios::shared::steps::revision;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file. The stores are built before: `tests/testbed/testbed build versitygw`, and `fake-gcs-server` and
-/// `azurite`.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "backup-claim",
         "an EtcdBackup on a volume, and another cluster from it: with the data of that time, later revisions, and both serve",
         on_a_volume
     )
-    .every_version(),
+    .every_version()
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "backup-s3",
         "a schedule with a wrong key for S3, which has an authority of its own, says so, goes on with the right one, and its newest snapshot makes a cluster in another namespace",
         in_a_bucket
     )
-    .within(600),
+    .within(600)
+    .per_commit(&[Variant::Etcd37])
+    .needs(&[Tool::Versitygw]),
     scenario!(
+        Hard,
         "backup-clouds",
         "the same on stand-ins for Google Cloud Storage and Azure Blob Storage: of an empty etcd, in one request and in parts",
         in_the_clouds
     )
-    .within(600),
+    .within(600)
+    .needs(&[Tool::FakeGcsServer, Tool::Azurite]),
 ];
 
 /// The credentials of the gateway, which the bed has.
-pub(crate) const SECRET_KEY: &str = "muster-secret";
+pub(super) const SECRET_KEY: &str = "muster-secret";
 
 async fn on_a_volume(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
@@ -74,7 +79,7 @@ async fn on_a_volume(cx: &Ctx) -> Result<()> {
 }
 
 /// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.
-pub(crate) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
+pub(super) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
     let mut client = connect(&copy.address(0).await?).await?;
     let options = WatchOptions::new().with_prefix().with_start_revision(revision);
     let mut stream = client.watch("data/", Some(options)).await?;
@@ -239,7 +244,7 @@ async fn restored<'a>(cx: &'a Ctx, restore: Value) -> Result<Cluster<'a>> {
 }
 
 /// Applies the Secret `s3` for the gateway.
-pub(crate) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
+pub(super) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
     let keys = json!({
         "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": key, "ca.crt": authority(cx).await?,
     });
@@ -247,7 +252,7 @@ pub(crate) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
 }
 
 /// The authority of the bed, which has signed the gateway's certificate, too.
-pub(crate) async fn authority(cx: &Ctx) -> Result<String> {
+pub(super) async fn authority(cx: &Ctx) -> Result<String> {
     // Kubernetes writes it into each new namespace.
     until("the bed's authority", secs(30), async || {
         let known = cx

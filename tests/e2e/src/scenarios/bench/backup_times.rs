@@ -19,8 +19,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{completed, object, source, volume};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Bench,
     "backup-times",
     "how long a backup of 2 GB takes, what memory it needs, and what writers notice, beside etcdctl snapshot save",
     times
@@ -56,7 +56,7 @@ impl fmt::Display for Cost {
 }
 
 /// The size of a benchmark, in percent of the full one.
-pub(crate) fn percent() -> Result<u32> {
+pub(super) fn percent() -> Result<u32> {
     let text = std::env::var("MUSTER_BENCH_PERCENT").unwrap_or_else(|_| "100".to_owned());
     let percent = text.parse().ok().filter(|percent| (1..=100).contains(percent));
     percent.with_context(|| format!("PERCENT must be a number from 1 to 100, not {text:?}"))

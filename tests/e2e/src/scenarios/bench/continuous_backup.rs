@@ -15,6 +15,7 @@ use super::client_load::program::Program;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::procs;
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::backups::age_folder;
 use crate::scenarios::shared::contents::Contents;
@@ -22,24 +23,71 @@ use crate::scenarios::shared::steps::{self, etcd_of};
 use crate::scenarios::shared::writers::{self, Write};
 use crate::wait::{secs, until};
 
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Bench,
+        "archive-loss",
+        "the time until a write is in the store, and the writes that are lost with all volumes",
+        loss
+    )
+    .alone()
+    .within(600),
+    scenario!(
+        Bench,
+        "archive-restore",
+        "a restore of 2 GB and a million revisions, beside the snapshot alone and a replay through the API",
+        restore
+    )
+    .alone()
+    .within(1800)
+    .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Bench,
+        "archive-growth",
+        "time and memory of a restore of 100,000 and of 1,000,000 revisions",
+        growth
+    )
+    .alone()
+    .within(1800)
+    .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Bench,
+        "archive-memory",
+        "the archiver's memory, also with the store down until its buffer is full",
+        memory
+    )
+    .alone()
+    .within(900)
+    .needs(&[Tool::Versitygw, Tool::ClientLoad]),
+    scenario!(
+        Bench,
+        "archive-clients",
+        "throughput and latency of writes with and without the archiver",
+        clients
+    )
+    .alone()
+    .within(900)
+    .needs(&[Tool::ClientLoad]),
+];
+
 /// The default interval.
 const INTERVAL: Duration = secs(10);
 /// The time by which a write may be later than the interval.
 const ALLOWANCE: Duration = secs(2);
 
-pub(crate) async fn restore(cx: &Ctx) -> Result<()> {
+async fn restore(cx: &Ctx) -> Result<()> {
     measure(cx, "restore").await
 }
 
-pub(crate) async fn growth(cx: &Ctx) -> Result<()> {
+async fn growth(cx: &Ctx) -> Result<()> {
     measure(cx, "growth").await
 }
 
-pub(crate) async fn memory(cx: &Ctx) -> Result<()> {
+async fn memory(cx: &Ctx) -> Result<()> {
     measure(cx, "memory").await
 }
 
-pub(crate) async fn clients(cx: &Ctx) -> Result<()> {
+async fn clients(cx: &Ctx) -> Result<()> {
     measure(cx, "clients").await
 }
 
@@ -80,7 +128,7 @@ fn remove(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-pub(crate) async fn loss(cx: &Ctx) -> Result<()> {
+async fn loss(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
     demo.apply(3).await?;
     let archive = Archive::apply(&demo, INTERVAL).await?;

@@ -1,7 +1,17 @@
 //! Benchmarks. docs/reference/performance.md has their methods and results.
 
-pub(crate) mod backup_times;
-pub(crate) mod client_load;
-pub(crate) mod continuous_backup;
-pub(crate) mod recovery_times;
-pub(crate) mod rollback_times;
+mod backup_times;
+mod client_load;
+mod continuous_backup;
+mod recovery_times;
+mod rollback_times;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    recovery_times::SCENARIOS,
+    client_load::SCENARIOS,
+    backup_times::SCENARIOS,
+    rollback_times::SCENARIOS,
+    continuous_backup::SCENARIOS,
+];

@@ -17,29 +17,29 @@ use crate::wait::{secs, until_every};
 use crate::world::SYSTEM;
 use crate::writer::Writer;
 
-/// The scenarios of this file that only measure.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Bench,
         "recovery-times",
         "how long writes stop, and the cluster is not whole, after each of six faults",
         times
     )
     .within(600),
     scenario!(
+        Bench,
         "recovery-times-large",
         "the same when a volume with 1 GB is lost, and one with 8 GB; it takes 45 GB of disk",
         large
     )
     .within(3600),
+    scenario!(
+        Hard,
+        "node-silent",
+        "the leader's node dies: the status says since when its seat is silent, and the same member comes back with its volume on another node",
+        node_silent
+    )
+    .alone(),
 ];
-
-/// The scenario of this file that is also a test.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
-    "node-silent",
-    "the leader's node dies: the status says since when its seat is silent, and the same member comes back with its volume on another node",
-    node_silent
-)
-.alone()];
 
 /// The bytes of a value: etcd keeps 15,000 entries in its memory, and sends a joiner the database only when it has had more.
 const VALUE: usize = 50_000;
@@ -199,7 +199,7 @@ async fn tell(cluster: &Cluster<'_>, what: &str, whole: Duration, writer: Writer
 }
 
 /// Makes the database as large as a joiner of a busy control plane finds it.
-pub(crate) async fn fill(cluster: &Cluster<'_>, megabytes: usize) -> Result<()> {
+pub(super) async fn fill(cluster: &Cluster<'_>, megabytes: usize) -> Result<()> {
     cluster.cx.step(format!("{megabytes} MB are written"));
     let client = connect(&cluster.address(0).await?).await?;
     let values = futures::stream::iter(0..megabytes * 1_000_000 / VALUE).map(Ok);

@@ -11,18 +11,28 @@ use super::backup_times::percent;
 use super::recovery_times::fill;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{completed, object, volume};
 use crate::scenarios::shared::rollback::{order, phase};
 use crate::scenarios::shared::steps::etcd_of;
 use crate::scenarios::shared::writers::{self, Write};
 use crate::wait::{secs, until};
 
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Bench,
+    "rollback-times",
+    "how long writes stop in a rollback of 2 GB, beside a restart of all members",
+    times
+)
+.alone()
+.within(1800)];
+
 /// The size of the data in a full run.
 const MEGABYTES: usize = 2_000;
 /// The highest ratio that meets the aim.
 const AIM: f64 = 1.5;
 
-pub(crate) async fn times(cx: &Ctx) -> Result<()> {
+async fn times(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
     let mut manifest = demo.manifest(3);
     manifest["spec"]["etcdOptions"] = json!(["--quota-backend-bytes=8000000000"]);

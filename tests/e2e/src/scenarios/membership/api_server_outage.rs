@@ -15,22 +15,23 @@ use crate::wait::{secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "api-down-create",
         "the API server goes while a cluster of 3 is made",
         create
     )
     .alone()
     .within(600),
-    scenario!("api-down-grow", "the API server goes during 1→3", grow)
+    scenario!(Hard, "api-down-grow", "the API server goes during 1→3", grow)
         .alone()
         .within(600),
-    scenario!("api-down-shrink", "the API server goes during 3→1", shrink)
+    scenario!(Hard, "api-down-shrink", "the API server goes during 3→1", shrink)
         .alone()
         .within(600),
     scenario!(
+        Hard,
         "api-blink",
         "the API server goes for seconds, again and again: the operator stays and sees what is asked for next",
         blink

@@ -3,22 +3,25 @@
 use anyhow::{Result, ensure};
 
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::world::SYSTEM;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "create-1",
         "an EtcdCluster of size 1 becomes a cluster of one member",
         create_1
     ),
     scenario!(
+        Main,
         "create-3",
         "an EtcdCluster of size 3 becomes a cluster of three members",
         create_3
     )
-    .every_version(),
+    .every_version()
+    .also_plain()
+    .per_commit(&[Variant::Etcd37, Variant::Plain]),
 ];
 
 async fn create_1(cx: &Ctx) -> Result<()> {

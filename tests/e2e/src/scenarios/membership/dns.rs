@@ -11,21 +11,23 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "classic-dns",
         "1→3→5→3→1 with caches of 30 s, no step near 30 s",
         classic
     )
     .alone(),
     scenario!(
+        Hard,
         "cold-start-classic-dns",
         "all pods deleted at once, with caches of 30 s",
         cold_start
     )
     .alone(),
     scenario!(
+        Hard,
         "dns-down",
         "CoreDNS is gone during 1→3: etcd serves, and the step is done once it is back",
         down

@@ -12,8 +12,8 @@ use crate::judge;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "reason-comes-through",
     "a read is refused, cannot be decoded, or gets no answer: the waiting seat says which, and joins afterwards",
     reason_comes_through

@@ -9,15 +9,16 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "deputy-for-a-leader-cut-off",
         "3→2 by kubectl scale statefulset, seat 2 dead and the agent of the leader, seat 0, cut off; no operator",
         removes
     )
     .alone(),
     scenario!(
+        Hard,
         "deputy-publishes-a-shrink",
         "5→3 while the agent of the leader, seat 0, is cut off from the API server",
         publishes

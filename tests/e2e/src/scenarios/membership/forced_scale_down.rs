@@ -8,15 +8,16 @@ use crate::judge::Settled;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "rescue",
         "5→1 by kubectl scale statefulset while no hook can run: quorum is lost, and comes back",
         rescue
     )
     .within(600),
     scenario!(
+        Main,
         "rescue-woken-smaller",
         "a hibernated cluster of 5 is woken at 1 by hand: it ends at 1 with all its data",
         woken_smaller
@@ -65,7 +66,7 @@ async fn woken_smaller(cx: &Ctx) -> Result<()> {
 }
 
 /// The operator raises the replicas to a quorum.
-pub(crate) async fn raised_to(cluster: &Cluster<'_>, quorum: i32) -> Result<()> {
+pub(super) async fn raised_to(cluster: &Cluster<'_>, quorum: i32) -> Result<()> {
     until(
         "the operator to raise the replicas to a quorum",
         secs(120),
@@ -82,7 +83,7 @@ pub(crate) async fn raised_to(cluster: &Cluster<'_>, quorum: i32) -> Result<()> 
 }
 
 /// With its quorum back, the cluster shrinks to 1 properly.
-pub(crate) async fn ends_at_one(cluster: &Cluster<'_>, cluster_id: u64) -> Result<Settled> {
+pub(super) async fn ends_at_one(cluster: &Cluster<'_>, cluster_id: u64) -> Result<Settled> {
     let after = cluster.converged(1, secs(300)).await?;
     ensure!(after.cluster_id == cluster_id, "it is another cluster: {after:?}");
     cluster.check_data("before").await?;

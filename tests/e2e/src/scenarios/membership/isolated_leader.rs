@@ -8,19 +8,21 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "isolated-leader-grow",
         "3→5 while the leader is cut off from its peers for 25 s",
         grow
     ),
     scenario!(
+        Hard,
         "isolated-leader-shrink",
         "5→3 while the leader, which stays, is cut off from its peers for 25 s",
         shrink_staying
     ),
     scenario!(
+        Hard,
         "isolated-leader-goes",
         "5→3 while the leader, which goes, is cut off from its peers for 25 s",
         shrink_leaving

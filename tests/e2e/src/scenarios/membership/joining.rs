@@ -9,45 +9,52 @@ use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::{self, Settled};
 use crate::procs;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "many-at-once",
         "1→5 in one step, then a cluster that begins with 5",
         many_at_once
     ),
     scenario!(
+        Hard,
         "crash-while-joining",
         "1→3 while agents and etcd of the joiners are killed again and again",
         crash_while_joining
-    ),
+    )
+    .per_commit(&[Variant::Etcd37]),
     scenario!(
+        Hard,
         "dead-learner",
         "1→3 while one joiner's etcd hangs as soon as it runs: the other joins",
         dead_learner
     )
     .within(600),
     scenario!(
+        Hard,
         "paused-member",
         "3→5 while a voter pauses for 20 seconds",
         paused_member
     ),
     scenario!(
+        Hard,
         "slow-disk",
         "3→5→3 while each sync of the leader's disk takes 0.2 s longer, then that of a follower and of a joiner",
         slow_disk
     ),
     scenario!(
+        Hard,
         "slow-disks",
         "3→5→3 while each sync of every voter's disk takes a second longer",
         slow_disks
     )
     .within(900),
     scenario!(
+        Hard,
         "learner-dies",
         "3→4: the learner dies before its promotion, with one voter down: it is not promoted",
         learner_dies

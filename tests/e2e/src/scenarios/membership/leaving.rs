@@ -10,29 +10,34 @@ use super::forced_scale_down::{ends_at_one, raised_to};
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::procs;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "leader-leaves",
         "3→1 while the leader is a seat that goes: leadership moves first",
         leader_leaves
-    ),
+    )
+    .per_commit(&[Variant::Etcd36]),
     scenario!(
+        Hard,
         "removed-stays-out",
         "a removed seat whose pod lives on and restarts does not join again",
         removed_stays_out
     )
     .alone(),
     scenario!(
+        Hard,
         "hook-killed",
         "3→2 by kubectl scale statefulset, the pod killed before its hook: cleaned up",
         hook_killed
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "hook-without-api",
         "3→1 by kubectl scale statefulset while the agents that go cannot reach the API server",
         without_api
@@ -40,6 +45,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(600),
     scenario!(
+        Hard,
         "shrink-without-quorum",
         "3→1 by kubectl scale statefulset while two of three hang, so that nobody can leave",
         without_quorum

@@ -1,19 +1,41 @@
 //! Creating and scaling clusters: members join and leave, also under faults.
 
-pub(crate) mod api_server_outage;
-pub(crate) mod create;
-pub(crate) mod dns;
-pub(crate) mod failed_api_reads;
-pub(crate) mod fallback_agent;
-pub(crate) mod forced_scale_down;
-pub(crate) mod isolated_leader;
-pub(crate) mod joining;
-pub(crate) mod leaving;
-pub(crate) mod no_operator;
-pub(crate) mod pod_addresses;
-pub(crate) mod pod_restarts;
-pub(crate) mod repeated_scaling;
-pub(crate) mod scale;
-pub(crate) mod scale_under_writes;
-pub(crate) mod stress;
-pub(crate) mod under_kube_apiserver;
+mod api_server_outage;
+mod create;
+mod dns;
+mod failed_api_reads;
+mod fallback_agent;
+mod forced_scale_down;
+mod isolated_leader;
+mod joining;
+mod leaving;
+mod no_operator;
+mod pod_addresses;
+mod pod_restarts;
+mod repeated_scaling;
+mod scale;
+mod scale_under_writes;
+mod stress;
+mod under_kube_apiserver;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    create::SCENARIOS,
+    scale::SCENARIOS,
+    scale_under_writes::SCENARIOS,
+    pod_restarts::SCENARIOS,
+    forced_scale_down::SCENARIOS,
+    no_operator::SCENARIOS,
+    repeated_scaling::SCENARIOS,
+    joining::SCENARIOS,
+    leaving::SCENARIOS,
+    fallback_agent::SCENARIOS,
+    isolated_leader::SCENARIOS,
+    stress::SCENARIOS,
+    dns::SCENARIOS,
+    pod_addresses::SCENARIOS,
+    api_server_outage::SCENARIOS,
+    failed_api_reads::SCENARIOS,
+    under_kube_apiserver::SCENARIOS,
+];

@@ -4,18 +4,19 @@ use anyhow::{Result, ensure};
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::manifests::apply;
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "no-operator",
     "deploy/no-operator.yaml, and its StatefulSet scaled 1→3→1",
     no_operator
 )
-.every_version()];
+.every_version()
+.per_commit(&[Variant::Pinned])];
 
 async fn no_operator(cx: &Ctx) -> Result<()> {
     let cluster = apply(cx, "no-operator.yaml").await?.without_tls();

@@ -11,14 +11,15 @@ use crate::scenarios::shared::volumes::{lose_volume, replaced};
 use crate::wait::{holds, secs};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "reused-address",
         "an old EndpointSlice and DNS name the pod of another cluster as seat 1, and seat 2 loses its volume",
         reused
     ),
     scenario!(
+        Hard,
         "ipv6",
         "1→3→1 with Services of IPv6 alone, so that clients and members have no other addresses",
         ipv6

@@ -8,44 +8,54 @@ use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::kubectl::Kubectl;
 use crate::page;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::steps::{sleep_and_wake, unchanged};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "restart-pod",
         "each pod is deleted in turn: it comes back as the same member",
         restart_pod
-    ),
+    )
+    .also_plain()
+    .per_commit(&[Variant::Etcd37]),
     scenario!(
+        Main,
         "delete-all-pods",
         "all pods are deleted at once: the same members come back",
         delete_all_pods
     ),
     scenario!(
+        Main,
         "kill-agent",
         "an agent's process is killed: etcd runs on, and scaling works afterwards",
         kill_agent
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Main,
         "drain-node",
         "a node is drained: its member waits and comes back",
         drain_node
     )
-    .alone(),
+    .alone()
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Main,
         "orphan-statefulset",
         "the StatefulSet is deleted with --cascade=orphan: made again, nothing restarts",
         orphan
     ),
     scenario!(
+        Main,
         "recreate-cluster",
         "the EtcdCluster is deleted and made again over its retained volumes",
         recreate
     ),
     scenario!(
+        Main,
         "hibernate",
         "3→0→3 and 1→0→1: the members and their data are as before",
         hibernate

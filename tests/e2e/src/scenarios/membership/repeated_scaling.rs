@@ -6,8 +6,8 @@ use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "cycles-1-3-1",
     "three times 1→3→1 on one cluster, whose volumes stay",
     cycles

@@ -5,35 +5,46 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::Settled;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
-    scenario!("scale-1-3-1", "1→3→1 by kubectl apply", scale_1_3_1).every_version(),
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Main, "scale-1-3-1", "1→3→1 by kubectl apply", scale_1_3_1).every_version(),
     scenario!(
+        Main,
         "scale-by-patch",
         "1→3→5→3→1 by kubectl patch of the EtcdCluster",
         by_patch
     ),
-    scenario!("scale-by-scale", "1→3→5→3→1 by kubectl scale etcdcluster", by_scale),
     scenario!(
+        Main,
+        "scale-by-scale",
+        "1→3→5→3→1 by kubectl scale etcdcluster",
+        by_scale
+    )
+    .also_plain()
+    .per_commit(&[Variant::Pinned]),
+    scenario!(
+        Main,
         "scale-statefulset",
         "1→3→5→3→1 by kubectl scale statefulset, past the operator",
         by_stateful_set
     ),
     scenario!(
+        Main,
         "scale-gitops",
         "kubectl apply --server-side after the StatefulSet was scaled: no conflict; and with the policy Revert",
         gitops
     ),
     scenario!(
+        Main,
         "scale-5-1",
         "5→1 in one step: by apply, by kubectl scale etcdcluster, by kubectl scale statefulset",
         from_5_to_1
     )
     .within(600),
     scenario!(
+        Main,
         "scale-1-2-1",
         "an even size on the way: 1→2→1, and the founder never restarts",
         scale_1_2_1

@@ -6,23 +6,26 @@ use anyhow::{Result, ensure};
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "writes-1-3-5-3-1",
         "1→3→5→3→1 while a client writes: every acknowledged write is there at the end",
         with_operator
-    ),
+    )
+    .per_commit(&[Variant::Etcd36]),
     scenario!(
+        Main,
         "writes-without-operator",
         "1→3→5→3→1 under writes, the operator scaled to zero, by kubectl scale statefulset",
         without_operator
     )
-    .alone(),
+    .alone()
+    .per_commit(&[Variant::Pinned]),
 ];
 
 /// A writer that is without an answer for longer than this would notice.

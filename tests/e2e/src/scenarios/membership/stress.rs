@@ -13,25 +13,28 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "storm-by-cluster",
         "1→5→2→4→1→3 within a few seconds, by kubectl scale etcdcluster",
         by_cluster
     ),
     scenario!(
+        Hard,
         "storm-by-statefulset",
         "1→5→2→4→1→3 within a few seconds, by kubectl scale statefulset",
         by_stateful_set
     ),
     scenario!(
+        Hard,
         "agents-killed",
         "1→3→5→3→1 while agents are killed all the time",
         agents_killed
     )
     .within(900),
     scenario!(
+        Hard,
         "all-nodes-restart",
         "all nodes lose power and come back: the same members, the same data",
         all_nodes
@@ -39,6 +42,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(600),
     scenario!(
+        Hard,
         "two-pods-one-seat",
         "a forced deletion while the node hangs: two pods of one seat meet on one volume",
         two_pods

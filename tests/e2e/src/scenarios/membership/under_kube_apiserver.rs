@@ -5,18 +5,20 @@ use anyhow::{Result, ensure};
 use crate::api_load::ApiLoad;
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "unnoticed-3-5-3",
         "5→3→5→3 under an API server that keeps its objects in the cluster: no request fails, also of new members",
         unnoticed_scaling
     )
-    .alone(),
+    .alone()
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "unnoticed-rollout",
         "every pod is replaced under an API server that keeps its objects in the cluster: no request fails",
         unnoticed_rollout

@@ -13,19 +13,21 @@ use crate::scenarios::shared::manifests;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "manifest-taken-over",
         "a cluster of deploy/no-operator.yaml gets an EtcdCluster: nothing restarts, and it is scaled by it",
         manifest
     ),
     scenario!(
+        Hard,
         "manifest-with-tls",
         "deploy/no-operator-tls.yaml with certificates of the operator's program: 1→3, and then it gets an EtcdCluster",
         manifest_with_tls
     ),
     scenario!(
+        Hard,
         "orphans-taken-over",
         "the EtcdCluster is deleted with --cascade=orphan and made again with a smaller size: the members leave first",
         orphans

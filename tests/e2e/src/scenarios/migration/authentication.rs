@@ -11,8 +11,8 @@ use crate::scenarios::shared::users::auth_settled;
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "migration-auth",
     "a cluster with authentication migrates once the Secret has root's password; its users and passwords survive",
     migration

@@ -12,50 +12,57 @@ use crate::ctx::Ctx;
 use crate::etcd::{Member, connect};
 use crate::judge::Settled;
 use crate::plain;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::steps::revision;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "move-in",
         "a plain StatefulSet of three with a static list is taken over under writes and watches: nothing is lost, and ID and revisions stay",
         move_in
     )
-    .every_version(),
+    .every_version()
+    .per_commit(&[Variant::Etcd37]),
     scenario!(
+        Hard,
         "move-in-tls",
         "the same with TLS: the old members have certificates of their own, and the seats those of the same authority",
         with_tls
     )
     .every_version(),
     scenario!(
+        Hard,
         "move-in-kubernetes",
         "the etcd under an API server moves in: no request fails while the seats join, and then none but for a new leader",
         under_an_api_server
     )
     .alone(),
     scenario!(
+        Hard,
         "move-in-hindered",
         "an old cluster that is full, has a learner, lacks a member and asks for users: a sentence for each, and then it goes on",
         hindered
     )
     .within(600),
     scenario!(
+        Hard,
         "move-in-version",
         "seats of a version that cannot join the old cluster say so and leave it alone, and go on when the version is corrected",
         of_another_version
     )
     .within(600),
     scenario!(
+        Hard,
         "move-in-troubled",
         "the same while agents die, and pods of the old members are replaced",
         troubled
     )
     .within(600),
     scenario!(
+        Hard,
         "move-in-undone",
         "the seats are taken out again, as docs/guides/migration.md says: the old members serve on as they were",
         undone
@@ -83,7 +90,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
 }
 
 /// Creates the Secrets of both sides, from one CA. Certificates that are not the seats' own have the common name `user`.
-pub(crate) async fn issue_certificates(old: &Cluster<'_>, new: &Cluster<'_>, user: &str) -> Result<()> {
+pub(super) async fn issue_certificates(old: &Cluster<'_>, new: &Cluster<'_>, user: &str) -> Result<()> {
     let (cx, authority) = (old.cx, TestAuthority::new()?);
     let namespace = &cx.namespace;
     for (cluster, secrets) in [
@@ -242,7 +249,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
 }
 
 /// Waits until the first seat says what it waits for, with these words.
-pub(crate) async fn told(new: &Cluster<'_>, words: &str) -> Result<()> {
+pub(super) async fn told(new: &Cluster<'_>, words: &str) -> Result<()> {
     let why = until(&format!("a sentence with {words:?}"), secs(90), async || {
         let seat = new.seat_status(0).await?;
         let why = seat["why"].as_str().unwrap_or_default().to_owned();
@@ -333,20 +340,20 @@ async fn undone(cx: &Ctx) -> Result<()> {
 }
 
 /// The old cluster, with some data.
-pub(crate) async fn begin(old: &Cluster<'_>, options: &[&str]) -> Result<Settled> {
+pub(super) async fn begin(old: &Cluster<'_>, options: &[&str]) -> Result<Settled> {
     plain::create(old, 3, options).await?;
     let before = old.converged(3, secs(120)).await?;
     old.put_data("before").await?;
     Ok(before)
 }
 
-pub(crate) async fn join(new: &Cluster<'_>) -> Result<()> {
+pub(super) async fn join(new: &Cluster<'_>) -> Result<()> {
     new.cx.step("an EtcdCluster joins it");
     new.cx.kubectl.apply(&joining(new)).await.map(drop)
 }
 
 /// The manifest of seats that join the old cluster.
-pub(crate) fn joining(new: &Cluster<'_>) -> Value {
+pub(super) fn joining(new: &Cluster<'_>) -> Value {
     let namespace = &new.cx.namespace;
     let scheme = if new.has_tls() { "https" } else { "http" };
     let url = |seat: u32| format!("{scheme}://{OLD}-{seat}.{OLD}-peer.{namespace}.svc.cluster.local:2379");
@@ -361,7 +368,7 @@ pub(crate) fn joining(new: &Cluster<'_>) -> Value {
 }
 
 /// Waits until the members of both sides vote.
-pub(crate) async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> {
+pub(super) async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> {
     until("six voters", secs(240), async || {
         let view = new.cx.world.etcd.view(&new.address(0).await?).await?;
         ensure!(view.cluster_id == before.cluster_id, "it is another cluster");
@@ -375,7 +382,7 @@ pub(crate) async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> 
 }
 
 /// Waits until the status has so many voters.
-pub(crate) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
+pub(super) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
     until("the status to have all voters", secs(60), async || {
         let object = new.object().await?.context("no EtcdCluster")?;
         let members = object["status"]["members"].as_array().into_iter().flatten();
@@ -386,7 +393,7 @@ pub(crate) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
     .await
 }
 
-pub(crate) async fn retire(new: &Cluster<'_>) -> Result<()> {
+pub(super) async fn retire(new: &Cluster<'_>) -> Result<()> {
     new.cx.step("its own members are to go");
     let retire = json!({ "spec": { "bootstrap": { "join": { "retire": true } } } }).to_string();
     let patch = ["patch", "etcdcluster", new.name(), "--type", "merge", "-p", &retire];
@@ -394,7 +401,7 @@ pub(crate) async fn retire(new: &Cluster<'_>) -> Result<()> {
 }
 
 /// The seats alone, with everything that was there.
-pub(crate) async fn end(new: &Cluster<'_>, before: &Settled) -> Result<()> {
+pub(super) async fn end(new: &Cluster<'_>, before: &Settled) -> Result<()> {
     let after = new.converged(3, secs(180)).await?;
     ensure!(after.cluster_id == before.cluster_id, "it is another cluster");
     new.check_data("before").await?;

@@ -11,9 +11,9 @@ use crate::scenarios::shared::backups::fill;
 use crate::scenarios::shared::steps::{etcd_of, keeps_its_pods, patch, ready, reason};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "move-in-limits",
         "nobody joins with a lower quota, request size or transaction size than the old cluster needs, and its history stays",
         limits
@@ -21,6 +21,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     .every_version()
     .within(600),
     scenario!(
+        Hard,
         "move-in-rollout",
         "no pod is evicted while old members are down, and spec.bootstrap can be removed only after they have left",
         rollout

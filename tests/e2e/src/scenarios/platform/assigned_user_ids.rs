@@ -10,8 +10,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "assigned-users",
     "the platform assigns each pod a user and refuses others, as OpenShift does: a cluster of 1 becomes one of 3",
     assigned_users

@@ -20,8 +20,8 @@ use crate::wait::secs;
 use crate::world::SYSTEM;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "strangers",
     "3→5→3 while strangers, also with a client's certificate, use up every port of the leader's pod and the operator's",
     strangers

@@ -14,20 +14,21 @@ use crate::etcd::connect;
 use crate::monitoring::dashboard::Dashboard;
 use crate::monitoring::prometheus::{Prometheus, Span};
 use crate::monitoring::{answers, discovery, scrape};
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::volume;
 use crate::wait::{holds, secs, until};
 use crate::world::SYSTEM;
 use crate::writer::Writer;
 
-/// The scenarios of this file. `hack/prometheus.sh prometheus` has to have been run before: it needs Debian's packages.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "dashboards",
     "a real Prometheus finds all pods, each query of the dashboards has data, and a healthy cluster has no alert",
     dashboards
 )
 .alone()
-.within(600)];
+.within(600)
+.needs(&[Tool::Prometheus])];
 
 const CLUSTER: &str = "demo";
 /// The seconds from one scrape to the next.

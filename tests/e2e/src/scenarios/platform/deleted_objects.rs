@@ -7,16 +7,17 @@ use serde_json::{Value, json};
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "deleted-objects",
     "Role, RoleBinding, ServiceAccount, disruption budget, NetworkPolicy and Services are deleted and edited: they are restored at once",
     deleted_objects
 )
-.alone()];
+.alone()
+.per_commit(&[Variant::Pinned])];
 
 /// The objects of the cluster `demo` beside its StatefulSet.
 const OBJECTS: [&str; 7] = [

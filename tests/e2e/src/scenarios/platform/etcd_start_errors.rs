@@ -10,15 +10,16 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "failures-are-told",
         "an option that etcd does not have, too little memory, a volume that cannot be mounted: told, and mended",
         failures
     )
     .within(900),
     scenario!(
+        Hard,
         "option-corrected-in-pods",
         "data in the pods, and an option that etcd does not have: the corrected spec reaches them by itself",
         in_pods

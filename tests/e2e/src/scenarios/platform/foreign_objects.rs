@@ -11,18 +11,20 @@ use serde_json::{Value, json};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "unreadable-object",
         "an EtcdCluster that the operator cannot decode is stored: it says so, and the others are looked after",
         unreadable_object
     )
-    .alone(),
+    .alone()
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "foreign-labels",
         "another etcd has the well-known labels of the cluster's name: neither becomes a part of the other",
         foreign_labels

@@ -8,8 +8,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::object;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "gitops-health",
     "a new cluster or schedule is never without observedGeneration, and the patch for Argo CD keeps its other settings",
     health

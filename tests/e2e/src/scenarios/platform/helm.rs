@@ -7,18 +7,19 @@ use tokio::process::Command;
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
 
-/// The scenarios of this file. `hack/helm.sh` has to have been run before, which builds Helm: the bed has no way to its modules.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "helm",
     "helm install, upgrade and uninstall: no pod of a cluster is replaced, and the clusters and the definitions stay",
     release
 )
 .alone()
-.within(900)];
+.within(900)
+.needs(&[Tool::Helm])];
 
 /// Helm with the chart and the namespace of a scenario.
 #[derive(Clone)]

@@ -16,8 +16,8 @@ use crate::scenarios::shared::tls::{ask, connector, plain, secret};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "http-port",
     "the JSON gateway moves to its own port and back under writes; scaling, a backup and the plugin work meanwhile",
     http_port

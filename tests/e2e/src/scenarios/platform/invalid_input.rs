@@ -6,27 +6,31 @@ use serde_json::{Value, json};
 use crate::cluster::{By, CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::judge;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "refused-at-admission",
         "a size of 10, an unsupported version, a changed immutable field: refused in a sentence",
         refused
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Main,
         "foreign-statefulset",
         "a StatefulSet of the cluster's name that is not ours is reported, not touched",
         foreign_set
     ),
     scenario!(
+        Main,
         "foreign-volume",
         "a volume with another cluster's data is refused and kept; the others go on",
         foreign_volume
     )
-    .within(600),
+    .within(600)
+    .per_commit(&[Variant::Pinned]),
 ];
 
 async fn refused(cx: &Ctx) -> Result<()> {

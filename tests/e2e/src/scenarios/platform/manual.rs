@@ -9,23 +9,26 @@ use tokio::process::Command;
 
 use crate::ctx::Ctx;
 use crate::page;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::secs;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "manual-tutorial",
         "the tutorial's commands give the output that it shows",
         tutorial
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Main,
         "manual-backup",
         "the commands of the backup and restore guides, and the data in each cluster that they restore or roll back",
         backup_and_restore
     )
-    .within(600),
+    .within(600)
+    .per_commit(&[Variant::Pinned]),
 ];
 
 async fn tutorial(cx: &Ctx) -> Result<()> {

@@ -1,22 +1,47 @@
 //! Muster on Kubernetes: installation, validation, RBAC, networking, monitoring, the plugin and the manual.
 
-pub(crate) mod assigned_user_ids;
-pub(crate) mod connection_flood;
-pub(crate) mod dashboards;
-pub(crate) mod deleted_objects;
-pub(crate) mod etcd_start_errors;
-pub(crate) mod foreign_objects;
-pub(crate) mod gitops;
-pub(crate) mod helm;
-pub(crate) mod http_port;
-pub(crate) mod invalid_input;
-pub(crate) mod manual;
-pub(crate) mod network_policy;
-pub(crate) mod owner_references;
-pub(crate) mod plugin;
-pub(crate) mod pod_settings;
-pub(crate) mod pod_start_errors;
-pub(crate) mod rbac;
-pub(crate) mod self_check;
-pub(crate) mod spec_additions;
-pub(crate) mod value_formats;
+mod assigned_user_ids;
+mod connection_flood;
+mod dashboards;
+mod deleted_objects;
+mod etcd_start_errors;
+mod foreign_objects;
+mod gitops;
+mod helm;
+mod http_port;
+mod invalid_input;
+mod manual;
+mod network_policy;
+mod owner_references;
+mod plugin;
+mod pod_settings;
+mod pod_start_errors;
+mod rbac;
+mod self_check;
+mod spec_additions;
+mod value_formats;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    self_check::SCENARIOS,
+    pod_settings::SCENARIOS,
+    http_port::SCENARIOS,
+    invalid_input::SCENARIOS,
+    gitops::SCENARIOS,
+    value_formats::SCENARIOS,
+    manual::SCENARIOS,
+    spec_additions::SCENARIOS,
+    pod_start_errors::SCENARIOS,
+    etcd_start_errors::SCENARIOS,
+    foreign_objects::SCENARIOS,
+    connection_flood::SCENARIOS,
+    deleted_objects::SCENARIOS,
+    rbac::SCENARIOS,
+    owner_references::SCENARIOS,
+    assigned_user_ids::SCENARIOS,
+    dashboards::SCENARIOS,
+    helm::SCENARIOS,
+    network_policy::SCENARIOS,
+    plugin::SCENARIOS,
+];

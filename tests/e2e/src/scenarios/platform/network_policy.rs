@@ -8,16 +8,17 @@ use tokio::time::timeout;
 use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file. kube-router is built before: `tests/testbed/testbed build kube-router`.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "network-policy",
     "an enforced NetworkPolicy: 1→3→5→3; strangers reach no member; chosen clients alone; none when it is disabled",
     network_policy
 )
-.alone()];
+.alone()
+.needs(&[Tool::KubeRouter])];
 
 /// Time for a node to act on a changed policy.
 const NOTICED: std::time::Duration = secs(20);

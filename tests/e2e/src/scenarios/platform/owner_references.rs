@@ -8,8 +8,8 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::secs;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "owner-changes",
     "storage.whenDeleted changes together with the size, orphans are adopted, and the operator can delete none of them",
     owner_changes

@@ -15,8 +15,8 @@ use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "plugin",
     "each command of kubectl muster, under writes: nobody notices a new leader, a snapshot or a defragmentation",
     plugin

@@ -9,19 +9,21 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "init-containers",
         "an init container runs before the agent; a running pod gets the autoscaler's annotation without being replaced",
         init_containers
     ),
     scenario!(
+        Main,
         "ignored-fs-group",
         "a hostPath volume cannot be written: the status says why, and runAsUser is a way out",
         ignored_fs_group
     ),
     scenario!(
+        Main,
         "shared-zone",
         "a nodeAffinity keeps the spreading; a quorum in one zone is a warning, and doctor says which member to move",
         shared_zone

@@ -11,8 +11,8 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "mistakes-are-told",
     "no node, no StorageClass, no image, Pod Security, a quota, a second disruption budget: told, and mended",
     mistakes
@@ -20,22 +20,22 @@ pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
 .within(900)];
 
 /// The time within which a mistake is told.
-pub(crate) const TOLD: Duration = secs(15);
+pub(super) const TOLD: Duration = secs(15);
 /// The time from the mend to a cluster that is ready. Kubernetes' own pauses between tries grow meanwhile.
 const MENDED: Duration = secs(180);
 /// The StorageClass that does not exist at first.
 const CLASS: &str = "e2e-not-yet";
 
 /// A mistake in the spec of a cluster of one member.
-pub(crate) struct Mistake {
+pub(super) struct Mistake {
     /// The name of its cluster.
-    pub(crate) cluster: &'static str,
+    pub(super) cluster: &'static str,
     /// The fields of the spec.
-    pub(crate) spec: Value,
+    pub(super) spec: Value,
     /// The word that it is told with.
-    pub(crate) reason: &'static str,
+    pub(super) reason: &'static str,
     /// Words of Kubernetes, or of etcd.
-    pub(crate) words: &'static str,
+    pub(super) words: &'static str,
 }
 
 fn in_the_spec() -> Vec<Mistake> {
@@ -102,7 +102,7 @@ async fn mistakes(cx: &Ctx) -> Result<()> {
 }
 
 /// Creates the cluster of a mistake.
-pub(crate) async fn apply(cx: &Ctx, mistake: &Mistake) -> Result<()> {
+pub(super) async fn apply(cx: &Ctx, mistake: &Mistake) -> Result<()> {
     let mut manifest = cx.cluster(mistake.cluster).manifest(1);
     for (field, value) in mistake.spec.as_object().into_iter().flatten() {
         manifest["spec"][field] = value.clone();
@@ -112,7 +112,7 @@ pub(crate) async fn apply(cx: &Ctx, mistake: &Mistake) -> Result<()> {
 }
 
 /// Takes the fields of a mistake out of the spec.
-pub(crate) async fn correct(cx: &Ctx, mistake: &Mistake) -> Result<()> {
+pub(super) async fn correct(cx: &Ctx, mistake: &Mistake) -> Result<()> {
     let fields = mistake.spec.as_object().into_iter().flatten();
     let without: serde_json::Map<_, _> = fields.map(|(field, _)| (field.clone(), Value::Null)).collect();
     patch(&cx.cluster(mistake.cluster), &json!({ "spec": without })).await
@@ -162,7 +162,7 @@ async fn second_budget(cluster: &Cluster<'_>) -> Result<()> {
 }
 
 /// Waits until a mistake is told: in `kubectl get`, and in the conditions with words of Kubernetes or etcd.
-pub(crate) async fn told(cluster: &Cluster<'_>, reason: &str, words: &str, limit: Duration) -> Result<()> {
+pub(super) async fn told(cluster: &Cluster<'_>, reason: &str, words: &str, limit: Duration) -> Result<()> {
     let (cx, start) = (cluster.cx, Instant::now());
     let what = format!("{} to say {reason}, and {words:?}", cluster.name());
     let message = until(&what, limit, async || {
@@ -195,7 +195,7 @@ pub(crate) async fn told(cluster: &Cluster<'_>, reason: &str, words: &str, limit
 }
 
 /// Checks that nothing is written while nothing changes but Kubernetes' tries.
-pub(crate) async fn told_once(cx: &Ctx, clusters: &[&str]) -> Result<()> {
+pub(super) async fn told_once(cx: &Ctx, clusters: &[&str]) -> Result<()> {
     let versions = || async {
         let mut versions = Vec::new();
         for cluster in clusters {
@@ -214,7 +214,7 @@ pub(crate) async fn told_once(cx: &Ctx, clusters: &[&str]) -> Result<()> {
 }
 
 /// Waits until the cluster works, and nothing is told of it any more.
-pub(crate) async fn mended(cluster: &Cluster<'_>, size: u32) -> Result<()> {
+pub(super) async fn mended(cluster: &Cluster<'_>, size: u32) -> Result<()> {
     let settled = cluster.converged(size, MENDED).await?;
     cluster.reported(&settled).await?;
     let what = format!("{} to be ready, without a reason", cluster.name());
@@ -247,7 +247,7 @@ async fn class(cx: &Ctx) -> Result<()> {
 }
 
 /// Patches an EtcdCluster.
-pub(crate) async fn patch(cluster: &Cluster<'_>, patch: &Value) -> Result<()> {
+pub(super) async fn patch(cluster: &Cluster<'_>, patch: &Value) -> Result<()> {
     let patch = patch.to_string();
     let args = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
     cluster.cx.step(format!("kubectl {}", args.join(" ")));

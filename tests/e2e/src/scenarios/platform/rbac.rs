@@ -14,19 +14,21 @@ use crate::namespace;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "least-rights",
         "the operator makes, scales, changes and deletes a cluster, and its token changes nothing of somebody else",
         least_rights
     ),
     scenario!(
+        Hard,
         "token-rights",
         "the API server allows a token of an agent, and one of the operator, what was reviewed and nothing else",
         token_rights
     ),
     scenario!(
+        Hard,
         "one-namespace",
         "deploy/one-namespace.yaml looks after its own namespace alone, then after two, and goes without harm",
         one_namespace

@@ -7,16 +7,17 @@ use crate::churn::Observation;
 use crate::ctx::Ctx;
 use crate::judge;
 use crate::plain;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "self-check",
     "the harness and the bed's faults, on plain etcd without Muster",
     self_check
-)];
+)
+.per_commit(&[Variant::Pinned])];
 
 async fn self_check(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("plain").without_tls();

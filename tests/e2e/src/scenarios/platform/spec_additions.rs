@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "additions",
     "pods, Services, volume claims and more have what the spec adds; what belongs to Muster is refused with a sentence",
     additions

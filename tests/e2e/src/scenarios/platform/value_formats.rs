@@ -9,8 +9,8 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "values-as-typed",
     "1GB, 512m, 2160h0m0s, a quota of 8Gi, a misspelled flag: accepted as meant, or refused before a pod is replaced",
     typed

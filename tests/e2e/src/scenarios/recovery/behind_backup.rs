@@ -3,6 +3,7 @@
 use anyhow::{Result, ensure};
 
 use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
 use crate::scenarios::shared::plugin::Plugin;
@@ -10,7 +11,14 @@ use crate::scenarios::shared::steps;
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 
-pub(crate) async fn archive_has_more(cx: &Ctx) -> Result<()> {
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
+    "recover-archive",
+    "kubectl muster recover says that the continuous backup has more than the survivor, and its advice brings those writes back",
+    archive_has_more
+)];
+
+async fn archive_has_more(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo"));
     demo.apply(3).await?;
     let archive = Archive::apply(&demo, secs(1)).await?;

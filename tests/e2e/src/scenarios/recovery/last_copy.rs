@@ -10,8 +10,8 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Main,
     "last-copy",
     "two of three lose their volumes: a drain cannot evict the third until the cluster is recovered, and the status says why",
     last_copy

@@ -13,14 +13,15 @@ use crate::scenarios::shared::steps::etcd_of;
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
         "no-etcdutl",
         "an image without etcdutl: a recovery is refused while etcd and its data stay, and works after spec.image is changed",
         with_volumes
     ),
     scenario!(
+        Main,
         "no-etcdutl-ephemeral",
         "the same with ephemeral storage, where the surviving pod gets another image in place",
         ephemeral

@@ -1,8 +1,19 @@
 //! Recovery from quorum loss, healing after the loss of a node, and the disaster drill.
 
-pub(crate) mod behind_backup;
-pub(crate) mod drill;
-pub(crate) mod healing;
-pub(crate) mod last_copy;
-pub(crate) mod missing_etcdutl;
-pub(crate) mod quorum_loss;
+mod behind_backup;
+mod drill;
+mod healing;
+mod last_copy;
+mod missing_etcdutl;
+mod quorum_loss;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    last_copy::SCENARIOS,
+    missing_etcdutl::SCENARIOS,
+    quorum_loss::SCENARIOS,
+    healing::SCENARIOS,
+    drill::SCENARIOS,
+    behind_backup::SCENARIOS,
+];

@@ -12,47 +12,55 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{etcd_of, has_event};
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "corrupt-minority",
         "one seat's log is damaged: its data is set aside, and it joins again",
         corrupt
-    ),
+    )
+    .per_commit(&[Variant::Etcd37]),
     scenario!(
+        Hard,
         "quorum-lost",
         "two of three hang, and the cluster says so; they come back, and it goes on by itself",
         lost_for_a_while
     ),
     scenario!(
+        Hard,
         "quorum-lost-for-good",
         "two of three lose their volumes: nothing is forced, until a person has the cluster go on from what is left",
         lost_for_good
     )
-    .every_version(),
+    .every_version()
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "three-of-five-lost",
         "three of five lose their volumes, the founder's among them: a person has the cluster go on from one that is left",
         three_of_five
     ),
     scenario!(
+        Hard,
         "majority-given-up",
         "a member is cut off, and a person has the cluster go on from its data; the old majority joins it",
         given_up
     ),
     scenario!(
+        Hard,
         "majority-given-up-by-force",
         "the same by kubectl muster recover: it refuses while others have a quorum, and does it with --force",
         by_force
     ),
     scenario!(
+        Hard,
         "every-volume-lost",
         "all volumes are gone: nothing is founded, and the command that the status names starts over",
         every_volume
@@ -189,7 +197,7 @@ async fn lost_for_good(cx: &Ctx) -> Result<()> {
 }
 
 /// Orders it as docs/troubleshooting/disaster-recovery.md says.
-pub(crate) async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+pub(super) async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let outage = outage(cluster, seat).await?;
     cluster.cx.watch.recovered(cluster.name());
     cluster
@@ -202,7 +210,7 @@ pub(crate) async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
 }
 
 /// The name that a seat gives the loss of its quorum, once it has one.
-pub(crate) async fn outage(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+pub(super) async fn outage(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
     until("a name for the outage", secs(60), async || {
         let status = cluster.seat_status(seat).await?;
         let outage = status["outage"].as_str().context("there is none")?;

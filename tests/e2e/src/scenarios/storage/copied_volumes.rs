@@ -11,14 +11,15 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "copied-volume",
         "a copy of a live member's volume in another namespace, with and without names: refused there, and unnoticed here",
         copied_volume
     ),
     scenario!(
+        Hard,
         "adopted-volume",
         "copies of two members that the spec wants taken over: a new cluster has their data, and the original goes on",
         adopted_volume

@@ -12,19 +12,21 @@ use crate::scenarios::shared::tls::{ask, secret};
 use crate::scenarios::shared::users::auth_settled;
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "ephemeral-held",
         "the only pod of an ephemeral cluster is not evicted for a new label; the command in the status rolls it out safely",
         ephemeral
     ),
     scenario!(
+        Hard,
         "pruned-and-applied",
         "deletionProtection refuses a delete; without it the cluster returns with its CA and root password, until whenDeleted: Delete",
         pruned
     ),
     scenario!(
+        Hard,
         "tls-rotation-held",
         "a CA rotation announces its deadline, and waits before each step that would cut off a client",
         rotation_held

@@ -5,18 +5,20 @@ use serde_json::json;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::steps::{condition, keeps_its_pods, patch, ready, reason, run_offered, status};
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "pvc-deleted",
         "the only PVC is deleted under its pod: that is reported, a rollout waits, and the offered command saves the data",
         pvc_deleted
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "rollout-not-healed",
         "a rollout strands a pod with a spread rule that no node meets: healing keeps its member and its PVC",
         rollout_not_healed

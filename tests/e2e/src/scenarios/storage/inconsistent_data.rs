@@ -12,8 +12,8 @@ use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{etcd_of, revision};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "wrong-data",
     "a byte of a member's database changes: the status names the member, which is replaced, and all data are as written",
     wrong_data

@@ -5,24 +5,28 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::agent;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::volumes::{lose_volume, replaced};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "founder-loses-volume",
         "the founding seat's volume is deleted: it comes back as a new member",
         founder
-    ),
+    )
+    .per_commit(&[Variant::Etcd36]),
     scenario!(
+        Hard,
         "empty-volume-isolated",
         "an empty volume while no peer answers: no second cluster",
         isolated
-    ),
+    )
+    .per_commit(&[Variant::Pinned]),
     scenario!(
+        Hard,
         "node-lost",
         "a node is lost for good: its seat moves, without its volume",
         node_lost
@@ -30,6 +34,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(600),
     scenario!(
+        Hard,
         "birth-record-deleted",
         "the birth record is deleted: it is published again, and scaling works",
         birth_deleted

@@ -1,10 +1,23 @@
 //! Volumes and the data on them: retention, loss, growth, copies, the quota and corruption.
 
-pub(crate) mod copied_volumes;
-pub(crate) mod data_protection;
-pub(crate) mod deleted_pvc;
-pub(crate) mod inconsistent_data;
-pub(crate) mod lost_volumes;
-pub(crate) mod pvc_retention;
-pub(crate) mod quota_and_defragmentation;
-pub(crate) mod volume_resize;
+mod copied_volumes;
+mod data_protection;
+mod deleted_pvc;
+mod inconsistent_data;
+mod lost_volumes;
+mod pvc_retention;
+mod quota_and_defragmentation;
+mod volume_resize;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    lost_volumes::SCENARIOS,
+    volume_resize::SCENARIOS,
+    pvc_retention::SCENARIOS,
+    copied_volumes::SCENARIOS,
+    quota_and_defragmentation::SCENARIOS,
+    inconsistent_data::SCENARIOS,
+    data_protection::SCENARIOS,
+    deleted_pvc::SCENARIOS,
+];

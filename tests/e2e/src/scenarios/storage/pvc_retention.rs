@@ -13,35 +13,40 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "retention-delete-statefulset-deleted",
         "whenDeleted: Delete, and the StatefulSet is deleted: made again with its data; the EtcdCluster takes the claims along",
         set_deleted
     ),
     scenario!(
+        Hard,
         "retention-changed-asleep",
         "whenDeleted goes from Delete to Retain while the cluster hibernates: its claims outlive the EtcdCluster",
         changed_asleep
     ),
     scenario!(
+        Hard,
         "retention-changed-and-deleted",
         "whenDeleted goes from Delete to Retain, and the EtcdCluster is deleted before the operator knows: refused until it does",
         changed_and_deleted
     )
     .alone(),
     scenario!(
+        Hard,
         "three-nodes",
         "three members get three nodes, with either retention",
         three_nodes
     ),
     scenario!(
+        Hard,
         "claims-of-others",
         "whenScaled: Delete deletes the claims of seats that left, and none that another application left",
         of_others
     ),
     scenario!(
+        Hard,
         "claims-of-voters",
         "whenScaled: Delete, the leader's agent cut off, the StatefulSet scaled down without hooks: claims of voters stay",
         of_voters

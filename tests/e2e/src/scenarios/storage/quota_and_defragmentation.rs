@@ -12,20 +12,22 @@ use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::steps::{has_event, patch};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "database-full",
         "a database reaches its quota: the status warns and then says why writes fail, and when somebody has made room it goes on by itself",
         full
     )
     .every_version(),
     scenario!(
+        Hard,
         "database-full-automatic",
         "a database reaches its quota, and etcd forgets what it can: agents make room and end the alarm, outside of their window, and although one of them dies",
         full_and_automatic
     ),
     scenario!(
+        Hard,
         "defragmentation",
         "databases of 1 GB are left with a tenth of their data: agents wait for the window, defragment one after the other, and no client notices",
         defragmentation

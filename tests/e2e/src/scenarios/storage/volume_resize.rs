@@ -16,15 +16,16 @@ use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "volume-growth",
         "volumes grow while the cluster serves, and new seats begin with the new size; a class that forbids it is told",
         growth
     )
     .within(600),
     scenario!(
+        Hard,
         "other-volumes",
         "seat after seat gets a smaller volume of another class under writes, while agents die: no other pod ends",
         other_volumes

@@ -8,19 +8,20 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::pods::PodView;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::wait::{secs, until};
 use crate::world::SYSTEM;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "tls-clock",
     "another authority, while the clock of the operator, of a member, and of all jumps by an hour, and back",
     clocks
 )
 .alone()
-.within(1_800)];
+.within(1_800)
+.needs(&[Tool::Watchmaker])];
 
 /// Seconds of a jump.
 const HOUR: i32 = 3600;

@@ -6,18 +6,19 @@ use serde_json::{Value, json};
 use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::tls::{ask, issuer, secret};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file. cert-manager is built before: `tests/testbed/testbed build cert-manager`.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "cert-manager",
     "certificates of an issuer of cert-manager: 1→3 and a renewal under writes; then of Secrets that a person keeps",
     cert_manager
 )
-.within(900)];
+.within(900)
+.needs(&[Tool::CertManager])];
 
 async fn cert_manager(cx: &Ctx) -> Result<()> {
     cx.step("cert-manager, and an issuer with an authority of its own");

@@ -8,17 +8,18 @@ use tokio::net::TcpStream;
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::tls::{ask, connector, secret};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file. The scenario `cert-manager` deletes the Certificate CRD, so this one runs alone.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "cert-manager-apart",
     "two intermediates of one root: a cluster refuses the other's certificates, unless it trusts the root",
     apart
 )
-.alone()];
+.alone()
+.needs(&[Tool::CertManager])];
 
 async fn apart(cx: &Ctx) -> Result<()> {
     issuers(cx).await?;

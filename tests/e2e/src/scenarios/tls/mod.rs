@@ -1,8 +1,19 @@
 //! Certificates and CAs, and the switch between plain text and TLS.
 
-pub(crate) mod clock_jumps;
-pub(crate) mod external_certificates;
-pub(crate) mod intermediate_cas;
-pub(crate) mod operator_ca;
-pub(crate) mod rotation_and_expiry;
-pub(crate) mod switching;
+mod clock_jumps;
+mod external_certificates;
+mod intermediate_cas;
+mod operator_ca;
+mod rotation_and_expiry;
+mod switching;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    operator_ca::SCENARIOS,
+    intermediate_cas::SCENARIOS,
+    external_certificates::SCENARIOS,
+    clock_jumps::SCENARIOS,
+    rotation_and_expiry::SCENARIOS,
+    switching::SCENARIOS,
+];

@@ -14,23 +14,23 @@ use crate::scenarios::shared::tls::{ask, plain, secret};
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 
-/// The main scenarios of this file.
-pub(crate) const MAIN: &[Scenario] = &[scenario!(
-    "tls",
-    "1→3→5→3→1 with TLS under writes; kubectl exec etcdctl works, and strangers are let in nowhere",
-    tls
-)
-.every_version()];
-
-/// The hard ones.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
+        "tls",
+        "1→3→5→3→1 with TLS under writes; kubectl exec etcdctl works, and strangers are let in nowhere",
+        tls
+    )
+    .every_version(),
+    scenario!(
+        Hard,
         "tls-authority",
         "another certificate authority by wish, and after the Secret of the present one was deleted, under writes",
         authority
     )
     .within(2_400),
     scenario!(
+        Hard,
         "tls-secrets-lost",
         "certificates that somebody deletes are made again; without the authority too, a condition says what to do",
         secrets_lost
@@ -107,7 +107,7 @@ async fn authority(cx: &Ctx) -> Result<()> {
 }
 
 /// Waits until only another authority is trusted than before `command`, by every pod.
-pub(crate) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
+pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
     let before = secret(cx, "demo-client-tls").await?;
     cx.kubectl.run_line(command).await?;
     until_every("another authority", secs(1_000), secs(2), async || {

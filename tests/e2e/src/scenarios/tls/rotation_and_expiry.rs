@@ -15,9 +15,9 @@ use crate::scenarios::shared::tls::{ask, secret};
 use crate::wait::{secs, until, until_every};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "tls-rotation-interrupted",
         "another authority; at each stage operator, a pod, agents, API server and Secrets go, and Secrets get a stranger's certificate",
         interrupted
@@ -25,6 +25,7 @@ pub(crate) const HARD: &[Scenario] = &[
     .alone()
     .within(2_400),
     scenario!(
+        Hard,
         "tls-expired",
         "the operator is paused until every certificate has ended; then the cluster comes back with all its data",
         expired
@@ -33,7 +34,7 @@ pub(crate) const HARD: &[Scenario] = &[
 ];
 
 /// Makes a cluster whose certificates end after ten minutes, the shortest time that there is.
-pub(crate) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
+pub(super) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
     let cluster = cx.cluster("demo").with_tls();
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["tls"] = json!({ "mode": "Auto", "certificateDuration": "10m" });

@@ -10,9 +10,9 @@ use crate::scenarios::shared::tls::{plain, reaches, set_tls};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "tls-switch",
         "plain text, both, TLS, and the way back, with a scaling in the middle, while clients without TLS and with it write",
         switch
@@ -20,6 +20,7 @@ pub(crate) const HARD: &[Scenario] = &[
     .every_version()
     .within(1_200),
     scenario!(
+        Hard,
         "tls-switch-interrupted",
         "the same way, while the operator, all pods at once and the StatefulSet go, and somebody changes their mind",
         interrupted

@@ -10,20 +10,22 @@ use crate::scenarios::shared::steps::{apply_version, patch};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "version-remembered",
         "EtcdCluster and StatefulSet are deleted and made again: the version rules hold, and no version means that of the data",
         remembered
     ),
     scenario!(
+        Hard,
         "upgrades",
         "a quiet cluster goes back and forth within 3.5, to 3.6, and right after that to 3.7, which waits until it can read every log",
         upgrades
     )
     .within(900),
     scenario!(
+        Hard,
         "downgrades",
         "a cluster goes back from 3.7 to 3.6 and to 3.5 under writes, grows meanwhile, and an upgrade that hangs is taken back",
         downgrades
@@ -101,12 +103,12 @@ async fn downgrades(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-pub(crate) async fn ask_version(cluster: &Cluster<'_>, version: &str) -> Result<()> {
+pub(super) async fn ask_version(cluster: &Cluster<'_>, version: &str) -> Result<()> {
     patch(cluster, &json!({ "version": version })).await
 }
 
 /// Waits until every member runs a version.
-pub(crate) async fn runs(cluster: &Cluster<'_>, version: &str) -> Result<()> {
+pub(super) async fn runs(cluster: &Cluster<'_>, version: &str) -> Result<()> {
     until(&format!("all members to run {version}"), secs(400), async || {
         let versions = versions(cluster).await?;
         ensure!(
@@ -119,7 +121,7 @@ pub(crate) async fn runs(cluster: &Cluster<'_>, version: &str) -> Result<()> {
 }
 
 /// The version that each seat's member runs.
-pub(crate) async fn versions(cluster: &Cluster<'_>) -> Result<Vec<String>> {
+pub(super) async fn versions(cluster: &Cluster<'_>) -> Result<Vec<String>> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let seats = object["status"]["seats"].as_array().into_iter().flatten();
     let versions = seats.map(|seat| seat["version"].as_str().unwrap_or_default().to_owned());

@@ -15,8 +15,8 @@ use crate::scenarios::shared::steps::patch;
 use crate::wait::{holds, secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 
-/// The scenarios of this file, which need the images of an earlier release: `make skew`.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Skew,
     "skew-upgrade",
     "clusters of an earlier release keep their manifests, pods and data when Muster is upgraded, and can be changed and deleted afterwards",
     upgrade
@@ -143,7 +143,7 @@ async fn etcdctl(cluster: &Cluster<'_>, seat: u32, line: &str) -> Result<String>
 }
 
 /// Replaces the installation with that of the earlier release, at most until the scenario ends.
-pub(crate) async fn start_with_earlier(cx: &Ctx) -> Result<()> {
+pub(super) async fn start_with_earlier(cx: &Ctx) -> Result<()> {
     let (deploy, root) = (setting(EARLIER_DEPLOY)?, cx.world.bed.root().to_owned());
     cx.at_end("the present release again", async move { install_present(&root).await });
     cx.watch.status_may_be_stale(true);
@@ -178,7 +178,7 @@ pub(crate) async fn start_with_earlier(cx: &Ctx) -> Result<()> {
 }
 
 /// Upgrades as docs/getting-started/install.md says.
-pub(crate) async fn install_present(root: &Path) -> Result<()> {
+pub(super) async fn install_present(root: &Path) -> Result<()> {
     let (system, root) = (Kubectl::new(SYSTEM), root.display());
     system
         .run_line(&format!(

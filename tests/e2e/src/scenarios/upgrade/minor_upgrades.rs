@@ -17,25 +17,27 @@ use crate::wait::{holds, secs, until};
 use crate::world::SYSTEM;
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "upgrade-backed-up",
         "an upgrade from 3.5 to 3.6 waits for a backup of the schedule; without a schedule it begins, with a warning",
         backed_up
     )
     .within(600),
     scenario!(
+        Hard,
         "half-way-to-3-6",
         "a cluster of 3.5 and 3.6 grows, shrinks, loses a pod and a volume, and then its upgrade goes on, whoever dies",
         half_way_to_3_6
     )
     .alone()
     .within(900),
-    scenario!("half-way-to-3-7", "the same with 3.6 and 3.7", half_way_to_3_7)
+    scenario!(Hard, "half-way-to-3-7", "the same with 3.6 and 3.7", half_way_to_3_7)
         .alone()
         .within(900),
     scenario!(
+        Hard,
         "asleep-half-way",
         "a cluster hibernates in the middle of its upgrade to 3.7, and wakes with the new version and all data",
         asleep_half_way

@@ -1,8 +1,19 @@
 //! Rollouts: of another etcd version, pod template or Muster release.
 
-pub(crate) mod etcd_versions;
-pub(crate) mod from_release;
-pub(crate) mod minor_upgrades;
-pub(crate) mod pod_template;
-pub(crate) mod stored_formats;
-pub(crate) mod version_skew;
+mod etcd_versions;
+mod from_release;
+mod minor_upgrades;
+mod pod_template;
+mod stored_formats;
+mod version_skew;
+
+use crate::scenario::Scenario;
+
+pub(super) const SCENARIOS: &[&[Scenario]] = &[
+    pod_template::SCENARIOS,
+    etcd_versions::SCENARIOS,
+    minor_upgrades::SCENARIOS,
+    version_skew::SCENARIOS,
+    from_release::SCENARIOS,
+    stored_formats::SCENARIOS,
+];

@@ -13,15 +13,16 @@ use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "template-change",
         "etcd options change while a seat is down: rolled out one by one when it is back",
         change
     )
     .within(600),
     scenario!(
+        Hard,
         "template-hand-edit",
         "kubectl set env and set image on the StatefulSet are put back, ever more seldom, not while paused; rollout restart is carried out",
         hand_edit

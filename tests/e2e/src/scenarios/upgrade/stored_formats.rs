@@ -7,6 +7,7 @@ use super::from_release::{install_present, start_with_earlier};
 use super::version_skew::agents;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::application::Application;
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
@@ -16,10 +17,19 @@ use crate::scenarios::shared::steps::{self, patch};
 use crate::scenarios::shared::users::{in_force, manifest, user};
 use crate::wait::{secs, until_every};
 
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Skew,
+    "skew-data",
+    "an earlier release's timelines, login tokens, rollback order and revisions stay valid through the upgrade",
+    from_format_3
+)
+.alone()
+.within(1_500)];
+
 /// The lowest revision with 16 digits.
 const SIXTEEN_DIGITS: i64 = 1_000_000_000_000_000;
 
-pub(crate) async fn from_format_3(cx: &Ctx) -> Result<()> {
+async fn from_format_3(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo").with_tls());
     start_with_earlier(cx).await?;
     let declared = [user("shop", "Password")];

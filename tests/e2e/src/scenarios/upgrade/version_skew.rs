@@ -17,9 +17,9 @@ use crate::wait::{holds, secs, until};
 use crate::world::{OPERATOR, SYSTEM};
 use crate::writer::Writer;
 
-/// The scenarios of this file, which need the images of an earlier release: `make skew`.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Skew,
         "skew",
         "an earlier operator scales a cluster of present agents; the present one scales a cluster of earlier agents, renews them, and gives it TLS if it has none",
         skew
@@ -27,6 +27,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(1_200),
     scenario!(
+        Skew,
         "skew-mixed",
         "agents of two releases in one cluster scale it 1→3→5→3→1, whichever of them founded it",
         mixed
@@ -35,12 +36,12 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
 ];
 
 /// The tag of the earlier release's images.
-pub(crate) const EARLIER: &str = "MUSTER_EARLIER_RELEASE";
+pub(super) const EARLIER: &str = "MUSTER_EARLIER_RELEASE";
 /// The earlier release's directory `deploy`.
-pub(crate) const EARLIER_DEPLOY: &str = "MUSTER_EARLIER_DEPLOY";
+pub(super) const EARLIER_DEPLOY: &str = "MUSTER_EARLIER_DEPLOY";
 
 /// Reads a setting of `make skew`.
-pub(crate) fn setting(name: &str) -> Result<String> {
+pub(super) fn setting(name: &str) -> Result<String> {
     std::env::var(name).with_context(|| format!("{name} is not set: run `make skew`"))
 }
 
@@ -191,7 +192,7 @@ async fn operate(system: &Kubectl, images: &str, tag: &str) -> Result<()> {
 }
 
 /// Checks that the agent of every seat says this release.
-pub(crate) async fn agents(cluster: &Cluster<'_>, release: &str) -> Result<()> {
+pub(super) async fn agents(cluster: &Cluster<'_>, release: &str) -> Result<()> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let seats = object["status"]["seats"].as_array().cloned().unwrap_or_default();
     let releases: Vec<&Value> = seats.iter().map(|seat| &seat["agentVersion"]).collect();

@@ -12,8 +12,8 @@ use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
 pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "two-apiservers",
     "two kube-apiservers share a cluster under different prefixes, and neither has access to the other's keys",
     two_api_servers

@@ -12,17 +12,18 @@ use super::{create, mount, scratch};
 use crate::agent;
 use crate::cluster::{By, Cluster, service_host};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until, until_every};
 
-/// The scenarios of this file. They need `hack/patroni.sh install`, because the bed cannot reach PyPI.
 pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "patroni",
     "Patroni, as a user with one prefix, keeps its leader through a certificate renewal, 3→5→3 and a rollout",
     patroni
 )
-.within(600)];
+.within(600)
+.needs(&[Tool::Patroni])];
 
 const HTTP_PORT: u16 = 2378;
 /// The namespace and scope in `tests/e2e/patroni/patroni.yaml`.

@@ -9,29 +9,29 @@ use serde_json::{Value, json};
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::application::{Application, refused};
 use crate::scenarios::shared::steps;
 use crate::scenarios::shared::users::{DENIED, IN_FORCE, auth_settled, etcdctl, has_users, in_force, manifest, user};
 use crate::wait::{secs, until, until_every};
 
-/// The main scenarios of this folder.
-pub(crate) const MAIN: &[Scenario] = &[scenario!(
-    "users",
-    "users of both kinds over gRPC and JSON: isolation, drift, edited Secrets, removal and a restore, without a restart",
-    users
-)
-.within(600)];
-
-/// The slow ones.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Main,
+        "users",
+        "users of both kinds over gRPC and JSON: isolation, drift, edited Secrets, removal and a restore, without a restart",
+        users
+    )
+    .within(600),
+    scenario!(
+        Hard,
         "users-limit",
         "the time until 500 users are in force, and until one more change is",
         limit
     )
     .within(900),
     scenario!(
+        Hard,
         "users-rotation",
         "a user's certificate is renewed, and its Secret of the step before works at each step of a CA rotation",
         certificates::rotation
@@ -39,11 +39,13 @@ pub(crate) const HARD: &[Scenario] = &[
     .within(900),
     // The scenario cert-manager deletes the Certificate CRD.
     scenario!(
+        Hard,
         "users-cert-manager",
         "users with certificates from cert-manager: reissued, and removed with their Certificates",
         certificates::cert_manager
     )
-    .alone(),
+    .alone()
+    .needs(&[Tool::CertManager]),
 ];
 
 const WRONG_PASSWORD: &str = "invalid user ID or password";

@@ -26,7 +26,7 @@ const OBJECTS: [&str; 6] = [
 ];
 const KINDS: &str = "configmaps,secrets,serviceaccounts,roles,services,deployments";
 
-pub(crate) async fn deleted_namespace(cx: &Ctx) -> Result<()> {
+pub(super) async fn deleted_namespace(cx: &Ctx) -> Result<()> {
     let (plugin, demo, namespace) = (Plugin::new(cx)?, cx.cluster("demo"), &cx.namespace);
     demo.apply(3).await?;
     let archive = Archive::apply(&demo, secs(1)).await?;

@@ -1,6 +1,6 @@
 //! Rollbacks in place of a cluster with TLS, authentication and users, while each member gets writes.
 
-pub(crate) mod api_server;
+mod api_server;
 mod users;
 
 use std::path::Path;
@@ -12,6 +12,7 @@ use serde_json::json;
 use super::stores::old_watchers_are_told;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::contents::Contents;
 use crate::scenarios::shared::plugin::Plugin;
@@ -20,10 +21,34 @@ use crate::scenarios::shared::steps::{self, etcd_of};
 use crate::scenarios::shared::writers::{self, Switch, Write};
 use crate::wait::{secs, until};
 
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Hard,
+        "rollback",
+        "rollbacks in place under writes, by the plugin and by annotation without the operator: only the data changes",
+        in_place
+    )
+    .alone()
+    .within(600),
+    scenario!(
+        Hard,
+        "rollback-memory",
+        "a memory limit that leaves no room for etcdutl fails the rollback, and etcd keeps serving",
+        without_memory
+    ),
+    scenario!(
+        Hard,
+        "rollback-apiserver",
+        "a namespace is deleted by mistake; after a rollback to the second before, the running API server has every object again",
+        api_server::deleted_namespace
+    )
+    .alone(),
+];
+
 /// A key that is written after the target of the first rollback.
 const MISTAKE: &str = "data/written-by-mistake";
 
-pub(crate) async fn in_place(cx: &Ctx) -> Result<()> {
+async fn in_place(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo").with_tls());
     users::create(&demo).await?;
     let archive = Archive::apply(&demo, secs(1)).await?;
@@ -73,7 +98,7 @@ pub(crate) async fn in_place(cx: &Ctx) -> Result<()> {
     archive.reports(&json!("True")).await
 }
 
-pub(crate) async fn without_memory(cx: &Ctx) -> Result<()> {
+async fn without_memory(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
     let mut manifest = demo.manifest(1);
     manifest["spec"]["resources"] = json!({ "requests": { "memory": "50Mi" }, "limits": { "memory": "50Mi" } });

@@ -8,14 +8,14 @@ use crate::scenarios::shared::users::{DENIED, IN_FORCE, etcdctl, has_users, in_f
 use crate::wait::secs;
 
 /// The applications of a user that stays and of one that was removed, with their Secrets of before the rollback.
-pub(crate) struct Applications<'a> {
+pub(super) struct Applications<'a> {
     cluster: Cluster<'a>,
     shop: Application<'a>,
     former: Application<'a>,
 }
 
 /// Creates the cluster `demo` with 3 members, two declared users, and one that was added with etcdctl.
-pub(crate) async fn create(cluster: &Cluster<'_>) -> Result<()> {
+pub(super) async fn create(cluster: &Cluster<'_>) -> Result<()> {
     cluster.cx.step("kubectl apply demo with two users");
     let declared = [user("shop", "Password"), user("former", "Certificate")];
     cluster.cx.kubectl.apply(&manifest(cluster, 3, &declared)).await?;
@@ -25,7 +25,7 @@ pub(crate) async fn create(cluster: &Cluster<'_>) -> Result<()> {
 }
 
 /// Removes a user of each kind, and adds one with etcdctl. The agents would correct only the declared ones.
-pub(crate) async fn change<'a>(cluster: &Cluster<'a>) -> Result<Applications<'a>> {
+pub(super) async fn change<'a>(cluster: &Cluster<'a>) -> Result<Applications<'a>> {
     let applications = Applications {
         cluster: *cluster,
         shop: Application::of(cluster, "demo-user-shop").await?,
@@ -43,7 +43,7 @@ pub(crate) async fn change<'a>(cluster: &Cluster<'a>) -> Result<Applications<'a>
 
 impl Applications<'_> {
     /// Checks that the users are as [`change`] left them. It writes nothing.
-    pub(crate) async fn are_as_before(&self) -> Result<()> {
+    pub(super) async fn are_as_before(&self) -> Result<()> {
         has_users(&self.cluster, &["hired", "shop"]).await?;
         self.shop.get("/shop/a").await?;
         refused(self.shop.get("/former/a").await, DENIED)?;

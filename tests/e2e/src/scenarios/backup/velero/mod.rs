@@ -12,19 +12,20 @@ use super::stores::{SECRET_KEY, credentials};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::namespace;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{completed, object};
 use crate::scenarios::shared::steps::{apply_restore, ready, reason, run_offered};
 use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until};
 
-/// The scenarios of this file.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "namespace-restored",
     "every object of a namespace comes back without owner and status, under another name and under the same: all work, and no snapshot is pruned",
     restored
 )
-.within(900)];
+.within(900)
+.needs(&[Tool::Versitygw])];
 
 async fn restored(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo").with_tls();

@@ -7,29 +7,32 @@ mod stall;
 mod steady;
 mod throughput;
 
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 
-/// The scenarios that only measure.
-pub(crate) const SCENARIOS: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Bench,
         "client-throughput",
         "puts, gets, lists and watches of 1 and 3 members, beside a plain StatefulSet that is tuned by hand",
         throughput::compare
     )
     .alone()
-    .within(900),
+    .within(900)
+    .needs(&[Tool::ClientLoad]),
     scenario!(
+        Bench,
         "client-stall",
         "how long clients stall when a node dies: with the Service or the list of members, with and without keepalive",
         stall::kill_nodes
     )
-    .alone(),
+    .alone()
+    .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Hard,
+        "client-operations",
+        "200 writes a second through each planned operation: none is lost, none fails for a follower, one transfer for a roll-out",
+        operations::walk
+    )
+    .alone()
+    .needs(&[Tool::ClientLoad]),
 ];
-
-/// The scenario that is also a test. Beside others, a starved leader could lose an election.
-pub(crate) const HARD: &[Scenario] = &[scenario!(
-    "client-operations",
-    "200 writes a second through each planned operation: none is lost, none fails for a follower, one transfer for a roll-out",
-    operations::walk
-)
-.alone()];

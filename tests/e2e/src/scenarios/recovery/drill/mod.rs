@@ -28,6 +28,7 @@ use crate::scenarios::shared::plugin::Plugin;
 
 /// The scenarios of this directory.
 pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
     "drill",
     "random disasters and mistakes, checked against a model of the acknowledged writes: make drill SEED=1,2 STEPS=30",
     drill

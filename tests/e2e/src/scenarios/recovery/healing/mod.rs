@@ -11,9 +11,9 @@ mod subject;
 
 use crate::scenario::{Scenario, scenario};
 
-/// The tests.
-pub(crate) const HARD: &[Scenario] = &[
+pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
+        Hard,
         "nodes-killed",
         "two nodes die under eight clusters: healed, held, by hand, without room, with a killed operator, with nodes that return",
         killed_nodes::together
@@ -21,19 +21,19 @@ pub(crate) const HARD: &[Scenario] = &[
     .alone()
     .within(1500),
     scenario!(
+        Hard,
         "nodes-rotated",
         "each member's node is deleted, drained or killed, and nobody helps; a node that only loses the API server keeps its member",
         rotated_nodes::rotation
     )
     .alone()
     .within(2100),
+    scenario!(
+        Bench,
+        "node-healed",
+        "how long writes stop, and the cluster is not whole, when the leader's node dies with its volume",
+        killed_nodes::alone
+    )
+    .alone()
+    .within(720),
 ];
-
-/// The measurement for `make bench-recovery`.
-pub(crate) const APART: &[Scenario] = &[scenario!(
-    "node-healed",
-    "how long writes stop, and the cluster is not whole, when the leader's node dies with its volume",
-    killed_nodes::alone
-)
-.alone()
-.within(720)];

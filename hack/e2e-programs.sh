@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Builds the programs that a selection of scenarios needs. The scenarios cannot do that themselves, because they run in the test
+# cluster's network, which reaches no package registry.
+#
+#   hack/e2e-programs.sh [ARGUMENTS...]     the arguments of `muster-e2e programs`
+set -euo pipefail
+# shellcheck source=hack/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+programs=$(target/debug/muster-e2e programs "$@")
+for program in $programs; do
+	case $program in
+	client-load) (cd tests/client-load && go build -o "$ROOT/out/client-load" .) ;;
+	helm) hack/helm.sh >/dev/null ;;
+	patroni) hack/patroni.sh install ;;
+	prometheus) hack/prometheus.sh prometheus >/dev/null ;;
+	*) "$TESTBED" build "$program" ;;
+	esac
+done
