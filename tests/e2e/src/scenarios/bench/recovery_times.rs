@@ -10,11 +10,10 @@ use serde_json::json;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::etcd::connect;
-use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::note_outage;
 use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until_every};
-use crate::world::SYSTEM;
 use crate::writer::Writer;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -32,13 +31,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         large
     )
     .within(3600),
-    scenario!(
-        Hard,
-        "node-silent",
-        "the leader's node dies: the status says since when its seat is silent, and the same member comes back with its volume on another node",
-        node_silent
-    )
-    .alone(),
 ];
 
 /// The bytes of a value: etcd keeps 15,000 entries in its memory, and sends a joiner the database only when it has had more.
@@ -93,47 +85,6 @@ async fn large(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-async fn node_silent(cx: &Ctx) -> Result<()> {
-    let cluster = cx.cluster("demo");
-    let mut manifest = cluster.manifest(3);
-    manifest["spec"]["storage"]["storageClassName"] = json!("movable");
-    cx.kubectl.apply(&manifest).await?;
-    let before = cluster.converged(3, secs(120)).await?;
-    // The operator would wait five minutes for another node.
-    let others = Kubectl::new(SYSTEM)
-        .run_line("get pods -o jsonpath={.items[*].spec.nodeName}")
-        .await?;
-    let mut places = cluster
-        .pods()
-        .await?
-        .into_values()
-        .filter_map(|pod| pod.seat().zip(pod.node));
-    let (seat, node) = places
-        .find(|(_, node)| !others.contains(node))
-        .context("all members are beside the operator")?;
-    cluster.lead_from(seat).await?;
-    let writer = Writer::start(&cluster).await?;
-    cx.fault_at_end(&format!("start-node {node}"));
-    let start = Instant::now();
-    cx.fault(&format!("kill-node {node}")).await?;
-    let words = format!("{} has not reported since 20", cluster.seat(seat));
-    let said = cluster.says("SeatsSilent", &words, secs(120)).await?;
-    ensure!(said.contains("its node is not responding"), "{said}");
-    cx.note(format!("after {:.1} s: {said}", start.elapsed().as_secs_f64()));
-    let taint = format!("taint node {node} node.kubernetes.io/out-of-service=dead:NoExecute");
-    cx.kubectl.run_line(&taint).await?;
-    let kubectl = cx.kubectl.clone();
-    cx.at_end("the node in service", async move {
-        kubectl.run_line(&format!("{taint}-")).await.map(drop)
-    });
-    let after = cluster.converged(3, secs(180)).await?;
-    tell(&cluster, "the leader's node dies", start.elapsed(), writer).await?;
-    ensure!(after == before, "{before:?} became {after:?}");
-    cluster.ready_once_true(3).await?;
-    ensure!(cluster.condition("SeatsSilent").await?.is_empty(), "the warning stays");
-    Ok(())
-}
-
 async fn measure(cluster: &Cluster<'_>, what: &str, strike: Strike, leads: bool) -> Result<()> {
     // Each fault strikes a cluster at rest.
     tokio::time::sleep(secs(8)).await;
@@ -169,7 +120,7 @@ async fn measure(cluster: &Cluster<'_>, what: &str, strike: Strike, leads: bool)
     )
     .await?;
     cluster.converged(3, secs(600)).await?;
-    tell(cluster, what, start.elapsed(), writer).await
+    note_outage(cluster, what, start.elapsed(), writer).await
 }
 
 async fn cut_off(cluster: &Cluster<'_>) -> Result<()> {
@@ -185,17 +136,7 @@ async fn cut_off(cluster: &Cluster<'_>) -> Result<()> {
     let healed = Instant::now();
     cluster.converged(3, secs(120)).await?;
     let what = "the leader is cut off from its peers (whole: since that ended)";
-    tell(cluster, what, healed.elapsed(), writer).await
-}
-
-async fn tell(cluster: &Cluster<'_>, what: &str, whole: Duration, writer: Writer) -> Result<()> {
-    let report = writer.finish(cluster).await?;
-    cluster.cx.note(format!(
-        "{what}: writes stop for {:.1} s, whole after {:.1} s",
-        report.longest_gap.as_secs_f64(),
-        whole.as_secs_f64()
-    ));
-    Ok(())
+    note_outage(cluster, what, healed.elapsed(), writer).await
 }
 
 /// Makes the database as large as a joiner of a busy control plane finds it.

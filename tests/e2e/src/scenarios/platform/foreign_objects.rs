@@ -8,96 +8,25 @@ use kube::Api;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 
-use crate::cluster::{By, Cluster};
+use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::kubectl::Kubectl;
-use crate::scenario::{Scenario, Variant, scenario};
-use crate::wait::{secs, until};
+use crate::scenario::{Scenario, scenario};
+use crate::wait::{holds, secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
-    scenario!(
-        Hard,
-        "unreadable-object",
-        "an EtcdCluster that the operator cannot decode is stored: it says so, and the others are looked after",
-        unreadable_object
-    )
-    .alone()
-    .per_commit(&[Variant::Pinned]),
     scenario!(
         Hard,
         "foreign-labels",
         "another etcd has the well-known labels of the cluster's name: neither becomes a part of the other",
         foreign_labels
     ),
+    scenario!(
+        Main,
+        "foreign-statefulset",
+        "a StatefulSet of the cluster's name that is not ours is reported, not touched",
+        foreign_set
+    ),
 ];
-
-const DEFINITION: &str = "customresourcedefinition/etcdclusters.etcd.etcd.io";
-/// The bound that keeps such an object out, in the definition.
-const BOUND: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/podTemplate/properties/spec/properties/topologySpreadConstraints/items/properties/maxSkew/maximum";
-/// More than the 32 bits that Kubernetes itself has for it.
-const TOO_MUCH: i64 = 3_000_000_000;
-
-async fn unreadable_object(cx: &Ctx) -> Result<()> {
-    let (demo, odd) = (cx.cluster("demo"), cx.cluster("odd"));
-    demo.create(1).await?;
-    let mut manifest = odd.manifest(1);
-    manifest["spec"]["podTemplate"]["spec"] = json!({ "topologySpreadConstraints": [{
-        "maxSkew": TOO_MUCH, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway",
-        "labelSelector": {},
-    }] });
-    let said = cx.kubectl.refused(&["apply", "-f", "-"], Some(&manifest)).await?;
-    cx.step(format!("with its bounds, the definition refuses it: {said}"));
-    ensure!(said.contains("maxSkew"), "the message does not name the field: {said}");
-
-    store(cx, &manifest).await?;
-    let message = until("the EtcdCluster to say that it cannot be read", secs(30), async || {
-        stalled(&odd).await
-    })
-    .await?;
-    cx.note(message);
-    // The API server stores this time, and the operator's types end a day before.
-    cx.step("the last second of the year 9999 in the metadata of another EtcdCluster");
-    let owner = json!({
-        "manager": "m", "operation": "Update", "apiVersion": "etcd.etcd.io/v1alpha1", "time": "9999-12-31T23:59:59Z",
-        "fieldsType": "FieldsV1", "fieldsV1": { "f:spec": { "f:size": {} } },
-    });
-    let patch = json!({ "metadata": { "annotations": { "a": "b" }, "managedFields": [owner] } }).to_string();
-    let line = ["patch", "etcdcluster", demo.name(), "--type=merge", "-p", &patch];
-    cx.kubectl.run(&line).await?;
-    let line = format!("get etcdcluster {} --show-managed-fields -o json", demo.name());
-    let stored = cx.kubectl.run_line(&line).await?;
-    ensure!(stored.contains("9999-12-31"), "the API server has not kept the time");
-    cx.stop_operator().await?;
-    cx.start_operator().await?;
-    demo.ask_size(3, By::Patch).await?;
-    demo.converged(3, secs(120)).await?;
-
-    cx.step("the number is corrected");
-    odd.apply(1).await?;
-    odd.converged(1, secs(90)).await?;
-    Ok(())
-}
-
-/// Stores the object while the definition has no bound, as an older one had none.
-async fn store(cx: &Ctx, manifest: &Value) -> Result<()> {
-    let definition = cx.kubectl.get(DEFINITION).await?.context("no definition")?;
-    let bound = definition
-        .pointer(BOUND)
-        .context("the definition has no bound")?
-        .clone();
-    cx.step("the definition loses its bound, the object is stored, and the bound is back");
-    let back = cx.kubectl.clone();
-    cx.at_end("the bound again", async move {
-        patch(&back, json!({ "op": "add", "path": BOUND, "value": bound })).await
-    });
-    patch(&cx.kubectl, json!({ "op": "remove", "path": BOUND })).await?;
-    until("the API server to store the object", secs(30), async || {
-        cx.kubectl.apply(manifest).await
-    })
-    .await?;
-    let bound = json!(i32::MAX);
-    patch(&cx.kubectl, json!({ "op": "add", "path": BOUND, "value": bound })).await
-}
 
 /// As with a chart whose release has the EtcdCluster's name.
 async fn foreign_labels(cx: &Ctx) -> Result<()> {
@@ -193,24 +122,77 @@ async fn endpoints_are(cx: &Ctx, service: &str, pods: &[&str]) -> Result<()> {
     .await
 }
 
-async fn patch(kubectl: &Kubectl, step: Value) -> Result<()> {
-    let patch = json!([step]).to_string();
-    kubectl.run(&["patch", DEFINITION, "--type=json", "-p", &patch]).await?;
-    Ok(())
+async fn foreign_set(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let labels = json!({ "app": "somebody-elses" });
+    let foreign = json!({
+        "apiVersion": "apps/v1",
+        "kind": "StatefulSet",
+        "metadata": { "name": cluster.name() },
+        "spec": {
+            "replicas": 0,
+            "serviceName": "somebody-elses",
+            "selector": { "matchLabels": labels },
+            "template": {
+                "metadata": { "labels": labels },
+                "spec": { "containers": [{ "name": "main", "image": "somebody/elses:1" }] },
+            },
+        },
+    });
+    cx.kubectl.apply(&foreign).await?;
+    let look = || async {
+        let set = cluster
+            .stateful_set()
+            .await?
+            .context("the foreign StatefulSet is gone")?;
+        anyhow::Ok((
+            set.metadata.uid,
+            set.metadata.generation,
+            set.metadata.labels,
+            set.metadata.annotations,
+            set.metadata.owner_references,
+        ))
+    };
+    let before = look().await?;
+    cluster.apply(1).await?;
+    let message = until("a condition that speaks of the StatefulSet", secs(30), async || {
+        condition(&cluster, "StatefulSet").await
+    })
+    .await?;
+    cx.note(message);
+    holds("the foreign StatefulSet", secs(5), async || {
+        let now = look().await?;
+        ensure!(now == before, "it was touched: {before:?}, {now:?}");
+        Ok(())
+    })
+    .await?;
+    cx.step("the foreign StatefulSet goes: the cluster comes");
+    cx.kubectl
+        .run_line(&format!("delete statefulset {}", cluster.name()))
+        .await?;
+    let settled = cluster.converged(1, secs(90)).await?;
+    cluster.reported(&settled).await
 }
 
-/// The message of the condition Stalled, if it names the field.
-async fn stalled(cluster: &Cluster<'_>) -> Result<String> {
+/// A condition whose message has a word.
+async fn condition(cluster: &Cluster<'_>, word: &str) -> Result<String> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();
-    let stalled = conditions
+    let messages: Vec<_> = conditions
         .iter()
-        .find(|one| one["type"] == "Stalled" && one["status"] == "True");
-    let stalled = stalled.with_context(|| format!("conditions: {conditions:?}"))?;
-    let message = stalled["message"].as_str().unwrap_or_default();
-    ensure!(
-        stalled["reason"] == "UnreadableObject" && message.contains("maxSkew") && message.contains("3000000000"),
-        "{stalled}"
-    );
-    Ok(message.to_owned())
+        .map(|one| {
+            format!(
+                "{} {} {}: {}",
+                one["type"],
+                one["status"],
+                one["reason"],
+                one["message"].as_str().unwrap_or_default()
+            )
+        })
+        .collect();
+    messages
+        .iter()
+        .find(|text| text.contains(word))
+        .cloned()
+        .with_context(|| format!("conditions: {messages:?}"))
 }

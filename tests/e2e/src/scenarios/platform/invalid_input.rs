@@ -3,11 +3,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::cluster::{By, CLUSTER_LABEL, Cluster};
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::judge;
+use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, Variant, scenario};
-use crate::wait::{holds, secs, until};
+use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -18,18 +18,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .per_commit(&[Variant::Pinned]),
     scenario!(
-        Main,
-        "foreign-statefulset",
-        "a StatefulSet of the cluster's name that is not ours is reported, not touched",
-        foreign_set
-    ),
-    scenario!(
-        Main,
-        "foreign-volume",
-        "a volume with another cluster's data is refused and kept; the others go on",
-        foreign_volume
+        Hard,
+        "unreadable-object",
+        "an EtcdCluster that the operator cannot decode is stored: it says so, and the others are looked after",
+        unreadable_object
     )
-    .within(600)
+    .alone()
     .per_commit(&[Variant::Pinned]),
 ];
 
@@ -79,185 +73,94 @@ async fn refused(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-async fn foreign_set(cx: &Ctx) -> Result<()> {
-    let cluster = cx.cluster("demo");
-    let labels = json!({ "app": "somebody-elses" });
-    let foreign = json!({
-        "apiVersion": "apps/v1",
-        "kind": "StatefulSet",
-        "metadata": { "name": cluster.name() },
-        "spec": {
-            "replicas": 0,
-            "serviceName": "somebody-elses",
-            "selector": { "matchLabels": labels },
-            "template": {
-                "metadata": { "labels": labels },
-                "spec": { "containers": [{ "name": "main", "image": "somebody/elses:1" }] },
-            },
-        },
-    });
-    cx.kubectl.apply(&foreign).await?;
-    let look = || async {
-        let set = cluster
-            .stateful_set()
-            .await?
-            .context("the foreign StatefulSet is gone")?;
-        anyhow::Ok((
-            set.metadata.uid,
-            set.metadata.generation,
-            set.metadata.labels,
-            set.metadata.annotations,
-            set.metadata.owner_references,
-        ))
-    };
-    let before = look().await?;
-    cluster.apply(1).await?;
-    let message = until("a condition that speaks of the StatefulSet", secs(30), async || {
-        condition(&cluster, "StatefulSet").await
+const DEFINITION: &str = "customresourcedefinition/etcdclusters.etcd.etcd.io";
+
+/// The bound that keeps such an object out, in the definition.
+const BOUND: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/podTemplate/properties/spec/properties/topologySpreadConstraints/items/properties/maxSkew/maximum";
+
+/// More than the 32 bits that Kubernetes itself has for it.
+const TOO_MUCH: i64 = 3_000_000_000;
+
+async fn unreadable_object(cx: &Ctx) -> Result<()> {
+    let (demo, odd) = (cx.cluster("demo"), cx.cluster("odd"));
+    demo.create(1).await?;
+    let mut manifest = odd.manifest(1);
+    manifest["spec"]["podTemplate"]["spec"] = json!({ "topologySpreadConstraints": [{
+        "maxSkew": TOO_MUCH, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway",
+        "labelSelector": {},
+    }] });
+    let said = cx.kubectl.refused(&["apply", "-f", "-"], Some(&manifest)).await?;
+    cx.step(format!("with its bounds, the definition refuses it: {said}"));
+    ensure!(said.contains("maxSkew"), "the message does not name the field: {said}");
+
+    store(cx, &manifest).await?;
+    let message = until("the EtcdCluster to say that it cannot be read", secs(30), async || {
+        stalled(&odd).await
     })
     .await?;
     cx.note(message);
-    holds("the foreign StatefulSet", secs(5), async || {
-        let now = look().await?;
-        ensure!(now == before, "it was touched: {before:?}, {now:?}");
-        Ok(())
-    })
-    .await?;
-    cx.step("the foreign StatefulSet goes: the cluster comes");
-    cx.kubectl
-        .run_line(&format!("delete statefulset {}", cluster.name()))
-        .await?;
-    let settled = cluster.converged(1, secs(90)).await?;
-    cluster.reported(&settled).await
+    // The API server stores this time, and the operator's types end a day before.
+    cx.step("the last second of the year 9999 in the metadata of another EtcdCluster");
+    let owner = json!({
+        "manager": "m", "operation": "Update", "apiVersion": "etcd.etcd.io/v1alpha1", "time": "9999-12-31T23:59:59Z",
+        "fieldsType": "FieldsV1", "fieldsV1": { "f:spec": { "f:size": {} } },
+    });
+    let patch = json!({ "metadata": { "annotations": { "a": "b" }, "managedFields": [owner] } }).to_string();
+    let line = ["patch", "etcdcluster", demo.name(), "--type=merge", "-p", &patch];
+    cx.kubectl.run(&line).await?;
+    let line = format!("get etcdcluster {} --show-managed-fields -o json", demo.name());
+    let stored = cx.kubectl.run_line(&line).await?;
+    ensure!(stored.contains("9999-12-31"), "the API server has not kept the time");
+    cx.stop_operator().await?;
+    cx.start_operator().await?;
+    demo.ask_size(3, By::Patch).await?;
+    demo.converged(3, secs(120)).await?;
+
+    cx.step("the number is corrected");
+    odd.apply(1).await?;
+    odd.converged(1, secs(90)).await?;
+    Ok(())
 }
 
-/// A condition whose message has a word.
-async fn condition(cluster: &Cluster<'_>, word: &str) -> Result<String> {
+/// Stores the object while the definition has no bound, as an older one had none.
+async fn store(cx: &Ctx, manifest: &Value) -> Result<()> {
+    let definition = cx.kubectl.get(DEFINITION).await?.context("no definition")?;
+    let bound = definition
+        .pointer(BOUND)
+        .context("the definition has no bound")?
+        .clone();
+    cx.step("the definition loses its bound, the object is stored, and the bound is back");
+    let back = cx.kubectl.clone();
+    cx.at_end("the bound again", async move {
+        patch(&back, json!({ "op": "add", "path": BOUND, "value": bound })).await
+    });
+    patch(&cx.kubectl, json!({ "op": "remove", "path": BOUND })).await?;
+    until("the API server to store the object", secs(30), async || {
+        cx.kubectl.apply(manifest).await
+    })
+    .await?;
+    let bound = json!(i32::MAX);
+    patch(&cx.kubectl, json!({ "op": "add", "path": BOUND, "value": bound })).await
+}
+
+async fn patch(kubectl: &Kubectl, step: Value) -> Result<()> {
+    let patch = json!([step]).to_string();
+    kubectl.run(&["patch", DEFINITION, "--type=json", "-p", &patch]).await?;
+    Ok(())
+}
+
+/// The message of the condition Stalled, if it names the field.
+async fn stalled(cluster: &Cluster<'_>) -> Result<String> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();
-    let messages: Vec<_> = conditions
+    let stalled = conditions
         .iter()
-        .map(|one| {
-            format!(
-                "{} {} {}: {}",
-                one["type"],
-                one["status"],
-                one["reason"],
-                one["message"].as_str().unwrap_or_default()
-            )
-        })
-        .collect();
-    messages
-        .iter()
-        .find(|text| text.contains(word))
-        .cloned()
-        .with_context(|| format!("conditions: {messages:?}"))
-}
-
-async fn foreign_volume(cx: &Ctx) -> Result<()> {
-    let other = cx.cluster("other");
-    let others = other.create(1).await?;
-    other.put_data("other").await?;
-    cx.kubectl.run_line("delete etcdcluster other").await?;
-    until("the other cluster's pods to go", secs(150), async || {
-        ensure!(other.pods().await?.is_empty(), "still there");
-        Ok(())
-    })
-    .await?;
-    let demo = cx.cluster("demo");
-    let one = demo.create(1).await?;
-    demo.put_data("demo").await?;
-    hand_over(cx, "data-other-0", "data-demo-1").await?;
-
-    demo.ask_size(3, By::Patch).await?;
-    let seats = [demo.seat(0), demo.seat(2)];
-    let both = until("seats 0 and 2 to be members", secs(120), async || {
-        judge::look_at(&demo, &seats).await
-    })
-    .await?;
-    ensure!(both.cluster_id == one.cluster_id, "it is another cluster: {both:?}");
-    let why = until("seat 1 to say that it refuses", secs(60), async || {
-        seat_refuses(&demo, 1).await
-    })
-    .await?;
-    cx.note(why);
-    holds("seat 1 outside", secs(5), async || {
-        judge::look_at(&demo, &seats).await.map(|_| ())
-    })
-    .await?;
-
-    demo.ask_size(1, By::Patch).await?;
-    demo.converged(1, secs(150)).await?;
-    demo.check_data("demo").await?;
-    cx.step("the volume goes back, and its cluster with it");
-    hand_over(cx, "data-demo-1", "data-other-0").await?;
-    other.apply(1).await?;
-    let again = other.converged(1, secs(90)).await?;
-    ensure!(again == others, "the other cluster changed: {others:?}, {again:?}");
-    other.check_data("other").await
-}
-
-/// The volume of one claim becomes that of another.
-async fn hand_over(cx: &Ctx, from: &str, to: &str) -> Result<()> {
-    cx.step(format!("the volume of {from} becomes that of {to}"));
-    let claim = cx
-        .kubectl
-        .get(&format!("persistentvolumeclaim/{from}"))
-        .await?
-        .with_context(|| format!("no claim {from}"))?;
-    let volume = claim["spec"]["volumeName"]
-        .as_str()
-        .with_context(|| format!("{from} has no volume"))?;
-    let patch = |patch: Value| async move {
-        cx.kubectl
-            .run(&[
-                "patch",
-                "persistentvolume",
-                volume,
-                "--type=merge",
-                "-p",
-                &patch.to_string(),
-            ])
-            .await
-    };
-    patch(json!({ "spec": { "persistentVolumeReclaimPolicy": "Retain" } })).await?;
-    cx.kubectl
-        .run_line(&format!("delete persistentvolumeclaim {from} --timeout=60s"))
-        .await?;
-    patch(json!({ "spec": { "claimRef": null } })).await?;
-    let mut new = json!({
-        "apiVersion": "v1",
-        "kind": "PersistentVolumeClaim",
-        "metadata": { "name": to, "labels": claim["metadata"]["labels"] },
-        "spec": claim["spec"],
-    });
-    // The new claim is of the cluster whose name it bears.
-    let instance = to
-        .trim_start_matches("data-")
-        .rsplit_once('-')
-        .map_or(to, |(name, _)| name);
-    new["metadata"]["labels"][CLUSTER_LABEL] = json!(instance);
-    cx.kubectl.apply(&new).await?;
-    until(&format!("{to} to be bound"), secs(30), async || {
-        let claim = cx
-            .kubectl
-            .get(&format!("persistentvolumeclaim/{to}"))
-            .await?
-            .unwrap_or_default();
-        ensure!(claim["status"]["phase"] == "Bound", "its status is {}", claim["status"]);
-        Ok(())
-    })
-    .await
-}
-
-/// The sentence of a seat that refuses its volume.
-async fn seat_refuses(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
-    let (said, name) = (cluster.seat_status(seat).await?, cluster.seat(seat));
+        .find(|one| one["type"] == "Stalled" && one["status"] == "True");
+    let stalled = stalled.with_context(|| format!("conditions: {conditions:?}"))?;
+    let message = stalled["message"].as_str().unwrap_or_default();
     ensure!(
-        said["phase"] == "Refused",
-        "{name} is {}: {}",
-        said["phase"],
-        said["why"]
+        stalled["reason"] == "UnreadableObject" && message.contains("maxSkew") && message.contains("3000000000"),
+        "{stalled}"
     );
-    Ok(format!("{name}: {}", said["why"].as_str().unwrap_or_default()))
+    Ok(message.to_owned())
 }

@@ -6,6 +6,8 @@ mod healing;
 mod last_copy;
 mod missing_etcdutl;
 mod quorum_loss;
+mod silent_node;
+mod stranded_pod;
 
 use crate::scenario::Scenario;
 
@@ -16,4 +18,6 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     healing::SCENARIOS,
     drill::SCENARIOS,
     behind_backup::SCENARIOS,
+    stranded_pod::SCENARIOS,
+    silent_node::SCENARIOS,
 ];

@@ -1,5 +1,7 @@
 //! The steps that the scenarios of this directory share.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
@@ -9,6 +11,7 @@ use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::procs;
 use crate::wait::{holds, secs, until};
+use crate::writer::Writer;
 
 /// The store of [`back_up`].
 pub(crate) fn store() -> Value {
@@ -247,4 +250,15 @@ pub(crate) async fn sleep_and_wake(cluster: &Cluster<'_>, before: &Settled, by: 
     cluster.cx.kubectl.run_line(&wait).await?;
     cluster.ask_size(u32::try_from(before.members.len())?, by).await?;
     unchanged(cluster, before).await
+}
+
+/// Stops the writer, and notes how long writes stopped. `whole` is the time until the cluster was healthy.
+pub(crate) async fn note_outage(cluster: &Cluster<'_>, what: &str, whole: Duration, writer: Writer) -> Result<()> {
+    let report = writer.finish(cluster).await?;
+    cluster.cx.note(format!(
+        "{what}: writes stop for {:.1} s, whole after {:.1} s",
+        report.longest_gap.as_secs_f64(),
+        whole.as_secs_f64()
+    ));
+    Ok(())
 }

@@ -6,25 +6,16 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Variant, scenario};
-use crate::scenarios::shared::steps::{condition, keeps_its_pods, patch, ready, reason, run_offered, status};
-use crate::wait::{holds, secs, until};
+use crate::scenarios::shared::steps::{condition, keeps_its_pods, patch, ready, reason, run_offered};
+use crate::wait::{secs, until};
 
-pub(super) const SCENARIOS: &[Scenario] = &[
-    scenario!(
-        Hard,
-        "pvc-deleted",
-        "the only PVC is deleted under its pod: that is reported, a rollout waits, and the offered command saves the data",
-        pvc_deleted
-    )
-    .per_commit(&[Variant::Pinned]),
-    scenario!(
-        Hard,
-        "rollout-not-healed",
-        "a rollout strands a pod with a spread rule that no node meets: healing keeps its member and its PVC",
-        rollout_not_healed
-    )
-    .within(720),
-];
+pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
+    Hard,
+    "pvc-deleted",
+    "the only PVC is deleted under its pod: that is reported, a rollout waits, and the offered command saves the data",
+    pvc_deleted
+)
+.per_commit(&[Variant::Pinned])];
 
 async fn pvc_deleted(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
@@ -54,33 +45,6 @@ async fn pvc_deleted(cx: &Ctx) -> Result<()> {
     let after = ready(&demo, 3).await?;
     ensure!(after["clusterID"] == before["clusterID"], "it is another cluster");
     ensure!(condition(&after, "VolumeTerminating").is_null(), "{after}");
-    demo.check_data("before").await
-}
-
-async fn rollout_not_healed(cx: &Ctx) -> Result<()> {
-    let demo = cx.cluster("demo");
-    let mut manifest = demo.manifest(3);
-    manifest["spec"]["healing"] = json!({ "mode": "Automatic", "after": "2m" });
-    cx.kubectl.apply(&manifest).await?;
-    let before = ready(&demo, 3).await?;
-    demo.put_data("before").await?;
-    let rule = json!({ "maxSkew": 1, "topologyKey": "e2e.test/none", "whenUnsatisfiable": "DoNotSchedule" });
-    let spread = json!({ "podTemplate": { "spec": { "topologySpreadConstraints": [rule] } } });
-    patch(&demo, &spread).await?;
-    cx.note(demo.says("Healing", "topology spread constraints", secs(90)).await?);
-    // Twice `after`, when the order would be written.
-    holds("healing to stay on hold", secs(250), async || {
-        let status = status(&demo).await?;
-        let healing = condition(&status, "Healing");
-        ensure!(healing["reason"] == "HealingHeld", "{healing}");
-        ensure!(status["replacement"].is_null(), "{status}");
-        Ok(())
-    })
-    .await?;
-
-    patch(&demo, &json!({ "podTemplate": null })).await?;
-    let after = ready(&demo, 3).await?;
-    ensure!(after["members"] == before["members"], "{before} became {after}");
     demo.check_data("before").await
 }
 

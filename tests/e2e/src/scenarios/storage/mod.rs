@@ -3,6 +3,7 @@
 mod copied_volumes;
 mod data_protection;
 mod deleted_pvc;
+mod foreign_volume;
 mod inconsistent_data;
 mod lost_volumes;
 mod pvc_retention;
@@ -20,4 +21,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     inconsistent_data::SCENARIOS,
     data_protection::SCENARIOS,
     deleted_pvc::SCENARIOS,
+    foreign_volume::SCENARIOS,
 ];

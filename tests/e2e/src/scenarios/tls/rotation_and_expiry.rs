@@ -11,8 +11,9 @@ use super::operator_ca::replaced;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::{condition, has_event, patch, ready, reason, status};
 use crate::scenarios::shared::tls::{ask, secret};
-use crate::wait::{secs, until, until_every};
+use crate::wait::{holds, secs, until, until_every};
 use crate::writer::Writer;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -31,6 +32,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         expired
     )
     .within(1_800),
+    scenario!(
+        Hard,
+        "tls-rotation-held",
+        "a CA rotation announces its deadline, and waits before each step that would cut off a client",
+        rotation_held
+    )
+    .within(1_500),
 ];
 
 /// Makes a cluster whose certificates end after ten minutes, the shortest time that there is.
@@ -172,4 +180,52 @@ async fn expired(cx: &Ctx) -> Result<()> {
         );
     }
     cluster.check_data("first").await
+}
+
+/// With certificates of ten minutes, clients get 200 s for each step.
+async fn rotation_held(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo").with_tls();
+    let mut manifest = demo.manifest(1);
+    manifest["spec"]["tls"] = json!({ "mode": "Auto", "certificateDuration": "10m" });
+    cx.kubectl.apply(&manifest).await?;
+    ready(&demo, 1).await?;
+    let old_ca = secret(cx, "demo-client-tls").await?["ca.crt"].clone();
+    cx.kubectl
+        .run_line("annotate etcdcluster demo etcd.etcd.io/renew-ca=today")
+        .await?;
+    cx.note(reason(&demo, "CARotation", "NewCAPending", 60).await?);
+    has_event(cx, "NewCAPending").await?;
+
+    patch(&demo, &json!({ "tls": { "holdRotation": "BeforeSigning" } })).await?;
+    cx.note(reason(&demo, "CARotation", "CARotationHeld", 30).await?);
+    holds("the old CA to sign beyond the deadline", secs(230), async || {
+        let next = &secret(cx, "demo-ca").await?["next.crt"];
+        ensure!(!next.is_empty(), "the new CA signs");
+        Ok(())
+    })
+    .await?;
+    let old = secret(cx, "demo-client-tls").await?;
+    let served = async |ca: &[u8]| {
+        let host = demo.pod(0).await?.ip.unwrap_or_default();
+        ask(cx, ca, Some(&old), &host, 2379, "/version").await
+    };
+    served(&old_ca).await?;
+
+    patch(&demo, &json!({ "tls": { "holdRotation": "BeforeRetiring" } })).await?;
+    demo.says("CARotation", "stops accepting", secs(60)).await?;
+    holds(
+        "the old certificate to be accepted beyond the deadline",
+        secs(230),
+        async || served(&old["ca.crt"]).await.map(drop),
+    )
+    .await?;
+
+    patch(&demo, &json!({ "tls": { "holdRotation": null } })).await?;
+    until("the rotation to end", secs(300), async || {
+        let status = status(&demo).await?;
+        ensure!(condition(&status, "CARotation").is_null(), "{status}");
+        Ok(())
+    })
+    .await?;
+    has_event(cx, "CARotated").await
 }
