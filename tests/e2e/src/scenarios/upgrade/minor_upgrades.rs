@@ -9,7 +9,7 @@ use super::etcd_versions::{ask_version, runs, versions};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::backups::{object, volume};
 use crate::scenarios::shared::steps::{apply_version, patch, sleep_and_wake};
 use crate::scenarios::shared::volumes::delete_volumes;
@@ -24,7 +24,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "an upgrade from 3.5 to 3.6 waits for a backup of the schedule; without a schedule it begins, with a warning",
         backed_up
     )
-    .within(600),
+    .within(600)
+    .per_commit(&[Variant::Pinned]),
     scenario!(
         Hard,
         "half-way-to-3-6",

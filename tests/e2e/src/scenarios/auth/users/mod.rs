@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::application::{Application, refused};
 use crate::scenarios::shared::steps;
 use crate::scenarios::shared::users::{DENIED, IN_FORCE, auth_settled, etcdctl, has_users, in_force, manifest, user};
@@ -36,7 +36,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a user's certificate is renewed, and its Secret of the step before works at each step of a CA rotation",
         certificates::rotation
     )
-    .within(900),
+    .within(900)
+    .per_commit(&[Variant::Pinned]),
     // The scenario cert-manager deletes the Certificate CRD.
     scenario!(
         Hard,

@@ -9,7 +9,7 @@ mod killed_nodes;
 mod rotated_nodes;
 mod subject;
 
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -35,5 +35,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         killed_nodes::alone
     )
     .alone()
-    .within(720),
+    .within(720)
+    .per_commit(&[Variant::Pinned]),
 ];
