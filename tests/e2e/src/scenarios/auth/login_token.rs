@@ -1,14 +1,13 @@
 //! A login token is accepted by every member, including one that was replaced after the login.
 
 use anyhow::{Context as _, Result, ensure};
-use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::shared::tls::{connector, secret};
+use crate::scenarios::shared::tls::{post, secret};
 use crate::scenarios::shared::users::auth_settled;
 use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until};
@@ -48,7 +47,7 @@ async fn login_token(cx: &Ctx) -> Result<()> {
     let files = secret(cx, "demo-user-shop").await?;
     let password = std::str::from_utf8(files.get("password").context("no password")?)?;
     let login = json!({ "name": "shop", "password": password });
-    let answer = post(&cluster, 0, "/v3/auth/authenticate", None, &login).await?;
+    let answer = post_to(&cluster, 0, "/v3/auth/authenticate", None, &login).await?;
     let token = answer["token"].as_str().context("no token")?;
     // In a cluster this young, a new member would learn etcd's default tokens, too, from the log.
     ensure!(token.split('.').count() == 3, "the token is not a JWT");
@@ -64,29 +63,16 @@ async fn writes_at_every_member(cluster: &Cluster<'_>, token: &str) -> Result<()
     let put = json!({ "key": "L3Nob3AvYQ==", "value": "MQ==" });
     for seat in 0..3 {
         cluster.cx.step(format!("put with the token at demo-{seat}"));
-        post(cluster, seat, "/v3/kv/put", Some(token), &put).await?;
+        post_to(cluster, seat, "/v3/kv/put", Some(token), &put).await?;
     }
     Ok(())
 }
 
 /// Sends a request to one member's gateway, with the user's certificate.
-async fn post(cluster: &Cluster<'_>, seat: u32, path: &str, token: Option<&str>, body: &Value) -> Result<Value> {
+async fn post_to(cluster: &Cluster<'_>, seat: u32, path: &str, token: Option<&str>, body: &Value) -> Result<Value> {
     let files = secret(cluster.cx, "demo-user-shop").await?;
-    let name = ServerName::try_from(format!("demo.{}.svc", cluster.cx.namespace))?;
+    let host = format!("demo.{}.svc", cluster.cx.namespace);
     let stream = TcpStream::connect(cluster.address(seat).await?).await?;
-    let mut stream = connector(&files["ca.crt"], Some(&files))?.connect(name, stream).await?;
-    let authorization = token
-        .map(|token| format!("authorization: {token}\r\n"))
-        .unwrap_or_default();
-    let body = body.to_string();
-    let length = body.len();
-    let request =
-        format!("POST {path} HTTP/1.0\r\nhost: demo\r\n{authorization}content-length: {length}\r\n\r\n{body}");
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    let read = tokio::time::timeout(secs(15), stream.read_to_string(&mut answer)).await;
-    read.context("no answer")??;
-    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
-    ensure!(head.contains(" 200 "), "{answer}");
-    Ok(serde_json::from_str(body)?)
+    let answer = tokio::time::timeout(secs(15), post(stream, &files, &host, path, token, body));
+    answer.await.context("no answer")?
 }

@@ -3,7 +3,6 @@
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::WatchOptions;
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::cluster::{By, Cluster, service_host};
@@ -12,7 +11,7 @@ use crate::etcd::connect;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::back_up;
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::tls::{ask, connector, plain, secret};
+use crate::scenarios::shared::tls::{ask, plain, post, secret};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
@@ -118,21 +117,9 @@ async fn put_as_json(cluster: &Cluster<'_>, port: u16) -> Result<()> {
     let (host, _) = address.rsplit_once(':').context("no port")?;
     let name = service_host("demo", &cluster.cx.namespace);
     let stream = tokio::time::timeout(secs(2), TcpStream::connect(format!("{host}:{port}"))).await??;
-    let mut stream = connector(&files["ca.crt"], Some(&files))?
-        .connect(name.try_into()?, stream)
-        .await?;
-    let body = json!({ "key": "anNvbg==", "value": "eWVz" }).to_string();
-    let request = format!(
-        "POST /v3/kv/put HTTP/1.0\r\nhost: demo\r\ncontent-length: {}\r\n\r\n{body}",
-        body.len()
-    );
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    ensure!(
-        answer.starts_with("HTTP/1.0 200") && answer.contains("revision"),
-        "{answer}"
-    );
+    let put = json!({ "key": "anNvbg==", "value": "eWVz" });
+    let answer = post(stream, &files, &name, "/v3/kv/put", None, &put).await?;
+    ensure!(answer["header"]["revision"].is_string(), "{answer}");
     Ok(())
 }
 

@@ -3,12 +3,10 @@
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
 use k8s_openapi::ByteString;
-use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::tls::{Files, ask, connector, secret};
+use super::tls::{Files, ask, post, secret};
 use crate::cluster::Cluster;
 use crate::wait::secs;
 
@@ -64,37 +62,27 @@ impl<'a> Application<'a> {
 
     /// Logs in at the JSON gateway, and writes there.
     pub(crate) async fn put_as_json(&self, key: &str) -> Result<()> {
-        let header = authorization(&self.log_in().await?);
+        let token = self.log_in().await?;
         let put = json!({ "key": ByteString(key.into()), "value": ByteString("value".into()) });
-        self.post("/v3/kv/put", &header, &put).await.map(drop)
+        self.post("/v3/kv/put", Some(&token), &put).await.map(drop)
     }
 
     /// Logs in at the JSON gateway; returns the token.
     pub(crate) async fn log_in(&self) -> Result<String> {
         let login = json!({ "name": self.text("username")?, "password": self.text("password")? });
-        let answer = self.post("/v3/auth/authenticate", "", &login).await?;
+        let answer = self.post("/v3/auth/authenticate", None, &login).await?;
         Ok(answer["token"].as_str().context("no token")?.to_owned())
     }
 
     /// Reads a key at the JSON gateway, with the token of an earlier login.
     pub(crate) async fn get_with(&self, token: &str, key: &str) -> Result<()> {
         let range = json!({ "key": ByteString(key.into()) });
-        self.post("/v3/kv/range", &authorization(token), &range).await.map(drop)
+        self.post("/v3/kv/range", Some(token), &range).await.map(drop)
     }
 
-    async fn post(&self, path: &str, header: &str, body: &Value) -> Result<Value> {
+    async fn post(&self, path: &str, token: Option<&str>, body: &Value) -> Result<Value> {
         let stream = TcpStream::connect(self.cluster.address(0).await?).await?;
-        let connector = connector(self.text("ca.crt")?.as_bytes(), Some(&self.files))?;
-        let mut stream = connector.connect(ServerName::try_from(self.host()?)?, stream).await?;
-        let (host, body) = (self.host()?, body.to_string());
-        let length = body.len();
-        let request = format!("POST {path} HTTP/1.0\r\nhost: {host}\r\n{header}content-length: {length}\r\n\r\n{body}");
-        stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await?;
-        let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
-        ensure!(head.contains(" 200 "), "{body}");
-        Ok(serde_json::from_str(body)?)
+        post(stream, &self.files, &self.host()?, path, token, body).await
     }
 
     /// Checks that the ports for members and agents of the cluster `demo` accept an agent, but not this user.
@@ -109,10 +97,6 @@ impl<'a> Application<'a> {
         }
         Ok(())
     }
-}
-
-fn authorization(token: &str) -> String {
-    format!("authorization: {token}\r\n")
 }
 
 /// Checks that a request failed with this message, and not for another cause.

@@ -75,6 +75,31 @@ async fn get(mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unp
     Ok(body.to_owned())
 }
 
+/// Posts to etcd's JSON gateway as the holder of `files`, with a login token or without. The server must have the name `host`.
+pub(crate) async fn post(
+    stream: TcpStream,
+    files: &Files,
+    host: &str,
+    path: &str,
+    token: Option<&str>,
+    body: &Value,
+) -> Result<Value> {
+    let connector = connector(files.get("ca.crt").context("no ca.crt in the Secret")?, Some(files))?;
+    let mut stream = connector
+        .connect(ServerName::try_from(host.to_owned())?, stream)
+        .await?;
+    let login = token.map_or(String::new(), |token| format!("authorization: {token}\r\n"));
+    let body = body.to_string();
+    let length = body.len();
+    let request = format!("POST {path} HTTP/1.0\r\nhost: {host}\r\n{login}content-length: {length}\r\n\r\n{body}");
+    stream.write_all(request.as_bytes()).await?;
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).await?;
+    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
+    ensure!(head.contains(" 200 "), "{body}");
+    Ok(serde_json::from_str(body)?)
+}
+
 /// An issuer that signs with a certificate which another one has signed, as cert-manager's documentation has it.
 pub(crate) async fn issuer(cx: &Ctx) -> Result<()> {
     let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
