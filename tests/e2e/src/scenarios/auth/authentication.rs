@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::patch;
 use crate::scenarios::shared::tls::secret;
 use crate::scenarios::shared::users::auth_settled;
 use crate::scenarios::shared::volumes::lose_volume;
@@ -217,11 +218,7 @@ async fn etcdctl(cx: &Ctx, line: &str) -> Result<String> {
 }
 
 async fn set_auth(cx: &Ctx, auth: &Value) -> Result<()> {
-    cx.step(format!("spec.auth: {auth}"));
-    let patch = json!({ "spec": { "auth": auth } }).to_string();
-    let patch = ["patch", "etcdcluster", "demo", "--type=merge", "-p", &patch];
-    cx.kubectl.run(&patch).await?;
-    Ok(())
+    patch(&cx.cluster("demo"), &json!({ "auth": auth })).await
 }
 
 async fn password(cx: &Ctx) -> Result<String> {

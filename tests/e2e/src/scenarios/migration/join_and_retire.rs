@@ -13,7 +13,7 @@ use crate::etcd::{Member, connect};
 use crate::judge::Settled;
 use crate::plain;
 use crate::scenario::{Scenario, Variant, scenario};
-use crate::scenarios::shared::steps::revision;
+use crate::scenarios::shared::steps::{patch, revision};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
@@ -273,9 +273,7 @@ async fn of_another_version(cx: &Ctx) -> Result<()> {
     let after = old.converged(3, secs(30)).await?;
     ensure!(after == before, "{before:?} became {after:?}");
     cx.step("the old cluster's version");
-    let version = json!({ "spec": { "version": cx.version } }).to_string();
-    let patch = ["patch", "etcdcluster", new.name(), "--type", "merge", "-p", &version];
-    cx.kubectl.run(&patch).await?;
+    patch(&new, &json!({ "version": cx.version })).await?;
     all_vote(&new, &before).await?;
     writer.finish(&old).await?;
     retire(&new).await?;
@@ -394,10 +392,7 @@ pub(super) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
 }
 
 pub(super) async fn retire(new: &Cluster<'_>) -> Result<()> {
-    new.cx.step("its own members are to go");
-    let retire = json!({ "spec": { "bootstrap": { "join": { "retire": true } } } }).to_string();
-    let patch = ["patch", "etcdcluster", new.name(), "--type", "merge", "-p", &retire];
-    new.cx.kubectl.run(&patch).await.map(drop)
+    patch(new, &json!({ "bootstrap": { "join": { "retire": true } } })).await
 }
 
 /// The seats alone, with everything that was there.

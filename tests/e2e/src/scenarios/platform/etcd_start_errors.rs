@@ -4,10 +4,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::pod_start_errors::{Mistake, TOLD, apply, correct, mended, patch, told, told_once};
+use super::pod_start_errors::{Mistake, TOLD, apply, correct, mended, told, told_once};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{holds, secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -67,7 +68,7 @@ async fn failures(cx: &Ctx) -> Result<()> {
     for mistake in &mistakes {
         apply(cx, mistake).await?;
     }
-    patch(&started, &json!({ "spec": unknown_option() })).await?;
+    patch(&started, &unknown_option()).await?;
     let [option, memory] = &mistakes;
     told(&cx.cluster(option.cluster), option.reason, option.words, TOLD).await?;
     // With data each end of etcd ends its container, and the kubelet makes the pauses.
@@ -80,7 +81,7 @@ async fn failures(cx: &Ctx) -> Result<()> {
     for mistake in &mistakes {
         correct(cx, mistake).await?;
     }
-    patch(&started, &json!({ "spec": { "etcdOptions": null } })).await?;
+    patch(&started, &json!({ "etcdOptions": null })).await?;
     for mistake in &mistakes {
         mended(&cx.cluster(mistake.cluster), 1).await?;
     }
@@ -158,7 +159,7 @@ async fn in_pods(cx: &Ctx) -> Result<()> {
     told(&cluster, "EtcdDoesNotStart", OPTION_WORDS, TOLD).await?;
     let claimed = cluster.birth().await?;
     ensure!(claimed["phase"] == "claimed", "the birth record is {claimed:?}");
-    patch(&cluster, &json!({ "spec": { "etcdOptions": null } })).await?;
+    patch(&cluster, &json!({ "etcdOptions": null })).await?;
     mended(&cluster, 3).await?;
     until(
         "the birth record to say that the cluster has formed",

@@ -9,6 +9,7 @@ use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -91,10 +92,7 @@ async fn set(cx: &Ctx, network: Value) -> Result<()> {
 }
 
 async fn set_on(cluster: &Cluster<'_>, network: Value) -> Result<()> {
-    let patch = json!({ "spec": { "network": network } }).to_string();
-    let patch = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
-    cluster.cx.kubectl.run(&patch).await?;
-    Ok(())
+    patch(cluster, &json!({ "network": network })).await
 }
 
 /// Waits until a stranger, which is no pod, reaches the ports that it should reach, and no other.

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::cluster::{CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::{condition, patch, status};
 use crate::wait::{holds, secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -115,7 +116,7 @@ pub(super) async fn apply(cx: &Ctx, mistake: &Mistake) -> Result<()> {
 pub(super) async fn correct(cx: &Ctx, mistake: &Mistake) -> Result<()> {
     let fields = mistake.spec.as_object().into_iter().flatten();
     let without: serde_json::Map<_, _> = fields.map(|(field, _)| (field.clone(), Value::Null)).collect();
-    patch(&cx.cluster(mistake.cluster), &json!({ "spec": without })).await
+    patch(&cx.cluster(mistake.cluster), &json!(without)).await
 }
 
 /// A quota with limits asks for limits of every container, and etcd's has none.
@@ -141,7 +142,7 @@ async fn second_budget(cluster: &Cluster<'_>) -> Result<()> {
     let annotations = json!({ "e2e.test/changed": "yes" });
     patch(
         cluster,
-        &json!({ "spec": { "podTemplate": { "metadata": { "annotations": annotations } } } }),
+        &json!({ "podTemplate": { "metadata": { "annotations": annotations } } }),
     )
     .await?;
     told(cluster, "EvictionRefused", "more than one PodDisruptionBudget", TOLD).await?;
@@ -244,24 +245,4 @@ async fn class(cx: &Ctx) -> Result<()> {
         class[field] = own[field].clone();
     }
     cx.kubectl.apply(&class).await.map(drop)
-}
-
-/// Patches an EtcdCluster.
-pub(super) async fn patch(cluster: &Cluster<'_>, patch: &Value) -> Result<()> {
-    let patch = patch.to_string();
-    let args = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch];
-    cluster.cx.step(format!("kubectl {}", args.join(" ")));
-    cluster.cx.kubectl.run(&args).await.map(drop)
-}
-
-async fn status(cluster: &Cluster<'_>) -> Result<Value> {
-    let object = cluster.object().await?.context("no EtcdCluster")?;
-    Ok(object["status"].clone())
-}
-
-/// A condition of a status; null if it has none of that type.
-fn condition(status: &Value, kind: &str) -> Value {
-    let conditions = status["conditions"].as_array().into_iter().flatten();
-    let found = conditions.into_iter().find(|condition| condition["type"] == kind);
-    found.cloned().unwrap_or_default()
 }

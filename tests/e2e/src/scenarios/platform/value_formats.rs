@@ -3,10 +3,10 @@
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use super::pod_start_errors::patch;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -82,13 +82,9 @@ async fn typed(cx: &Ctx) -> Result<()> {
     cx.note(cluster.says("QuotaExceedsVolume", "at least 3Gi", secs(15)).await?);
     refused(cx, &cluster).await?;
 
-    patch(
-        &cluster,
-        &json!({ "spec": { "etcdOptions": ["--snapshot-cuont=5000"] } }),
-    )
-    .await?;
+    patch(&cluster, &json!({ "etcdOptions": ["--snapshot-cuont=5000"] })).await?;
     cx.note(cluster.says("Stalled", "write --snapshot-count", secs(15)).await?);
-    patch(&cluster, &json!({ "spec": { "etcdOptions": null } })).await?;
+    patch(&cluster, &json!({ "etcdOptions": null })).await?;
     until("the cluster not to be stalled", secs(15), async || {
         let stalled = cluster.condition("Stalled").await?;
         ensure!(stalled.is_empty(), "{stalled}");

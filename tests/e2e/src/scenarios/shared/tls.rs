@@ -14,6 +14,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
+use super::steps::patch;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
@@ -116,12 +117,7 @@ pub(crate) async fn issuer(cx: &Ctx) -> Result<()> {
 }
 
 pub(crate) async fn set_tls(cluster: &Cluster<'_>, tls: &Value) -> Result<()> {
-    let patch = json!({ "spec": { "tls": tls } }).to_string();
-    let kubectl = &cluster.cx.kubectl;
-    kubectl
-        .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", &patch])
-        .await?;
-    Ok(())
+    patch(cluster, &json!({ "tls": tls })).await
 }
 
 /// Sets `spec.tls`, and waits until every pod is new and every member is reached at such a URL. Members stay who they are.
@@ -133,7 +129,6 @@ pub(crate) async fn reaches(
     scheme: &str,
     port: &str,
 ) -> Result<()> {
-    cluster.cx.step(format!("spec.tls: {tls}"));
     set_tls(cluster, tls).await?;
     let begun = std::time::Instant::now();
     until_every("all members to be moved", secs(400), secs(1), async || {
