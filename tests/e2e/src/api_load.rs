@@ -1,5 +1,5 @@
-//! Clients of a second API server whose etcd is the cluster under test. They count what fails: nobody repeats a request
-//! here, as kubectl and many controllers do not.
+//! Clients of a second API server that stores its objects in the cluster under test. They count failed requests and never retry,
+//! like kubectl and many controllers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -40,7 +40,7 @@ struct Notes {
     started: Cell<Option<Instant>>,
     requests: Cell<usize>,
     failures: RefCell<Vec<String>>,
-    /// Objects that were made, and those that the watch has told of.
+    /// The objects that were created, and those that the watch has reported.
     made: RefCell<BTreeSet<String>>,
     seen: RefCell<BTreeSet<String>>,
     /// Watches that ended and were begun again where they were.
@@ -136,7 +136,7 @@ impl ApiLoad {
     }
 }
 
-/// The files that a kube-apiserver needs of a cluster with TLS: authority, certificate, key.
+/// The files that a kube-apiserver needs for a cluster with TLS: CA, certificate and key.
 async fn certificates(cluster: &Cluster<'_>) -> Result<Vec<PathBuf>> {
     if !cluster.has_tls() {
         return Ok(Vec::new());
@@ -189,7 +189,7 @@ async fn work(client: u32, api: Api<ConfigMap>, notes: Rc<Notes>) {
     }
 }
 
-/// Watches without ever listing again: a watch that ends is begun where it was, as every client does.
+/// Watches without listing again: a closed watch resumes from its last version, as in every client.
 async fn watch(api: Api<ConfigMap>, mut version: String, notes: Rc<Notes>) {
     loop {
         notes.watches.set(notes.watches.get() + 1);
@@ -199,7 +199,7 @@ async fn watch(api: Api<ConfigMap>, mut version: String, notes: Rc<Notes>) {
             continue;
         };
         futures::pin_mut!(stream);
-        // An end is no failure; an error in the stream is the API server's word that it has lost its place.
+        // A closed stream is no failure. An error in the stream means that the API server cannot resume the watch.
         while let Ok(Some(event)) = stream.try_next().await {
             match event {
                 WatchEvent::Added(object) | WatchEvent::Modified(object) | WatchEvent::Deleted(object) => {

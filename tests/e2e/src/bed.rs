@@ -1,14 +1,14 @@
-//! The test bed: the commands of `tests/testbed/testbed`.
+//! The test cluster, through the commands of `tests/testbed/testbed`.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use tokio::process::Command;
 
-/// The environment variable of the process that runs inside the bed's network.
+/// The environment variable that marks a process in the test cluster's network.
 const INSIDE: &str = "MUSTER_E2E_INSIDE";
 
-/// The test bed of this work tree.
+/// The test cluster of this work tree.
 #[derive(Debug, Clone)]
 pub(crate) struct Bed {
     root: PathBuf,
@@ -32,12 +32,12 @@ impl Bed {
         &self.root
     }
 
-    /// True if this process already runs inside the bed's network.
+    /// True if this process already runs in the test cluster's network.
     pub(crate) fn inside() -> bool {
         std::env::var_os(INSIDE).is_some()
     }
 
-    /// Runs this program again, with the same arguments, inside the bed's network.
+    /// Runs this program again, with the same arguments, in the test cluster's network.
     pub(crate) async fn enter(&self) -> Result<i32> {
         let program = std::env::current_exe().context("the path of this program")?;
         let status = Command::new(self.program())
@@ -54,7 +54,7 @@ impl Bed {
         Ok(status.code().unwrap_or(2))
     }
 
-    /// Runs a command of the bed and returns what it printed.
+    /// Runs a `testbed` command and returns its output.
     pub(crate) async fn call(&self, args: &[&str]) -> Result<String> {
         let line = args.join(" ");
         let output = Command::new(self.program())

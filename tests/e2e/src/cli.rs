@@ -13,7 +13,7 @@ use crate::runner;
 use crate::selection::{self, Selection};
 use crate::world::World;
 
-/// End-to-end scenarios and benchmark on the test bed.
+/// End-to-end scenarios and benchmarks on the test cluster.
 #[derive(Debug, Parser)]
 struct Cli {
     #[command(subcommand)]

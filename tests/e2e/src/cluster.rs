@@ -1,4 +1,4 @@
-//! One etcd cluster: what a user does with it, and what can be seen of it.
+//! One etcd cluster: a user's commands for it, and its observable state.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -67,7 +67,7 @@ impl<'a> Cluster<'a> {
         Self { tls: true, ..self }
     }
 
-    /// The same cluster, with TLS, and a Secret that somebody else keeps for its clients.
+    /// The same cluster with TLS, whose client Secret the scenario provides.
     pub(crate) fn with_clients(self, secret: &'a str) -> Self {
         Self {
             tls: true,
@@ -140,7 +140,7 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    /// Applies the manifest and waits until the cluster is what it says.
+    /// Applies the manifest and waits until the cluster matches it.
     pub(crate) async fn create(&self, size: u32) -> Result<Settled> {
         let start = Instant::now();
         self.apply(size).await?;
@@ -198,7 +198,7 @@ impl<'a> Cluster<'a> {
         .await
     }
 
-    /// Waits as a script does, with `kubectl wait`, and looks at once whether etcd has exactly these members.
+    /// Waits with `kubectl wait`, as a script does, and then checks at once that etcd has exactly these members.
     pub(crate) async fn ready_once_true(&self, size: u32) -> Result<()> {
         let name = self.name;
         let line = format!("wait etcdcluster {name} --for condition=Ready --timeout 180s");
@@ -241,7 +241,7 @@ impl<'a> Cluster<'a> {
         Ok(message.unwrap_or_default().to_owned())
     }
 
-    /// Waits until the message of a condition has these words; returns all of it.
+    /// Waits until a condition's message contains this text; returns the message.
     pub(crate) async fn says(&self, kind: &str, words: &str, limit: Duration) -> Result<String> {
         until(&format!("{} to say {words:?}", self.name), limit, async || {
             let said = self.condition(kind).await?;
@@ -323,7 +323,7 @@ impl<'a> Cluster<'a> {
         format!("{}-{seat}", self.name)
     }
 
-    /// A seat's pod, as the bed's container commands name it.
+    /// A seat's pod, as the container commands of `testbed` name it.
     pub(crate) fn path(&self, seat: u32) -> String {
         format!("{}/{}", self.cx.namespace, self.seat(seat))
     }

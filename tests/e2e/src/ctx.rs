@@ -1,5 +1,4 @@
-//! The context of one scenario: its namespace, its version, its notes, and
-//! what has to be put right at the end.
+//! The context of one scenario: its namespace, etcd version, notes and clean-up actions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -30,11 +29,11 @@ pub(crate) struct Ctx {
     pub(crate) namespace: String,
     /// The etcd version to run.
     pub(crate) version: String,
-    /// True if its clusters have TLS, unless it says otherwise.
+    /// True if its clusters use TLS by default.
     pub(crate) tls: bool,
     /// kubectl in the scenario's namespace.
     pub(crate) kubectl: Kubectl,
-    /// The sampler's samples, and what it is told.
+    /// The sampler's observations and settings.
     pub(crate) watch: Rc<Watch>,
     title: String,
     start: Instant,
@@ -91,19 +90,19 @@ impl Ctx {
         self.notes.borrow().clone()
     }
 
-    /// Runs a fault command of the bed.
+    /// Runs `testbed fault`.
     pub(crate) async fn fault(&self, line: &str) -> Result<String> {
         self.step(format!("fault {line}"));
         let args: Vec<_> = line.split_whitespace().collect();
         self.world.bed.fault(&args).await
     }
 
-    /// Registers a repair that is made at the end, come what may.
+    /// Registers a clean-up action, which runs at the end even after a failure.
     pub(crate) fn at_end(&self, what: &str, repair: impl Future<Output = Result<()>> + 'static) {
         self.repairs.borrow_mut().push((what.to_owned(), Box::pin(repair)));
     }
 
-    /// Registers a fault command of the bed that is run at the end.
+    /// Registers a `testbed fault` command as a clean-up action.
     pub(crate) fn fault_at_end(&self, line: &str) {
         let (bed, line) = (self.world.bed.clone(), line.to_owned());
         self.at_end(&line.clone(), async move {

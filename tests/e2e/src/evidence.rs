@@ -127,7 +127,7 @@ async fn members(cx: &Ctx, pods: &[PodView]) -> String {
     text
 }
 
-/// The lines to `keep` of a log of the bed that are about this namespace.
+/// The lines to `keep` of a test cluster log that are about this namespace.
 async fn bed_log(cx: &Ctx, name: &str, keep: impl Fn(&str) -> bool) -> Result<String> {
     let path = cx.world.bed.call(&["log", name]).await?;
     let log = tokio::fs::read(&path).await.with_context(|| path.clone())?;

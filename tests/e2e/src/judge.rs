@@ -1,4 +1,4 @@
-//! The judge: etcd itself, on every pod, and Kubernetes.
+//! Judges a cluster by asking etcd in every pod, and Kubernetes.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::cluster::Cluster;
 use crate::etcd::View;
 
-/// A cluster at rest.
+/// A cluster in steady state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Settled {
     /// etcd's cluster ID.

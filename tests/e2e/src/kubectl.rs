@@ -82,7 +82,7 @@ impl Kubectl {
             .await
     }
 
-    /// `kubectl apply --server-side -f -`, which is refused for a field that somebody else owns.
+    /// `kubectl apply --server-side -f -`, which is refused for a field that another manager owns.
     pub(crate) async fn apply_server_side(&self, manifest: &Value) -> Result<String> {
         let args = ["apply", "--server-side", "-f", "-"];
         self.call(&args, Some(manifest.to_string())).await
@@ -106,7 +106,7 @@ impl Kubectl {
         }
     }
 
-    /// The volume that a claim has, as JSON.
+    /// The volume of a PVC, as JSON.
     pub(crate) async fn volume_of(&self, claim: &str) -> Result<Value> {
         let claim = self.get(&format!("persistentvolumeclaim/{claim}")).await?;
         let name = claim.context("no claim")?["spec"]["volumeName"].clone();

@@ -1,15 +1,14 @@
 //! End-to-end scenarios on a real Kubernetes.
 //!
 //! ```text
-//!   cli ── runner ── scenarios/*      what a user does, in the user's words
-//!            │           │
-//!            │           ├── cluster, kubectl, bed    the hands
-//!            │           ├── judge, etcd, agent       the eyes: etcd itself decides
-//!            │           └── writer                   a client with a memory
-//!            ├── monitoring  a real Prometheus over the pods
-//!            ├── sampler   invariants, several times a second, all the while
+//!   cli ── runner ── scenarios/AREA/  declared with `scenario`, chosen by `selection`
+//!            │           ├── cluster, kubectl, bed    commands and faults
+//!            │           ├── judge, etcd, agent       checks against etcd itself
+//!            │           └── writer                   a client that verifies its acknowledged writes
+//!            ├── monitoring        a real Prometheus that scrapes the pods
+//!            ├── sampler           invariants, checked several times a second
 //!            ├── operator_traffic  packets from the operator to etcd: dropped and counted
-//!            └── evidence  what a failed scenario leaves behind
+//!            └── evidence          the logs and objects of a failed scenario
 //! ```
 //!
 //! Success is judged from etcd (the member list of every member, linearizable

@@ -1,4 +1,4 @@
-//! A namespace of its own for each scenario, from an empty one to nothing.
+//! Creates and removes the namespace of a scenario.
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolume, Pod};

@@ -1,5 +1,5 @@
-//! Traffic from the operator to etcd, which there must never be: its packets to etcd's ports are
-//! dropped and counted, and the count is zero at the end of every scenario.
+//! The operator must never connect to etcd. Its packets to etcd's ports are dropped and counted, and the count must be zero after
+//! every scenario.
 
 use anyhow::{Context as _, Result, ensure};
 

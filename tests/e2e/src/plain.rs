@@ -1,6 +1,5 @@
-//! The same pods without Muster: a plain StatefulSet with static bootstrap, a
-//! volume claim, a sidecar that does nothing, and the same probes. It is the
-//! benchmark's floor, and what the harness checks itself with.
+//! The same pods without Muster: a plain StatefulSet with static bootstrap, a PVC, an idle sidecar and the same probes. It is the
+//! benchmark's baseline, and the harness checks itself with it.
 
 use std::time::Instant;
 
@@ -13,7 +12,7 @@ use serde_json::{Value, json};
 use crate::cluster::{CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 
-/// An image of the bed's whose program only waits.
+/// An image in the test cluster whose program only waits.
 const PAUSE: &str = "muster.testbed/pause:1";
 
 /// etcd's options for TLS, with the same certificate for everything, as charts have it.

@@ -1,4 +1,4 @@
-//! Pods, as far as the scenarios look at them.
+//! The fields of a pod that scenarios read.
 
 use k8s_openapi::api::core::v1::Pod;
 

@@ -1,5 +1,4 @@
-//! Processes of the bed's nodes, which are this machine's: for what must be
-//! stopped within milliseconds.
+//! The processes on the test cluster's nodes. They run on this machine, so a scenario can stop one within milliseconds.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -80,7 +79,7 @@ pub(crate) fn find(fits: impl Fn(&Process) -> bool) -> Result<Vec<Process>> {
         let Some(pid) = folder.file_name().and_then(|name| name.to_str()?.parse().ok()) else {
             continue;
         };
-        // Processes end while we look.
+        // A process may exit while it is read.
         let Some(command) = words(folder.join("cmdline")).filter(|command| !command.is_empty()) else {
             continue;
         };

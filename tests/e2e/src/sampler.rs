@@ -1,6 +1,5 @@
-//! Invariants of every scenario, looked at ten times
-//! a second: one cluster ID, one member for a seat, no more pods said to
-//! be ready than exist, and no cluster said to be ready that etcd sees otherwise.
+//! The invariants of every scenario, checked ten times a second: one cluster ID, one member for each seat, no more pods reported
+//! as ready than exist, and no cluster reported as ready against etcd's own view.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,8 +23,8 @@ use crate::world::etcd_cluster_resource;
 
 /// The time from one sample to the next, of one scenario alone.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// The time after which a count of ready pods that nobody corrects is wrong, and not late. How fast a
-/// correction comes depends on the machine: see `longestLag` in the evidence.
+/// The time after which an uncorrected count of ready pods is wrong, rather than late. The speed of a correction depends on the
+/// machine: see `longestLag` in the evidence.
 const STUCK: Duration = Duration::from_secs(15);
 /// The operator's name among the owners of fields.
 const OPERATOR: &str = "muster-operator";
@@ -39,7 +38,7 @@ pub(crate) struct Watch {
     clusters: RefCell<BTreeMap<String, BTreeMap<u64, String>>>,
     recovered: RefCell<BTreeSet<String>>,
     over: RefCell<BTreeMap<String, Excess>>,
-    /// The conditions that are said to be true while etcd sees it otherwise, with their clusters, and since when.
+    /// The conditions that are true against etcd's own view, with their clusters and the time since when.
     untrue: RefCell<BTreeMap<(String, &'static str), Instant>>,
     longest: Cell<Duration>,
     violations: RefCell<BTreeSet<String>>,
@@ -77,7 +76,7 @@ impl Watch {
         self.samples.get()
     }
 
-    /// The longest time for which a status said more than was true.
+    /// The longest time for which a status was better than the actual state.
     pub(crate) fn longest_lag(&self) -> Duration {
         self.longest.get()
     }
@@ -96,7 +95,7 @@ impl Watch {
             .unwrap_or_default()
     }
 
-    /// Stops, or starts again, to look at the status of objects: nobody may maintain it for a while.
+    /// Suspends or resumes the checks of statuses, for times when no controller may be updating them.
     pub(crate) fn status_may_be_stale(&self, stale: bool) {
         self.stale_status.set(stale);
         self.over.borrow_mut().clear();
@@ -108,12 +107,12 @@ impl Watch {
         self.paused.set(paused);
     }
 
-    /// Notes that a person has given the cluster up: another one may take its place.
+    /// Notes that an administrator has discarded the cluster, so another one may take its name.
     pub(crate) fn given_up(&self, cluster: &str) {
         self.clusters.borrow_mut().remove(cluster);
     }
 
-    /// Notes that a person has a cluster go on from one seat's data: members of the old one may serve until they learn of it.
+    /// Notes that a cluster is being recovered from one seat's data. Members of the old cluster may serve until they learn of it.
     pub(crate) fn recovered(&self, cluster: &str) {
         self.recovered.borrow_mut().insert(cluster.to_owned());
     }
@@ -129,8 +128,8 @@ impl Watch {
         self.violations.borrow_mut().insert(what);
     }
 
-    /// Notes a count of ready pods, and when its writer wrote last, if it looks at the pods anew before each write.
-    /// The first write after a pod has gone may follow from a look before. A second one that is still too high does not.
+    /// Notes a count of ready pods, and the time of its last write if its writer reads the pods before each write. The first
+    /// write after a pod has gone may be based on an earlier read. A second write that is still too high cannot be.
     fn ready(&self, of: String, ready: i64, pods: usize, written: Option<Timestamp>) {
         let mut over = self.over.borrow_mut();
         if ready <= pods as i64 {
@@ -162,7 +161,7 @@ impl Watch {
         }
     }
 
-    /// Notes if a cluster says that it is ready, or available, while etcd shows that it is not.
+    /// Notes a cluster that reports `Ready` or `Available` against etcd's own view.
     fn claim(&self, cluster: &str, condition: &'static str, untrue: Option<String>) {
         let mut all = self.untrue.borrow_mut();
         let key = (cluster.to_owned(), condition);
@@ -180,7 +179,7 @@ impl Watch {
         }
     }
 
-    /// Notes what one member says.
+    /// Notes one member's view.
     fn view(&self, cluster: &str, pod: &str, view: &View) {
         self.serves(cluster, pod, view.cluster_id);
         let mut seats = BTreeSet::new();
@@ -228,7 +227,7 @@ async fn objects(client: &kube::Client, namespace: &str) -> Result<Objects> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), namespace);
     let clusters: Api<DynamicObject> = Api::namespaced_with(client.clone(), namespace, &etcd_cluster_resource());
     let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
-    // Pods last: one that has just come must not look missing.
+    // The pods are read last, so that a new one does not seem missing.
     Ok(Objects {
         sets: sets.list(&any).await?.items,
         clusters: clusters.list(&any).await.map(|list| list.items).unwrap_or_default(),
@@ -241,7 +240,7 @@ fn cluster_of(pod: &Pod) -> Option<&str> {
     labels.get(CLUSTER_LABEL).map(String::as_str)
 }
 
-/// False of a StatefulSet that a scenario makes as somebody else.
+/// False for a foreign StatefulSet that a scenario creates.
 fn selects_a_cluster(set: &StatefulSet) -> bool {
     let selector = set.spec.as_ref().and_then(|spec| spec.selector.match_labels.as_ref());
     selector.is_some_and(|labels| labels.contains_key(CLUSTER_LABEL))
@@ -260,7 +259,7 @@ fn check_ready(watch: &Watch, objects: &Objects) {
             .as_ref()
             .and_then(|status| status.ready_replicas)
             .unwrap_or(0);
-        // Its controller looks at a cache, which may be late.
+        // Its controller reads a cache, which may be stale.
         watch.ready(format!("StatefulSet {name}"), ready.into(), count(name), None);
     }
     for cluster in &objects.clusters {
@@ -271,7 +270,8 @@ fn check_ready(watch: &Watch, objects: &Objects) {
     }
 }
 
-/// Compares the conditions Ready and Available with what the members say. One that agrees is enough: another may be cut off.
+/// Compares the conditions Ready and Available with the members' views. One member that agrees is enough, because another may be
+/// cut off.
 fn check_claims(watch: &Watch, clusters: &[DynamicObject], answers: &[Answers]) {
     if watch.stale_status.get() {
         return;
@@ -303,7 +303,7 @@ fn is_true(cluster: &DynamicObject, condition: &str) -> bool {
     conditions.any(|it| it["type"] == condition && it["status"] == "True")
 }
 
-/// The reason for which a cluster is not ready although it says so, if the members that have answered have so many voters.
+/// Why a cluster that reports `Ready` is not, given the numbers of voters that its responding members list.
 fn contradiction(cluster: &DynamicObject, voters: &[usize]) -> Option<String> {
     let conditions = cluster.data["status"]["conditions"].as_array()?;
     let ready = conditions.iter().find(|condition| condition["type"] == "Ready")?;
@@ -321,7 +321,7 @@ fn written_by_operator(cluster: &DynamicObject) -> Option<Timestamp> {
     writes.filter_map(|owner| owner.time.as_ref()).map(|time| time.0).max()
 }
 
-/// Returns what the members say, by cluster.
+/// Returns the members' views, by cluster.
 async fn check_etcd(
     watch: &Watch,
     etcd: &Clients,

@@ -1,4 +1,4 @@
-//! The world that all scenarios share: the Kubernetes client, the bed, the versions.
+//! What all scenarios share: the Kubernetes client, the test cluster and the etcd versions.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub(crate) const OPERATOR: &str = "muster-operator";
 pub(crate) struct World {
     /// A client of the API server.
     pub(crate) client: kube::Client,
-    /// The test bed.
+    /// The test cluster.
     pub(crate) bed: Bed,
     /// The etcd versions there are images of.
     pub(crate) versions: Versions,
@@ -27,7 +27,7 @@ pub(crate) struct World {
     pub(crate) etcd: Clients,
     /// The count of packets from the operator to etcd.
     pub(crate) operator_traffic: OperatorTraffic,
-    /// True if clusters have TLS, as new ones do that say nothing of it.
+    /// True if clusters use TLS, which is the default for new ones.
     pub(crate) tls: bool,
     /// False on Kubernetes 1.29, which has no ValidatingAdmissionPolicy.
     pub(crate) has_admission_policies: bool,
@@ -40,7 +40,7 @@ pub(crate) struct Versions {
 }
 
 impl World {
-    /// Looks at the bed and connects to its API server.
+    /// Inspects the test cluster and connects to its API server.
     pub(crate) async fn connect(bed: Bed) -> Result<Self> {
         let mut config = Config::from_kubeconfig(&KubeConfigOptions::default())
             .await

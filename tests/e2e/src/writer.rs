@@ -1,5 +1,4 @@
-//! A client with a memory: it writes through the client Service all the time,
-//! and at the end every write that was acknowledged must be there.
+//! A client that writes continuously through the client Service, and checks at the end that every acknowledged write is stored.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -16,7 +15,7 @@ use crate::wait::{secs, until};
 
 /// The timeout of one write, which is then tried again on a new connection.
 const PATIENCE: Duration = Duration::from_millis(1000);
-/// The words for a write that took longer.
+/// The error for a write that took longer.
 const LATE: &str = "no answer in time";
 /// The pause between two writes.
 pub(crate) const PAUSE: Duration = Duration::from_millis(15);

@@ -1,5 +1,4 @@
-//! The benchmark: how long a user waits for each step, beside the same pods
-//! without Muster, and what Muster costs at rest.
+//! The benchmark: the time of each step, compared with the same pods without Muster, and the cost of an idle cluster.
 
 mod report;
 mod rest;
@@ -42,7 +41,7 @@ pub(crate) struct Plan {
     /// The only subject to measure.
     #[arg(long)]
     only: Option<Subject>,
-    /// The time for which a cluster at rest is watched, in seconds; 0 for the times of the steps alone.
+    /// The seconds for which an idle cluster is measured; 0 measures only the steps.
     #[arg(long, default_value_t = 60)]
     rest: u64,
     /// The file for the results.
@@ -56,7 +55,7 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<()> {
     let before = world.bed.call(&["status"]).await.unwrap_or_default();
     let mut results = Results::default();
     let measured = measure(&world, plan, &mut results).await;
-    // The bed is left with the configuration that it had.
+    // Restores the test cluster's configuration.
     if before
         .lines()
         .any(|line| line.starts_with("DNS") && line.ends_with("classic"))

@@ -1,4 +1,4 @@
-//! The figures, as a table for people and as JSON.
+//! The figures, as a table and as JSON.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write as _};
@@ -65,7 +65,7 @@ impl Results {
             .push(seconds);
     }
 
-    /// Adds the cost of a cluster at rest.
+    /// Adds the cost of an idle cluster.
     pub(super) fn add_rest(&mut self, etcd: &str, rest: Rest) {
         self.rests.insert(etcd.to_owned(), rest);
     }

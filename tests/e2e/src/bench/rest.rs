@@ -1,4 +1,4 @@
-//! The cost of a cluster at rest: memory, CPU, API requests.
+//! The cost of an idle cluster: memory, CPU and API requests.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,7 +15,7 @@ use crate::procs::{self, Process};
 use crate::wait::secs;
 use crate::world::{OPERATOR, SYSTEM};
 
-/// The cost of a cluster at rest.
+/// The cost of an idle cluster.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rest {
     /// The cost of each agent, its parent process included.
@@ -33,11 +33,11 @@ pub(super) struct Rest {
     pub(super) requests: BTreeMap<String, usize>,
 }
 
-/// Watches a cluster at rest.
+/// Measures an idle cluster.
 pub(super) async fn watch(cluster: &Cluster<'_>, span: Duration) -> Result<Rest> {
     let cx = cluster.cx;
     cx.step("settling");
-    // Agents look less often after a minute.
+    // Agents poll less often after a minute.
     tokio::time::sleep(secs(75)).await;
     let mut agents = BTreeMap::new();
     for pod in cluster.pods().await?.into_keys() {
@@ -97,7 +97,7 @@ impl Rest {
                 _ if user.starts_with(&operator) => "operator",
                 _ => continue,
             };
-            // A watch is written down when it begins and when it ends.
+            // The audit log has a watch twice: when it opens and when it closes.
             if entry["verb"] == "watch" && entry["stage"] == "ResponseStarted" {
                 continue;
             }

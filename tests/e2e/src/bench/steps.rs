@@ -1,5 +1,4 @@
-//! The steps a user waits for, timed from the API server's answer to the
-//! moment that the judge is content.
+//! The steps that a user waits for, timed from the API server's response until the judge accepts the cluster.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +18,7 @@ use crate::plain;
 use crate::wait::{secs, until, until_every};
 use crate::world::etcd_cluster_resource;
 
-/// The time from one look of the judge to the next: the resolution of the measurements.
+/// The judge's polling interval, which is the resolution of the measurements.
 const LOOK: Duration = Duration::from_millis(25);
 
 /// The step in which a pod is deleted.
@@ -32,8 +31,8 @@ pub(super) const REPLACE_WATCHED: &str = "another pod, with a watch";
 /// once would be charged for the one before it.
 const SETTLE: Duration = Duration::from_secs(6);
 
-/// Lets a cluster come to rest. A kubelet looks at its containers once a second, and the step before has ended with such a look: after
-/// whole seconds, every round would meet the same part of that second.
+/// Lets a cluster become idle. A kubelet polls its containers once a second, and the previous step ended with such a poll. After
+/// a pause of whole seconds, every round would start in the same part of that second.
 async fn settle() {
     tokio::time::sleep(SETTLE + secs(1).mul_f64(rand::random())).await;
 }
@@ -89,7 +88,7 @@ async fn replacements(cluster: &Cluster<'_>) -> Result<[(String, f64); 2]> {
     ])
 }
 
-/// Deletes the pod of a follower; the seconds until the cluster is whole again.
+/// Deletes a follower's pod; returns the seconds until the cluster is healthy again.
 async fn replace(cluster: &Cluster<'_>, size: u32, watched: bool) -> Result<f64> {
     settle().await;
     let seat = (cluster.leader().await? + 1) % size;
@@ -121,7 +120,7 @@ pub(super) async fn create(cluster: &Cluster<'_>, size: u32) -> Result<f64> {
     Ok(start.elapsed().as_secs_f64())
 }
 
-/// The seconds of a change of size. A shrink has two ends: the members have left, and their pods are gone.
+/// The seconds that a resize takes. A scale-down has two times: until the members have left, and until their pods are gone.
 async fn resize(cluster: &Cluster<'_>, from: u32, to: u32, when: &str) -> Result<Vec<(String, f64)>> {
     let patch = Patch::Merge(json!({ "spec": { "size": to } }));
     let first = cluster.address(0).await?;

@@ -1,6 +1,5 @@
-//! Clients that put, compare and swap, and read: some through the client
-//! Service, some of one pod after the other, which finds members that are cut
-//! off and do not know it.
+//! Clients that put, compare and swap, and read. Some use the client Service. The others use each pod in turn, which finds
+//! members that are cut off without knowing it.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -98,7 +97,7 @@ impl Worker {
                 continue;
             }
             self.operate().await;
-            // A direct client looks at another pod every now and then.
+            // A direct client switches to another pod now and then.
             if self.pods.is_some() && self.random.random_bool(0.05) {
                 self.client = None;
             }
@@ -226,7 +225,7 @@ impl Worker {
             ..operation
         });
         if outcome == Outcome::Unknown {
-            // It may still happen: whoever goes on must be somebody else.
+            // The operation may still take effect, so the client continues under a new ID.
             self.client = None;
             self.id = self.identities.get();
             self.identities.set(self.id + 1);

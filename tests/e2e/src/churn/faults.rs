@@ -1,4 +1,4 @@
-//! The actions of the schedule, carried out.
+//! Carries out the actions of the schedule.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -128,7 +128,7 @@ impl Faults {
         Ok(true)
     }
 
-    /// A fault that ends by itself after a while, and at the latest at the end.
+    /// A fault that is undone after a while, or else when the run finishes.
     async fn for_a_while(&self, cluster: &Cluster<'_>, begin: &str, end: &str, span: Duration) -> Result<()> {
         let cx = cluster.cx;
         cx.fault_at_end(end);

@@ -10,7 +10,7 @@ use serde::Serialize;
 /// An operation of one client on one key.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Operation {
-    /// The client; one whose operation's outcome is unknown goes on as another.
+    /// The client's ID, which changes after an operation with an unknown outcome.
     pub(super) client: u32,
     /// The operation.
     pub(super) kind: Kind,

@@ -175,7 +175,7 @@ async fn play(cluster: &Cluster<'_>, schedule: &Schedule, start: Instant, faults
     for event in &schedule.events {
         tokio::time::sleep(event.at.saturating_sub(start.elapsed())).await;
         if let Err(error) = faults.apply(cluster, &event.action, &mut size).await {
-            // A target may be gone, the API server away: the schedule goes on.
+            // The target may be gone, or the API server down. The schedule continues.
             cluster.cx.step(format!("{}: {error:#}", event.action));
         }
     }

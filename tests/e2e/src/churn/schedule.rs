@@ -1,4 +1,4 @@
-//! The schedule: made of a seed alone, so that a run can be repeated.
+//! The schedule, which depends only on a seed, so that a run can be repeated.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::cluster::By;
 
 /// The sizes that are asked for; 3 most often.
 const SIZES: [u32; 8] = [1, 2, 3, 3, 3, 4, 5, 5];
-/// The number of nodes of the bed.
+/// The number of nodes in the test cluster.
 const NODES: u32 = 3;
 
 /// An action on the cluster. Seats are counted modulo its size.
@@ -19,7 +19,7 @@ pub(super) enum Action {
     Scale(u32, By),
     /// A pod is deleted.
     DeletePod(u32),
-    /// A pod is deleted without a word to it.
+    /// A pod is force-deleted.
     ForceDeletePod(u32),
     /// The processes of a container get SIGKILL.
     Kill(u32, &'static str),

@@ -115,7 +115,7 @@ async fn revision(address: &str) -> Result<i64> {
 async fn watch_on(address: String, first: i64, seen: Seen) {
     loop {
         let next = seen.borrow().last().map_or(first, |change| change.revision + 1);
-        // Every stream ends one day; the next one begins where it ended.
+        // Every stream closes eventually. The next one resumes from its last revision.
         let _ended = watch(&address, next, &seen).await;
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

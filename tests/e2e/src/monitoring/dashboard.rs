@@ -26,7 +26,7 @@ pub(crate) struct Panel {
     pub(crate) queries: Vec<Query>,
     /// True if it shows one number.
     pub(crate) is_number: bool,
-    /// True if it says `None` where there is nothing to show: what it lists are troubles.
+    /// True if the panel lists problems, and so shows `None` when it has no data.
     pub(crate) may_be_empty: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Muster's metrics as people see them: a real Prometheus asks the pods by the PodMonitors of `deploy/monitoring/`, plays the
+//! Muster's metrics as users see them: a real Prometheus scrapes the pods with the PodMonitors of `deploy/monitoring/`, evaluates the
 //! alerts, and answers the queries of the dashboards.
 //!
 //! ```text

@@ -1,4 +1,4 @@
-//! A Prometheus of the test's own, and questions to it.
+//! Starts and queries a Prometheus for the test.
 
 use std::fs;
 use std::net::TcpListener;
@@ -14,7 +14,7 @@ use crate::agent;
 
 const HOST: &str = "127.0.0.1";
 
-/// The running server. It ends with this value.
+/// The running server, which is killed when this is dropped.
 pub(crate) struct Prometheus {
     port: u16,
     _process: Child,

@@ -1,4 +1,4 @@
-//! etcd's own authentication: scaling and replacing go on with it, and whatever agents need of it comes back.
+//! Scaling and replacement work with etcd's authentication enabled, and deleted users and passwords are restored.
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
@@ -18,7 +18,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "authentication",
-        "3→5→3 with etcd's authentication on; lost users, passwords, volumes and pods come back; off, and on by hand",
+        "3→5→3 with authentication; deleted users, passwords, volumes and pods return; it is disabled, and enabled with etcdctl",
         authentication
     )
     .every_version()
@@ -38,7 +38,7 @@ struct Nobody<'a> {
 }
 
 impl Nobody<'_> {
-    /// Writes a key, as a user with a password or as nobody.
+    /// Writes a key, as a user with a password or anonymously.
     async fn write(&self, user: Option<(&str, &str)>) -> Result<()> {
         let files = secret(self.cx, "demo-server-tls").await?;
         let file = |name: &str| files[name].clone();
@@ -66,7 +66,7 @@ async fn authentication(cx: &Ctx) -> Result<()> {
     cx.step("kubectl create secret demo-etcd-root, and apply demo with auth.enabled");
     let brought = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "demo-etcd-root" },
-        // As from a file, whose last line ends.
+        // With a trailing newline, as from a file.
         "stringData": { "password": "brought-along\n" },
     });
     cx.kubectl.apply(&brought).await?;
@@ -143,7 +143,7 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Waits until so many members run a version.
+/// Waits until at least this many members run a version.
 async fn runs(cluster: &Cluster<'_>, members: usize, version: &str) -> Result<()> {
     until_every(
         &format!("{members} members to run {version}"),
@@ -161,7 +161,7 @@ async fn runs(cluster: &Cluster<'_>, members: usize, version: &str) -> Result<()
     .await
 }
 
-/// Turns authentication off, on and off again, and then on by hand.
+/// Disables, enables and disables authentication in the spec, and then enables it with etcdctl.
 async fn by_hand(nobody: &Nobody<'_>, agents: &str) -> Result<()> {
     let Nobody { cx, cluster } = *nobody;
     set_auth(cx, &json!({ "enabled": false })).await?;
@@ -180,7 +180,7 @@ async fn by_hand(nobody: &Nobody<'_>, agents: &str) -> Result<()> {
         Ok(())
     })
     .await?;
-    // As the operations guide has it.
+    // The commands of the manual.
     etcdctl(cx, &format!("user delete {agents}")).await?;
     etcdctl(cx, &format!("user add {agents} --no-password")).await?;
     etcdctl(cx, &format!("user grant-role {agents} root")).await?;
@@ -204,7 +204,7 @@ async fn by_hand(nobody: &Nobody<'_>, agents: &str) -> Result<()> {
         },
     )
     .await?;
-    // Root's password is in the Secret still.
+    // The Secret still has root's password.
     set_auth(cx, &json!({ "enabled": true })).await?;
     auth_settled(cluster, true).await?;
     cluster.scale(1, By::Scale).await?;

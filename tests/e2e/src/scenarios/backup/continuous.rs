@@ -1,4 +1,4 @@
-//! The life of a continuous backup, and new clusters from it.
+//! A continuous backup from start to removal, and restores from it.
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{Client, DeleteOptions, PutOptions, Txn, TxnOp};

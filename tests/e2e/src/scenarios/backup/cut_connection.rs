@@ -1,4 +1,4 @@
-//! The connection to a store that is cut: what is there afterwards is a whole snapshot, or none.
+//! A backup whose connection to the store is cut leaves a complete snapshot or none.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ use crate::scenarios::shared::backups::fill;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "backup-s3-cut",
-    "the connection to S3 is cut at many bytes, for a moment and for good: each snapshot in the list is whole, and the next one works",
+    "the connection to S3 is cut at many offsets, briefly and permanently: each listed snapshot is complete, and the next backup works",
     cut_anywhere
 )
 .within(900)
@@ -36,17 +36,17 @@ const PATIENCE: [&str; 2] = ["2", "30"];
 #[derive(Clone, Copy, Debug)]
 enum CutPoint {
     Never,
-    /// Bytes to the store: of a request.
+    /// Bytes of requests to the store.
     Sent(u64),
-    /// Bytes from the store: of an answer, when it has done what it was asked to.
+    /// Bytes of responses, after the store has carried out the request.
     Answered(u64),
 }
 
-/// A way to the store that can be cut.
+/// A TCP proxy for the store that can cut its connections.
 struct FrailWay {
     store: String,
     cut: Cell<CutPoint>,
-    /// True if nobody gets through after the cut.
+    /// True if new connections also fail after the cut.
     for_good: Cell<bool>,
     is_cut: Cell<bool>,
     /// True if a connection carries less than a megabyte a second.
@@ -56,7 +56,7 @@ struct FrailWay {
 }
 
 impl FrailWay {
-    /// Opens the way; returns its address.
+    /// Starts the proxy; returns its address.
     async fn open(store: &str) -> Result<(Rc<Self>, SocketAddr)> {
         let way = Rc::new(Self {
             store: store.to_owned(),
@@ -73,14 +73,14 @@ impl FrailWay {
         tokio::task::spawn_local(async move {
             while let Ok((client, _)) = listener.accept().await {
                 let way = Rc::clone(&opened);
-                // Its end is the end of both connections.
+                // Both connections close when this task finishes.
                 tokio::task::spawn_local(async move { way.carry(client).await });
             }
         });
         Ok((way, address))
     }
 
-    /// Begins anew, with the next cut.
+    /// Resets the counters, and sets the next cut.
     fn reset(&self, cut: CutPoint, for_good: bool) {
         self.cut.set(cut);
         self.for_good.set(for_good);
@@ -107,7 +107,7 @@ impl FrailWay {
         }
     }
 
-    /// Passes bytes on until the connection ends, or the count of all connections reaches the limit.
+    /// Forwards bytes until the connection closes, or the total of all connections reaches the limit.
     async fn pass(
         &self,
         mut from: impl AsyncRead + Unpin,
@@ -156,7 +156,7 @@ impl Program {
         command
             .args(["--store", &self.store, "--settings"])
             .arg(self.folder.join(settings));
-        // As a platform gives them; the Jobs of other scenarios have a Secret.
+        // Credentials from the environment, as a platform provides them. The Jobs of other scenarios use a Secret.
         command.envs([("AWS_ACCESS_KEY_ID", "muster"), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)]);
         let output = command.kill_on_drop(true).output().await?;
         let said = [output.stdout, output.stderr].concat();
@@ -196,7 +196,7 @@ impl Program {
     }
 }
 
-/// The program of the image, which is there if the bed is.
+/// The image's `muster-backup`, which was built for the test cluster.
 fn program(cx: &Ctx) -> Result<PathBuf> {
     let targets = std::fs::read_dir(cx.world.bed.root().join("target"))?;
     let mut built = targets
@@ -241,7 +241,7 @@ async fn cut_anywhere(cx: &Ctx) -> Result<()> {
     let mut known = program.keys().await?;
     let (mut saved, mut failed) = (0, 0);
     let cuts = (0..CUTS).flat_map(|n| {
-        // The last are those of the entry and its answers.
+        // Some cuts are close to the end, in the snapshot's metadata entry and the responses to it.
         let at = |total: u64| {
             if n % 3 == 0 {
                 total - total / 4_000 * n / 3
@@ -284,7 +284,7 @@ async fn cut_anywhere(cx: &Ctx) -> Result<()> {
     Ok(std::fs::remove_dir_all(&folder)?)
 }
 
-/// A bucket that is not there is told in the store's own words.
+/// A missing bucket is reported with the store's own error.
 async fn without_bucket(program: Program) -> Result<()> {
     let store = "s3://missing".to_owned();
     let (good, said) = Program { store, ..program }.save(PATIENCE[1]).await?;

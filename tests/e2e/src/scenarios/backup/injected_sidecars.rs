@@ -13,7 +13,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Main,
         "injected-sidecar",
-        "every pod gets a sidecar and variables that etcd would misread: the cluster forms, backups complete, a schedule goes on, and a restore works",
+        "every pod gets a sidecar and variables that etcd would misread: the cluster forms, and backups, a schedule and a restore work",
         succeeds
     ),
     scenario!(

@@ -1,4 +1,4 @@
-//! Backups in a namespace with limits, and schedules as people mistype them.
+//! Backup Jobs in a namespace with a LimitRange, and mistyped schedules.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};

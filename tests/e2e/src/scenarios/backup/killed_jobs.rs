@@ -1,4 +1,4 @@
-//! Jobs of backups and restores that are killed in the middle of their work.
+//! Backup and restore Jobs continue after they are killed.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -16,14 +16,14 @@ use crate::wait::{secs, until, until_every};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "backup-killed",
-    "a backup is killed as it writes, and then the members that it may read from; a restore is killed twice: each goes on by itself, and the data is whole",
+    "a backup is killed while it writes, then the members that it may read from; a restore is killed twice: both complete with all data",
     killed
 )
 .within(600)];
 
-/// Snapshots of 24 MB that etcd has to send, as it keeps earlier revisions.
+/// How often 24 MB are written. etcd keeps the earlier revisions, so the snapshot has them all.
 const REVISIONS: usize = 8;
-/// Bytes after which a snapshot is on its way.
+/// The bytes after which a snapshot counts as started.
 const BEGUN: u64 = 1_000_000;
 
 async fn killed(cx: &Ctx) -> Result<()> {
@@ -57,7 +57,7 @@ async fn killed(cx: &Ctx) -> Result<()> {
     cx.kubectl.apply(&manifest).await?;
     for pause in [0, 300] {
         let program = working(cx, "restore").await?;
-        // The second one has begun to send.
+        // The second process is killed after it has begun to send.
         tokio::time::sleep(Duration::from_millis(pause)).await;
         program.signal(Signal::KILL)?;
         cx.step("the program that brings the snapshot is killed");
@@ -91,7 +91,7 @@ async fn working(cx: &Ctx, task: &str) -> Result<Process> {
     procs::appears(&format!("muster-backup {task}"), secs(120), works).await
 }
 
-/// The folder of the volume that a claim has.
+/// The folder of a PVC's volume.
 async fn folder_of(cx: &Ctx, claim: &str) -> Result<PathBuf> {
     until("a volume for the backups", secs(60), async || {
         let volume = cx.kubectl.volume_of(claim).await?;
@@ -101,7 +101,7 @@ async fn folder_of(cx: &Ctx, claim: &str) -> Result<PathBuf> {
     .await
 }
 
-/// Waits until another snapshot is on its way into a folder.
+/// Waits until another snapshot is being written to a folder.
 async fn writes(folder: &Path) -> Result<()> {
     let before = bytes_in(folder)?;
     until_every(
@@ -121,7 +121,7 @@ fn bytes_in(folder: &Path) -> Result<u64> {
     let mut bytes = 0;
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
-        // Files get other names as they are finished.
+        // A file is renamed when it is complete.
         let Ok(about) = entry.metadata() else { continue };
         bytes += if about.is_dir() {
             bytes_in(&entry.path())?

@@ -1,4 +1,4 @@
-//! Data that other tools made: their snapshots, and the volumes of a Helm chart.
+//! Restores from data that other tools wrote: their snapshots, and the volumes of a Helm chart.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Restores that cannot work: each has its sentence, and no cluster is formed with less than was asked for.
+//! An impossible restore reports its cause, and never starts a cluster with less data than requested.
 
 use anyhow::{Context as _, Result, ensure};
 use muster_api::sha256::Sha256;
@@ -17,7 +17,7 @@ use crate::wait::{secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "restore-refused",
-    "a snapshot that is too new, damaged, none at all, or too large for the volume, and clones that are not there: a sentence each, and no cluster",
+    "a snapshot that is too new, corrupt, invalid or too large for the volume, and missing clones: each is reported, and no cluster starts",
     refused
 )
 .within(900)];
@@ -53,11 +53,11 @@ async fn refused(cx: &Ctx) -> Result<()> {
     damaged(cx).await
 }
 
-/// A volume without room for the snapshot, then without room for the data beside it, and then with enough.
+/// A volume that is too small for the snapshot, then for the restored data beside it, and then large enough.
 async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<()> {
     let small = begin(cx, "small", VERSION, from_file).await?;
     waits(&small, "to be uploaded").await?;
-    // The bed's volumes are folders of one disk. This one becomes a file system of its own, with what it has.
+    // The test cluster's volumes are folders on one disk. This one becomes a tmpfs with the same contents.
     let folder = folder_of(cx, "data-small-0").await?;
     let node = format!("--hostname-override={}", small.pod(0).await?.node.context("no node")?);
     let kubelet = procs::appears("the kubelet", secs(5), |process| process.command.contains(&node)).await?;
@@ -70,7 +70,7 @@ async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<(
             Ok(())
         }
     };
-    // The end of a pod that has the folder would take the mount with it.
+    // A pod that uses the folder would remove the mount when it terminates.
     small.scale(0, By::Patch).await?;
     on_node(r#"cd "$1"; mount -t tmpfs -o size=10m tmpfs "$1"; cp -a . "$1""#).await?;
     cx.at_end("the small volume", on_node(r#"umount --lazy "$1""#));
@@ -84,7 +84,7 @@ async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<(
     small.check_data("before").await
 }
 
-/// A snapshot of which the store has changed one bit.
+/// A snapshot with one bit flipped in the store.
 async fn damaged(cx: &Ctx) -> Result<()> {
     back_up(cx).await?;
     let folder = format!("{}/{}/demo", folder_of(cx, "backups").await?, cx.namespace);
@@ -105,7 +105,7 @@ async fn damaged(cx: &Ctx) -> Result<()> {
     waits(&cluster, "is corrupt in the store").await
 }
 
-/// Applies a cluster of one that is to begin with something.
+/// Applies a cluster of size 1 with this `spec.bootstrap`.
 async fn begin<'a>(cx: &'a Ctx, name: &str, version: &str, bootstrap: &Value) -> Result<Cluster<'a>> {
     cx.step(format!("kubectl apply {name} with {bootstrap}"));
     let cluster = cx.cluster(name);
@@ -115,7 +115,7 @@ async fn begin<'a>(cx: &'a Ctx, name: &str, version: &str, bootstrap: &Value) ->
     cx.kubectl.apply(&manifest).await.map(|_| cluster)
 }
 
-/// Hands the good snapshot in, which has to fail with these words.
+/// Uploads the valid snapshot, which must fail with this message.
 async fn not_taken(plugin: &Plugin<'_>, cluster: &Cluster<'_>, words: &str) -> Result<()> {
     let output = plugin.run(&format!("restore {} demo.db", cluster.name())).await?;
     let said = String::from_utf8_lossy(&output.stderr);
@@ -124,7 +124,7 @@ async fn not_taken(plugin: &Plugin<'_>, cluster: &Cluster<'_>, words: &str) -> R
     waits(cluster, "to be uploaded").await
 }
 
-/// Waits until the status has these words, and checks that nothing was formed.
+/// Waits until the status contains this text, and checks that no cluster has served.
 async fn waits(cluster: &Cluster<'_>, words: &str) -> Result<()> {
     cluster.cx.note(cluster.says("Ready", words, secs(90)).await?);
     let served = cluster.cx.watch.cluster_ids(cluster.name());
@@ -143,7 +143,7 @@ fn junk(snapshot: &[u8]) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The folder of a claim's volume on this machine.
+/// The folder of a PVC's volume on this machine.
 async fn folder_of(cx: &Ctx, claim: &str) -> Result<String> {
     let volume = cx.kubectl.volume_of(claim).await?;
     Ok(volume["spec"]["local"]["path"]

@@ -1,4 +1,4 @@
-//! A restore gives what was asked for, or stops and says why.
+//! A restore uses the snapshot that was requested, or stops and reports why.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;

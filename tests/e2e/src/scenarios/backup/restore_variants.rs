@@ -1,4 +1,4 @@
-//! Clusters that begin with a snapshot, in other circumstances than where it was taken; and with one that others made.
+//! Restores into a different kind of cluster, and of snapshots with users, with encryption, or from `etcdctl`.
 
 use std::collections::BTreeMap;
 
@@ -18,27 +18,27 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "restore-elsewhere",
-        "a snapshot of one member with TLS: three members without volumes and in plain text begin with it, and one of another version",
+        "a snapshot of one member with TLS is restored as three ephemeral members in plain text, and with another etcd version",
         elsewhere
     )
     .every_version(),
     scenario!(
         Hard,
         "restore-users",
-        "a snapshot with users in it, tried before it counts: the new cluster knows them, and its agents settle in",
+        "a verified snapshot with users: the new cluster has them, and its agents can authenticate",
         users
     )
     .every_version(),
     scenario!(
         Hard,
         "restore-encrypted",
-        "an encrypted snapshot: without its key, and in a cluster of an earlier etcd, nothing is formed and the status says why; with the key it is",
+        "an encrypted snapshot is refused without its key or by an earlier etcd, and the status says why; with the key it is restored",
         encrypted
     ),
     scenario!(
         Hard,
         "restore-kubernetes",
-        "a snapshot of the etcd under a Kubernetes, taken with etcdctl: an API server on the new cluster has every object",
+        "a snapshot of Kubernetes' own etcd, taken with etcdctl: an API server on the restored cluster has every object",
         kubernetes
     )
     .alone(),
@@ -120,7 +120,7 @@ async fn users(cx: &Ctx) -> Result<()> {
         .run_line("exec demo-0 -c etcd -- etcdctl user add somebody:secret")
         .await?;
     back_up(cx).await?;
-    // As docs/guides/restore.md has it.
+    // The step from docs/guides/restore.md.
     let password = cx.kubectl.get("secret/demo-etcd-root").await?.context("no password")?;
     cx.kubectl
         .apply(&json!({
@@ -164,7 +164,7 @@ async fn kubernetes(cx: &Ctx) -> Result<()> {
     etcdctl.args(["--endpoints=http://127.0.0.1:2379", "snapshot", "save"]);
     let saved = etcdctl.arg(plugin.folder.join("kubernetes.db")).output().await?;
     ensure!(saved.status.success(), "{}", String::from_utf8_lossy(&saved.stderr));
-    // What comes and goes at this moment may be there or not.
+    // An object that is created or deleted right now may be in the snapshot or not.
     let after = objects(cx, None).await?;
     let expected: Vec<_> = before
         .into_iter()
@@ -174,7 +174,7 @@ async fn kubernetes(cx: &Ctx) -> Result<()> {
     plugin.tell("restore copy kubernetes.db").await?;
     copy.converged(1, secs(120)).await?;
     let url = api_load::serve(&copy).await?;
-    // Kinds of objects that are defined by objects are served a moment later.
+    // Custom resources are served a moment later.
     until("every object", secs(60), async || {
         let there = objects(cx, Some(&url)).await?;
         let missing: Vec<_> = expected

@@ -1,4 +1,4 @@
-//! The samples for backups, as docs/guides/backup.md has a user apply them.
+//! The backup samples, applied as docs/guides/backup.md describes.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::wait::{secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "backup-samples",
-    "the samples of a backup, a schedule and a restore, and a backup of the schedule right now: as docs/guides/backup.md has them",
+    "the samples of a backup, a schedule and a restore, and a manual run of the schedule, as in docs/guides/backup.md",
     samples
 )
 .within(600)
@@ -27,7 +27,7 @@ async fn samples(cx: &Ctx) -> Result<()> {
     let endpoint = Bed::find()?.call(&["s3", "up"]).await?;
     let keys = json!({
         "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_ENDPOINT": endpoint,
-        // Of the gateway, which has only this one. The Secret counts before the settings.
+        // The gateway's only region. The Secret takes precedence over the settings.
         "AWS_REGION": "us-east-1", "ca.crt": authority(cx).await?,
     });
     secret(cx, "store-credentials", &keys).await?;
@@ -48,7 +48,7 @@ async fn samples(cx: &Ctx) -> Result<()> {
     })
     .await?;
     let first = at_once(cx, "first").await?;
-    // Of one day only the newest stays.
+    // Retention keeps only the newest backup of each day.
     let second = at_once(cx, "second").await?;
     until("the earlier backup of the day to go", secs(30), async || {
         let left = of_schedule(cx).await?;
@@ -64,7 +64,7 @@ async fn samples(cx: &Ctx) -> Result<()> {
     under_the_same_name(&cluster).await
 }
 
-/// A snapshot is not restored over data, and is when that has been deleted.
+/// A restore leaves existing data alone, and proceeds once that data is deleted.
 async fn under_the_same_name(cluster: &Cluster<'_>) -> Result<()> {
     let cx = cluster.cx;
     cluster.put_data("after").await?;
@@ -102,7 +102,7 @@ async fn apply(cx: &Ctx, name: &str, change: impl Fn(&str) -> String) -> Result<
     cx.kubectl.apply(&manifest).await.map(drop)
 }
 
-/// Has the schedule make a backup right now; returns its name.
+/// Runs the schedule now; returns the EtcdBackup's name.
 async fn at_once(cx: &Ctx, job: &str) -> Result<String> {
     let before = of_schedule(cx).await?;
     cx.step("kubectl create job --from=cronjob/nightly");

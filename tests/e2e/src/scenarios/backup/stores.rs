@@ -1,4 +1,4 @@
-//! Backups, and new clusters from them: with a volume as the store, and with an S3 gateway.
+//! Backups to each kind of store, and restores from them: a PVC, S3, Google Cloud Storage and Azure Blob Storage.
 
 use std::rc::Rc;
 
@@ -20,7 +20,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "backup-claim",
-        "an EtcdBackup on a volume, and another cluster from it: with the data of that time, later revisions, and both serve",
+        "an EtcdBackup to a PVC is restored as another cluster, with the data of that time and later revisions; both clusters serve",
         on_a_volume
     )
     .every_version()
@@ -28,7 +28,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "backup-s3",
-        "a schedule with a wrong key for S3, which has an authority of its own, says so, goes on with the right one, and its newest snapshot makes a cluster in another namespace",
+        "a schedule for S3 with a private CA reports a wrong key and continues with the right one; its newest snapshot is restored in another namespace",
         in_a_bucket
     )
     .within(600)
@@ -37,14 +37,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "backup-clouds",
-        "the same on stand-ins for Google Cloud Storage and Azure Blob Storage: of an empty etcd, in one request and in parts",
+        "backups to emulators of Google Cloud Storage and Azure Blob Storage: of an empty etcd, in one request and in parts",
         in_the_clouds
     )
     .within(600)
     .needs(&[Tool::FakeGcsServer, Tool::Azurite]),
 ];
 
-/// The credentials of the gateway, which the bed has.
+/// The secret key of the test cluster's S3 gateway.
 pub(super) const SECRET_KEY: &str = "muster-secret";
 
 async fn on_a_volume(cx: &Ctx) -> Result<()> {
@@ -78,7 +78,7 @@ async fn on_a_volume(cx: &Ctx) -> Result<()> {
     demo.check_data("after").await
 }
 
-/// A watch that goes on from a revision of before ends with the word that tells clients to read everything anew.
+/// Checks that a watch from a revision before the restore is cancelled as compacted, so that clients list again.
 pub(super) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> Result<()> {
     let mut client = connect(&copy.address(0).await?).await?;
     let options = WatchOptions::new().with_prefix().with_start_revision(revision);
@@ -86,7 +86,7 @@ pub(super) async fn old_watchers_are_told(copy: &Cluster<'_>, revision: i64) -> 
     let told = async {
         loop {
             let said = stream.message().await?.context("the stream ended")?;
-            // The first one says that the watch is made.
+            // The first response only confirms the watch.
             if !said.created() {
                 ensure!(said.canceled() && said.compact_revision() >= revision, "{said:?}");
                 return Ok(());
@@ -150,8 +150,8 @@ async fn in_a_bucket(cx: &Ctx) -> Result<()> {
     restored(&there, latest).await.map(drop)
 }
 
-/// Has the schedule `minutely` make another backup, for which the first one goes, and then no more: a restore is to find the newest
-/// one until its end.
+/// Runs the schedule `minutely` again, which prunes the first backup. Then suspends it, so that the newest snapshot stays until
+/// the restore has finished.
 async fn only_the_newest_stays(cx: &Ctx, first: &str) -> Result<()> {
     cx.step("another backup right now: the first one goes");
     cx.kubectl.run_line("create job again --from=cronjob/minutely").await?;
@@ -251,7 +251,7 @@ pub(super) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
     secret(cx, "s3", &keys).await
 }
 
-/// The authority of the bed, which has signed the gateway's certificate, too.
+/// The test cluster's CA, which also signed the gateway's certificate.
 pub(super) async fn authority(cx: &Ctx) -> Result<String> {
     // Kubernetes writes it into each new namespace.
     until("the bed's authority", secs(30), async || {

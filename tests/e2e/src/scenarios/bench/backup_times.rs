@@ -1,5 +1,5 @@
-//! The cost of a backup of 2 GB, beside `etcdctl snapshot save`: both write to the same disk. Nothing is asserted about times:
-//! the documentation has them.
+//! The cost of a backup of 2 GB, compared with `etcdctl snapshot save` to the same disk. No time is asserted:
+//! docs/reference/performance.md has the results.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -30,9 +30,9 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The bytes of a value, and the number of values: half of a value compresses.
 const VALUE: usize = 1_000_000;
 const VALUES: u32 = 2_000;
-/// The CPU limit of a backup that has time.
+/// The CPU limit of a throttled backup.
 const GENTLE: &str = "50m";
-/// The MiB that a backup may take.
+/// The memory that a backup may use, in MiB.
 const MOST_MEMORY: f64 = 64.0;
 
 /// The cost of one run.
@@ -40,7 +40,7 @@ struct Cost {
     seconds: f64,
     /// The largest resident set in MiB.
     memory: f64,
-    /// Writes in a second meanwhile.
+    /// Writes per second during the run.
     writes: f64,
 }
 
@@ -160,7 +160,7 @@ async fn etcdctl(cx: &Ctx) -> Result<String> {
     Ok(format!("{programs}/etcdctl"))
 }
 
-/// Waits for a process, and then for its end. It is set apart with the seat that `source` names, if that names one.
+/// Waits until a process starts and exits. If `source` returns a seat, the two share a core of their own.
 async fn cost_of(
     cluster: &Cluster<'_>,
     fits: impl Fn(&Process) -> bool,
@@ -186,7 +186,7 @@ async fn cost_of(
     })
 }
 
-/// The largest resident set of a process so far, in MiB; none when it has ended.
+/// The peak resident set of a process, in MiB; none after it has exited.
 fn highest(process: &Process) -> Option<f64> {
     let text = std::fs::read_to_string(process.folder().join("status")).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
@@ -194,7 +194,7 @@ fn highest(process: &Process) -> Option<f64> {
     Some(kib / 1024.0)
 }
 
-/// Does something while a client writes one small value after the other; returns its writes in a second, too.
+/// Runs `work` while a client writes small values in sequence; also returns the writes per second.
 async fn writes_during<T>(cluster: &Cluster<'_>, work: impl Future<Output = T>) -> Result<(T, f64)> {
     // The Service would choose another member each time.
     let client = connect(&cluster.address(cluster.leader().await?).await?).await?;

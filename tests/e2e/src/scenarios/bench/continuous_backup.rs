@@ -199,7 +199,7 @@ fn segments_of(cx: &Ctx, timeline: &str) -> Result<PathBuf> {
     Ok(archiver(cx)?.folder().join(folder))
 }
 
-/// Notes when the store's last revision rises, from the files' names. After `length`, it goes on to the worst moment for a
+/// Notes when the store's last revision rises, from the files' names. After `length`, it continues until the worst moment for a
 /// loss, just before the next segment.
 async fn observe(segments: &Path, length: Duration) -> Result<Vec<(i64, Instant)>> {
     let (start, mut seen) = (Instant::now(), Vec::<(i64, Instant)>::new());

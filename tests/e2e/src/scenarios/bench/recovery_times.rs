@@ -1,5 +1,5 @@
-//! Times that a cluster of three takes to recover from each fault: until it takes writes again, and until it is whole.
-//! Nothing is asserted about the times: docs/reference/performance.md has them.
+//! The time that a cluster of three needs after each fault: until it accepts writes, and until it is healthy. No time is
+//! asserted: docs/reference/performance.md has the results.
 
 use std::time::{Duration, Instant};
 
@@ -20,7 +20,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Bench,
         "recovery-times",
-        "how long writes stop, and the cluster is not whole, after each of six faults",
+        "how long writes stop, and how long the cluster is degraded, after each of six faults",
         times
     )
     .within(600),
@@ -35,7 +35,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 
 /// The bytes of a value: etcd keeps 15,000 entries in its memory, and sends a joiner the database only when it has had more.
 const VALUE: usize = 50_000;
-/// Writes at a time that fill a database.
+/// The concurrent writes that fill a database.
 const FILLERS: usize = 32;
 /// The time for which the leader is cut off: longer than an election.
 const CUT: Duration = secs(10);
@@ -86,7 +86,7 @@ async fn large(cx: &Ctx) -> Result<()> {
 }
 
 async fn measure(cluster: &Cluster<'_>, what: &str, strike: Strike, leads: bool) -> Result<()> {
-    // Each fault strikes a cluster at rest.
+    // Lets the cluster become idle before each fault.
     tokio::time::sleep(secs(8)).await;
     let leader = cluster.leader().await?;
     let seat = if leads { leader } else { (leader + 1) % 3 };
@@ -139,7 +139,7 @@ async fn cut_off(cluster: &Cluster<'_>) -> Result<()> {
     note_outage(cluster, what, healed.elapsed(), writer).await
 }
 
-/// Makes the database as large as a joiner of a busy control plane finds it.
+/// Fills the database to a size that a busy control plane has.
 pub(super) async fn fill(cluster: &Cluster<'_>, megabytes: usize) -> Result<()> {
     cluster.cx.step(format!("{megabytes} MB are written"));
     let client = connect(&cluster.address(0).await?).await?;

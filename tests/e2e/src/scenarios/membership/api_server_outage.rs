@@ -1,5 +1,4 @@
-//! The API server is away, for two minutes or for seconds. etcd serves on; the
-//! step goes on when it is back.
+//! API server outages of two minutes or a few seconds: etcd keeps serving, and scaling continues afterwards.
 
 use std::time::Instant;
 
@@ -19,21 +18,21 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "api-down-create",
-        "the API server goes while a cluster of 3 is made",
+        "the API server stops while a cluster of 3 is created",
         create
     )
     .alone()
     .within(600),
-    scenario!(Hard, "api-down-grow", "the API server goes during 1→3", grow)
+    scenario!(Hard, "api-down-grow", "the API server stops during 1→3", grow)
         .alone()
         .within(600),
-    scenario!(Hard, "api-down-shrink", "the API server goes during 3→1", shrink)
+    scenario!(Hard, "api-down-shrink", "the API server stops during 3→1", shrink)
         .alone()
         .within(600),
     scenario!(
         Hard,
         "api-blink",
-        "the API server goes for seconds, again and again: the operator stays and sees what is asked for next",
+        "the API server stops repeatedly for seconds: the operator keeps running, and sees the next change",
         blink
     )
     .alone(),
@@ -41,9 +40,9 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 
 /// The length of an outage, in seconds.
 const AWAY: u64 = 120;
-/// The same, and the size that is asked for next. The bed's API server needs about three seconds more. The first time
-/// is too short for the operator to lose its Lease, so that it has to go on with the watches that broke; later it loses
-/// it, and an operator that ends for that is started again later and later.
+/// The seconds of each short outage, and the size that is requested after it. The API server needs about 3 s more to start. The
+/// first outage is too short for the operator to lose its Lease, so it must recover its broken watches. In the others it loses
+/// the Lease, and an operator that exited for that would be restarted with a growing backoff.
 const BLINKS: [(u64, u32); 4] = [(3, 2), (13, 3), (13, 4), (13, 5)];
 
 async fn create(cx: &Ctx) -> Result<()> {
@@ -120,8 +119,7 @@ async fn blink(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Takes the API server away. Until the cluster has converged, Kubernetes' own controllers may be behind: they look
-/// again after up to 90 s.
+/// Stops the API server. Until the cluster has converged, Kubernetes' own controllers may lag: they retry after up to 90 s.
 async fn away(cx: &Ctx, seconds: u64) -> Result<()> {
     cx.fault_at_end("api-up");
     cx.watch.status_may_be_stale(true);

@@ -1,4 +1,4 @@
-//! A new cluster.
+//! Creates clusters of 1 and 3 members.
 
 use anyhow::{Result, ensure};
 

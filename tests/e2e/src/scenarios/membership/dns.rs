@@ -1,4 +1,4 @@
-//! DNS as many clusters have it: answers that are half a minute old, or none.
+//! Scaling and restarts while DNS answers are cached for 30 s, or DNS is down.
 
 use std::time::Instant;
 

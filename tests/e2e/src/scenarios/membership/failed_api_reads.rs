@@ -1,4 +1,4 @@
-//! Reads that fail: the seat says which kind of failure it is, and joins once the cause is gone.
+//! A seat whose reads from the API server fail reports the kind of failure, and joins once the cause is gone.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The time from a fault, or its end, to the seat's new reason: a few reads and one write of the status.
 const SAID: Duration = secs(60);
 
-/// The operator is away all the while: it would restore the Role, and the size.
+/// The operator stays stopped, because it would restore the Role and the size.
 async fn reason_comes_through(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let before = cluster.create(1).await?;
@@ -115,7 +115,7 @@ async fn patch(cluster: &Cluster<'_>, kind: &str, name: &str, patch: &Value) -> 
     cluster.cx.kubectl.run(&args).await.map(drop)
 }
 
-/// Waits until the EtcdCluster's status gives this reason for a seat, and its sentence has a word.
+/// Waits until the EtcdCluster's status has this reason for a seat, with a message that contains `word`.
 async fn seat_says(cluster: &Cluster<'_>, seat: u32, expected: &str, word: &str) -> Result<()> {
     let name = cluster.seat(seat);
     let what = format!("the status to say {expected} of {name}, and {word:?}");
@@ -134,7 +134,7 @@ async fn seat_says(cluster: &Cluster<'_>, seat: u32, expected: &str, word: &str)
     Ok(())
 }
 
-/// Waits until a seat's own agent gives this reason: with no way to the API server, it is told here alone.
+/// Waits until a seat's agent reports this reason. Without the API server, only its own endpoint can.
 async fn agent_says(cluster: &Cluster<'_>, seat: u32, expected: &str) -> Result<()> {
     let name = cluster.seat(seat);
     let ip = cluster.pod(seat).await?.ip.context("a pod without an address")?;
@@ -154,7 +154,7 @@ fn reason_and_sentence(said: &Value) -> (&str, &str) {
     (text("reason"), text("why"))
 }
 
-/// Checks that only the seats below `seats` have members: nobody joins on what could not be read.
+/// Checks that only the seats below `seats` have members: no seat may join after a failed read.
 async fn only(cluster: &Cluster<'_>, seats: u32) -> Result<()> {
     let names: Vec<_> = (0..seats).map(|seat| cluster.seat(seat)).collect();
     let what = format!("the members to be {names:?}");

@@ -1,4 +1,4 @@
-//! The duties of the agent beside the leader, while it is cut off from the API server: a deputy does them.
+//! A fallback agent takes over the duties of the leader's agent while that is cut off from the API server.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -26,7 +26,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .within(420),
 ];
 
-/// Lets seat 0 lead, and cuts its agent off from the API server; returns what heals that.
+/// Makes seat 0 the leader, and cuts its agent off from the API server; returns the fault command that heals the cut.
 async fn cut_leader_off(cx: &Ctx, cluster: &Cluster<'_>) -> Result<String> {
     cluster.lead_from(0).await?;
     let ends = format!("{} api", cluster.end(&[0]));
@@ -68,8 +68,8 @@ async fn removes(cx: &Ctx) -> Result<()> {
     cx.fault(&heal).await?;
     cx.start_operator().await?;
     let after = cluster.converged(2, secs(120)).await?;
-    // Its watch was cut for a minute, and is begun again after 90 s of silence. A pod whose agent cannot learn that the
-    // namespace goes ends late.
+    // The agent's watch was cut for a minute, and restarts after 90 s of silence. An agent that cannot learn of the namespace's
+    // deletion would delay its pod's termination.
     until("the agent of seat 0 to notice the new size", secs(120), async || {
         let pod = cluster.pod(0).await?;
         let report = agent::status(&pod.ip.context("seat 0 has no address")?).await?;

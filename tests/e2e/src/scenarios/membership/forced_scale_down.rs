@@ -1,4 +1,4 @@
-//! Scaled down behind everybody's back, so that nobody could leave.
+//! The StatefulSet is scaled down while no member can leave: the operator restores the quorum, and then scales down safely.
 
 use anyhow::{Result, ensure};
 
@@ -19,7 +19,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Main,
         "rescue-woken-smaller",
-        "a hibernated cluster of 5 is woken at 1 by hand: it ends at 1 with all its data",
+        "a hibernated cluster of 5 is woken with 1 replica: it reaches size 1 with all its data",
         woken_smaller
     )
     .within(600),
@@ -29,7 +29,7 @@ async fn rescue(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let before = cluster.create(5).await?;
     cluster.put_data("before").await?;
-    // Neither the agents nor the hooks of the seats that go get to do anything.
+    // Neither the agents nor the preStop hooks of the departing seats can run.
     for seat in 1..5 {
         let name = cluster.seat(seat);
         for container in ["agent", "etcd"] {
@@ -65,7 +65,7 @@ async fn woken_smaller(cx: &Ctx) -> Result<()> {
     ends_at_one(&cluster, before.cluster_id).await.map(drop)
 }
 
-/// The operator raises the replicas to a quorum.
+/// Waits until the operator raises the replicas to a quorum.
 pub(super) async fn raised_to(cluster: &Cluster<'_>, quorum: i32) -> Result<()> {
     until(
         "the operator to raise the replicas to a quorum",
@@ -82,7 +82,7 @@ pub(super) async fn raised_to(cluster: &Cluster<'_>, quorum: i32) -> Result<()> 
     Ok(())
 }
 
-/// With its quorum back, the cluster shrinks to 1 properly.
+/// Waits until the cluster, with its quorum back, has scaled down to 1.
 pub(super) async fn ends_at_one(cluster: &Cluster<'_>, cluster_id: u64) -> Result<Settled> {
     let after = cluster.converged(1, secs(300)).await?;
     ensure!(after.cluster_id == cluster_id, "it is another cluster: {after:?}");

@@ -1,4 +1,4 @@
-//! The leader is cut off from its peers in the middle of a step.
+//! The leader is cut off from its peers during scaling.
 
 use anyhow::{Result, ensure};
 

@@ -1,4 +1,4 @@
-//! Joining, while something goes wrong at the worst moment.
+//! Members join while processes crash, hang or have slow disks.
 
 use std::time::{Duration, Instant};
 
@@ -104,7 +104,7 @@ async fn crash_while_joining(cx: &Ctx) -> Result<()> {
     }
     cx.note(format!("{killed} processes killed"));
     ensure!(killed > 0, "none was killed");
-    // The kubelet waits longer before each start; that is its part of the time.
+    // Allows for the kubelet's growing restart backoff.
     cluster.converged(3, secs(240)).await?;
     writer.finish(&cluster).await?;
     cluster.check_data("before").await
@@ -181,14 +181,14 @@ async fn slow_disk(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// The members that were there before are there under the same IDs.
+/// Checks that the earlier members have kept their IDs.
 fn kept(before: &Settled, after: &Settled) -> Result<()> {
     let same = |(seat, id)| after.members.get(seat) == Some(id);
     ensure!(before.members.iter().all(same), "{before:?} became {after:?}");
     Ok(())
 }
 
-/// etcd's Status, a linearizable read and a change of members take seconds each, then.
+/// With these disks, etcd's Status, a linearizable read and a membership change each take seconds.
 async fn slow_disks(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let before = cluster.create(3).await?;
@@ -212,8 +212,7 @@ async fn slow_disks(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// Every sync of this seat's etcd takes so many milliseconds longer: etcd is
-/// meant for ten at most.
+/// Delays every sync of this seat's etcd. etcd is designed for at most 10 ms.
 async fn slow_down(cluster: &Cluster<'_>, seat: u32, milliseconds: u32) -> Result<()> {
     let path = cluster.path(seat);
     cluster.cx.fault_at_end(&format!("fast-disk {path} etcd"));
@@ -254,8 +253,7 @@ async fn learner_dies(cx: &Ctx) -> Result<()> {
     judge::look(&cluster, 4).await.map(|_| ())
 }
 
-/// Stops the etcd of the first of these seats to start one, at once: what
-/// remains is a learner that will not do anything.
+/// Stops the first etcd that starts on one of these seats, at once. That leaves a learner that makes no progress.
 async fn stop_first_learner(cluster: &Cluster<'_>, seats: &[u32]) -> Result<u32> {
     let cx = cluster.cx;
     let names: Vec<_> = seats.iter().map(|seat| cluster.seat(*seat)).collect();

@@ -1,4 +1,4 @@
-//! Leaving, and what is done when somebody could not.
+//! Members leave, or are removed by another agent if they could not.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "leader-leaves",
-        "3→1 while the leader is a seat that goes: leadership moves first",
+        "3→1 while the leader is on a departing seat: leadership is transferred first",
         leader_leaves
     )
     .per_commit(&[Variant::Etcd36]),
@@ -39,7 +39,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "hook-without-api",
-        "3→1 by kubectl scale statefulset while the agents that go cannot reach the API server",
+        "3→1 by kubectl scale statefulset while the departing agents cannot reach the API server",
         without_api
     )
     .alone()
@@ -47,7 +47,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "shrink-without-quorum",
-        "3→1 by kubectl scale statefulset while two of three hang, so that nobody can leave",
+        "3→1 by kubectl scale statefulset while two of three members hang, so that none can leave",
         without_quorum
     )
     .within(600),
@@ -145,7 +145,7 @@ async fn without_api(cx: &Ctx) -> Result<()> {
     cx.fault_at_end(&format!("heal {} api", cluster.end(&[1, 2])));
     cx.fault(&format!("cut {} api", cluster.end(&[1, 2]))).await?;
     cluster.ask_size(1, By::StatefulSet).await?;
-    // Their hooks cannot know whether to leave; when their time is up, others clean up.
+    // Their hooks cannot know whether to leave. After the grace period, another agent removes their members.
     let after = cluster.converged(1, secs(300)).await?;
     writer.finish(&cluster).await?;
     cluster.check_data("before").await?;

@@ -1,4 +1,4 @@
-//! A plain manifest, without the operator and without its resource.
+//! A cluster from a plain manifest, without the operator or an EtcdCluster.
 
 use anyhow::{Result, ensure};
 

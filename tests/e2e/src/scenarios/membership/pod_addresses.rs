@@ -1,4 +1,4 @@
-//! Pod addresses are used again: what answers there may be another cluster.
+//! Pod addresses: a reused one that belongs to another cluster, and IPv6.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
@@ -63,12 +63,12 @@ async fn reused(cx: &Ctx) -> Result<()> {
     cluster.lead_from(0).await?;
     let writer = Writer::start(&cluster).await?;
     let address = other.pod(0).await?.ip.context("the other cluster has no address")?;
-    // Whoever joins asks seat 1, and hears of a cluster that is not its own.
+    // A joining seat asks seat 1, and gets an answer from the other cluster.
     let seat = cluster.seat(1);
     cx.step(format!(
         "an EndpointSlice names {address} of the other cluster as {seat}"
     ));
-    // Its name comes after those that Kubernetes gives: whoever keeps one address of a seat keeps this one.
+    // This name sorts after Kubernetes' own, so a reader that keeps one address for each seat keeps this one.
     let stale = json!({
         "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
         "metadata": {
@@ -86,7 +86,7 @@ async fn reused(cx: &Ctx) -> Result<()> {
     });
     cx.kubectl.apply(&stale).await?;
     lose_volume(&cluster, 2).await?;
-    // Seat 1 cannot be asked, so that seat 2's old member may not go yet; and nothing is learnt from the stranger.
+    // Seat 1 is unreachable, so seat 2's old member cannot be removed yet. The other cluster's answers must be ignored.
     let address = cluster.address(0).await?;
     holds("the members as they were", secs(20), async || {
         let members = cx.world.etcd.fenced_view(&address).await?.members;

@@ -1,5 +1,4 @@
-//! Pods come and go for many reasons; only one of them means "leave". Whatever
-//! happens here, the members stay the ones they were.
+//! Pods restart for many reasons other than a scale-down. In each of these scenarios, the membership must stay the same.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -167,8 +166,8 @@ async fn orphan(cx: &Ctx) -> Result<()> {
         .context("no StatefulSet")?;
     let pods = cluster.pods().await?;
     cx.step("kubectl delete statefulset --cascade=orphan");
-    // Without `--wait=false` kubectl may wait for ever: when the next object of
-    // the name is there before it looks again, it takes that for this one.
+    // Without `--wait=false`, kubectl may wait forever: if the StatefulSet is recreated before its next poll, it mistakes the new
+    // one for the old.
     cx.kubectl
         .run_line(&format!(
             "delete statefulset {} --cascade=orphan --wait=false",
@@ -193,7 +192,7 @@ async fn orphan(cx: &Ctx) -> Result<()> {
         );
         ensure!(pod.restarts_of("etcd") == 0, "{name}: etcd restarted");
     }
-    // The pods belong to the new one, and can leave by its word.
+    // The new StatefulSet owns the pods, and their members leave when it is scaled down.
     cluster.scale(1, By::Patch).await?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Leftovers of earlier lives do not matter.
+//! Repeated scaling: the retained volumes of removed members do not affect new ones.
 
 use anyhow::{Result, ensure};
 

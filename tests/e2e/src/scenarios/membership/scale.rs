@@ -1,4 +1,4 @@
-//! Growing and shrinking, in each of the ways a user has.
+//! Scales up and down with each command that a user has.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -27,7 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Main,
         "scale-statefulset",
-        "1→3→5→3→1 by kubectl scale statefulset, past the operator",
+        "1→3→5→3→1 by kubectl scale statefulset, bypassing the operator",
         by_stateful_set
     ),
     scenario!(
@@ -71,8 +71,7 @@ async fn scale_1_2_1(cx: &Ctx) -> Result<()> {
     walk(cx, &[2, 1], By::Patch).await
 }
 
-/// From 1 through these sizes; the members that stay are the same ones, and
-/// their etcd never restarts.
+/// Scales from 1 through these sizes. The remaining members keep their IDs, and their etcd never restarts.
 async fn walk(cx: &Ctx, sizes: &[u32], by: By) -> Result<()> {
     let cluster = cx.cluster("demo");
     let mut before = cluster.create(1).await?;
@@ -83,7 +82,7 @@ async fn walk(cx: &Ctx, sizes: &[u32], by: By) -> Result<()> {
     Ok(())
 }
 
-/// A user whose manifests are applied by a tool, and somebody who scales past it.
+/// A GitOps tool applies the manifest, while an administrator scales the StatefulSet directly.
 async fn gitops(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(1);
@@ -148,7 +147,7 @@ async fn from_5_to_1(cx: &Ctx) -> Result<()> {
 
 async fn step(cluster: &Cluster<'_>, before: &Settled, size: u32, by: By) -> Result<Settled> {
     let after = match by {
-        // The EtcdCluster learns of it later, and is ready until then.
+        // The EtcdCluster follows later, and stays ready until then.
         By::StatefulSet => cluster.scale(size, by).await?,
         By::Patch | By::Apply | By::Scale => {
             cluster.ask_size(size, by).await?;
@@ -178,7 +177,7 @@ async fn step(cluster: &Cluster<'_>, before: &Settled, size: u32, by: By) -> Res
             pod.restarts_of("etcd")
         );
     }
-    // A StatefulSet that a user scaled is taken up by the EtcdCluster.
+    // The EtcdCluster adopts the size of a StatefulSet that a user scaled.
     until("spec.size to say the same", secs(20), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
         ensure!(

@@ -28,7 +28,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .per_commit(&[Variant::Pinned]),
 ];
 
-/// A writer that is without an answer for longer than this would notice.
+/// The longest pause in acknowledgements that a client may see.
 const LONGEST_GAP: Duration = Duration::from_secs(5);
 
 async fn with_operator(cx: &Ctx) -> Result<()> {
@@ -43,7 +43,7 @@ async fn without_operator(cx: &Ctx) -> Result<()> {
     cluster.reported(&settled).await?;
     cx.stop_operator().await?;
     walk(cx, By::StatefulSet).await?;
-    // Back again, it takes up what it finds instead of undoing it.
+    // When the operator returns, it adopts the size that it finds instead of reverting it.
     cluster.scale(3, By::StatefulSet).await?;
     cx.start_operator().await?;
     let settled = cluster.converged(3, secs(30)).await?;

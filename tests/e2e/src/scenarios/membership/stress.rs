@@ -1,5 +1,4 @@
-//! Too much at once: commands faster than they can be carried out, agents
-//! killed all the time, all nodes restarted, two pods of one seat.
+//! Stress: rapid changes of size, agents that are killed continually, a restart of all nodes, and two pods for one seat.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! A Kubernetes API server as the client: what a platform team runs on etcd.
+//! A kube-apiserver that stores its objects in the cluster sees no failed request during scaling or a rollout.
 
 use anyhow::{Result, ensure};
 

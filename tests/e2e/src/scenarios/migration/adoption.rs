@@ -1,4 +1,4 @@
-//! Clusters that run without an EtcdCluster, and get one: they go on as they are.
+//! A running cluster without an EtcdCluster gets one, and keeps its members.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ async fn manifest(cx: &Ctx) -> Result<()> {
     let pods = cluster.uids().await?;
     let writer = Writer::start(&cluster).await?;
 
-    // Its claims are of another size, and that never changes.
+    // The manifest's PVCs have a different size, which the adoption cannot change.
     cluster.apply(3).await?;
     let why = until("the EtcdCluster to name the storage that fits", secs(30), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
@@ -56,7 +56,7 @@ async fn manifest(cx: &Ctx) -> Result<()> {
         .run_line(&format!("delete etcdcluster {}", cluster.name()))
         .await?;
 
-    // Without a version: it is the one that runs.
+    // Without `spec.version`, the running version stays.
     cx.step("kubectl apply with what fits");
     let mut manifest = cluster.manifest(3);
     manifest["spec"] = json!({ "size": 3 });

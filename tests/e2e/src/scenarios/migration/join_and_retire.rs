@@ -1,4 +1,4 @@
-//! Moving in: a cluster that runs elsewhere gets the seats as members, and loses its own.
+//! Migration: the seats join a cluster that runs elsewhere, and then its old members are retired.
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{WatchOptions, WatchStream};
@@ -29,47 +29,47 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "move-in-tls",
-        "the same with TLS: the old members have certificates of their own, and the seats those of the same authority",
+        "a migration with TLS: the old members and the seats have their own certificates from one CA",
         with_tls
     )
     .every_version(),
     scenario!(
         Hard,
         "move-in-kubernetes",
-        "the etcd under an API server moves in: no request fails while the seats join, and then none but for a new leader",
+        "the etcd under an API server is migrated: no request fails while the seats join, and afterwards only for a leader change",
         under_an_api_server
     )
     .alone(),
     scenario!(
         Hard,
         "move-in-hindered",
-        "an old cluster that is full, has a learner, lacks a member and asks for users: a sentence for each, and then it goes on",
+        "an old cluster that is full, has a learner, lacks a member and requires authentication: each is reported, and then the migration continues",
         hindered
     )
     .within(600),
     scenario!(
         Hard,
         "move-in-version",
-        "seats of a version that cannot join the old cluster say so and leave it alone, and go on when the version is corrected",
+        "seats whose version cannot join the old cluster report that, and join when the version is corrected",
         of_another_version
     )
     .within(600),
     scenario!(
         Hard,
         "move-in-troubled",
-        "the same while agents die, and pods of the old members are replaced",
+        "a migration while agents die, and pods of the old members are replaced",
         troubled
     )
     .within(600),
     scenario!(
         Hard,
         "move-in-undone",
-        "the seats are taken out again, as docs/guides/migration.md says: the old members serve on as they were",
+        "a migration is undone as docs/guides/migration.md describes: the old members keep serving",
         undone
     ),
 ];
 
-/// The StatefulSet that is there already.
+/// The name of the old cluster's StatefulSet.
 const OLD: &str = "old";
 
 async fn move_in(cx: &Ctx) -> Result<()> {
@@ -105,7 +105,7 @@ pub(super) async fn issue_certificates(old: &Cluster<'_>, new: &Cluster<'_>, use
         ];
         let member = Names::new(name).member_common_name(namespace);
         for secret in secrets {
-            // Members know each other by their common name, and show none of a host where they connect.
+            // Members recognize each other by the common name. The agent's certificate is only for clients, so it names no host.
             let (common_name, hosts) = match *secret {
                 "my-peer" => (member.as_str(), hosts.clone()),
                 "my-agent" => (member.as_str(), vec![]),
@@ -121,7 +121,7 @@ pub(super) async fn issue_certificates(old: &Cluster<'_>, new: &Cluster<'_>, use
     Ok(())
 }
 
-/// The whole way, as docs/guides/migration.md has it.
+/// The complete migration, as docs/guides/migration.md describes it.
 async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
     let before = begin(old, &[]).await?;
     let (writer, watch) = (Writer::start(old).await?, watch_all(old).await?);
@@ -138,7 +138,7 @@ async fn take_over(old: &Cluster<'_>, new: &Cluster<'_>) -> Result<()> {
             "refused, but with: {said}"
         );
     }
-    // Clients go over before the old members end.
+    // Clients switch over before the old members are removed.
     let report = writer.finish(new).await?;
     ensure!(report.errors == 0, "while the seats joined: {report:?}");
     let earlier = history(watch, old).await?;
@@ -163,7 +163,7 @@ async fn watch_all(cluster: &Cluster<'_>) -> Result<WatchStream> {
         .await?)
 }
 
-/// The key of each revision until now, as such a watch has told them: once, in order, and without a break.
+/// The key of each revision so far, as the watch has reported them: once, in order, and without a gap.
 async fn history(mut watch: WatchStream, cluster: &Cluster<'_>) -> Result<Vec<Vec<u8>>> {
     // An empty etcd has revision 1.
     let (mut keys, mut seen, last) = (vec![], 1, revision(cluster).await?);
@@ -192,7 +192,7 @@ async fn under_an_api_server(cx: &Ctx) -> Result<()> {
     end(&new, &before).await?;
     let while_leaving = load.finish(&new).await?;
     ensure!(while_joining.is_empty(), "{} requests failed", while_joining.len());
-    // etcd forgets what a follower passes on in the moment in which the leader hands over.
+    // etcd drops proposals that a follower forwards during a leadership transfer.
     let forgotten = |failure: &&String| failure.contains("etcdserver: request timed out");
     let others = while_leaving.iter().filter(|failure| !forgotten(failure)).count();
     ensure!(
@@ -219,7 +219,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
         let line = format!("exec {OLD}-0 -c etcd -- etcdctl {line}");
         cx.kubectl.run_line(&line).await
     };
-    // etcd adds nobody in the first seconds.
+    // etcd refuses new members in its first seconds.
     let added = until("a learner of somebody else", secs(20), async || {
         etcdctl("member add other --learner --peer-urls=http://127.0.0.1:2380").await
     })
@@ -248,7 +248,7 @@ async fn hindered(cx: &Ctx) -> Result<()> {
     end(&new, &before).await
 }
 
-/// Waits until the first seat says what it waits for, with these words.
+/// Waits until the first seat's message contains this text.
 pub(super) async fn told(new: &Cluster<'_>, words: &str) -> Result<()> {
     let why = until(&format!("a sentence with {words:?}"), secs(90), async || {
         let seat = new.seat_status(0).await?;
@@ -337,7 +337,7 @@ async fn undone(cx: &Ctx) -> Result<()> {
     old.check_data("before").await
 }
 
-/// The old cluster, with some data.
+/// Creates the old cluster, with some data.
 pub(super) async fn begin(old: &Cluster<'_>, options: &[&str]) -> Result<Settled> {
     plain::create(old, 3, options).await?;
     let before = old.converged(3, secs(120)).await?;
@@ -379,7 +379,7 @@ pub(super) async fn all_vote(new: &Cluster<'_>, before: &Settled) -> Result<()> 
     new.check_data("before").await
 }
 
-/// Waits until the status has so many voters.
+/// Waits until the status lists this many voters.
 pub(super) async fn lists(new: &Cluster<'_>, count: usize) -> Result<()> {
     until("the status to have all voters", secs(60), async || {
         let object = new.object().await?.context("no EtcdCluster")?;
@@ -395,13 +395,13 @@ pub(super) async fn retire(new: &Cluster<'_>) -> Result<()> {
     patch(new, &json!({ "bootstrap": { "join": { "retire": true } } })).await
 }
 
-/// The seats alone, with everything that was there.
+/// Waits until only the seats are members, and checks the data.
 pub(super) async fn end(new: &Cluster<'_>, before: &Settled) -> Result<()> {
     let after = new.converged(3, secs(180)).await?;
     ensure!(after.cluster_id == before.cluster_id, "it is another cluster");
     new.check_data("before").await?;
     new.reported(&after).await?;
-    // A member that somebody adds by hand from now on is nobody's business.
+    // From now on, the agents must leave a member alone that an administrator adds.
     until("a record without members elsewhere", secs(30), async || {
         let record = new.birth().await?;
         ensure!(!record.contains_key("joins"), "{record:?}");

@@ -15,7 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "move-in-limits",
-        "nobody joins with a lower quota, request size or transaction size than the old cluster needs, and its history stays",
+        "no seat joins with a lower quota, request size or transaction size than the old cluster needs, and its history stays",
         limits
     )
     .every_version()

@@ -1,4 +1,4 @@
-//! A platform that chooses the users of pods, as OpenShift does.
+//! A platform that assigns the user IDs of pods, as OpenShift does.
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 .alone()];
 
 const GROUP: &str = "security.openshift.io";
-/// A user of a namespace's range.
+/// A user ID from a namespace's range.
 const USER: i64 = 1_000_730_000;
 /// The name of the two admission policies.
 const POLICY: &str = "e2e-assigned-users";
@@ -84,7 +84,7 @@ async fn remove(kubectl: &Kubectl) -> Result<()> {
     restart(&Kubectl::new(SYSTEM)).await
 }
 
-/// The operator looks once, when it starts.
+/// The operator detects the platform only when it starts.
 async fn restart(system: &Kubectl) -> Result<()> {
     system
         .run_line(&format!("rollout restart deployment {OPERATOR}"))
@@ -136,7 +136,7 @@ fn policy(version: &str, kind: &str, namespace: &str, rest: Value) -> Value {
     policy
 }
 
-/// Gives a pod that names no user one of the range, and its volumes the group.
+/// Gives a pod without `runAsUser` a user ID from the range, and the same `fsGroup`.
 fn assigns(namespace: &str) -> Value {
     let named = "has(object.spec.securityContext) && has(object.spec.securityContext.runAsUser)";
     let assigned = format!("Object.spec.securityContext{{runAsUser: {USER}, fsGroup: {USER}}}");

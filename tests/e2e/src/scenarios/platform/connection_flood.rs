@@ -1,4 +1,4 @@
-//! Strangers who reach every port of a pod, and use each one up as well as they can.
+//! Scaling works while misbehaving clients exhaust the connections of every port of a pod.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "strangers",
-    "3→5→3 while strangers, also with a client's certificate, use up every port of the leader's pod and the operator's",
+    "3→5→3 while misbehaving clients, some with a certificate, exhaust every port of the leader's pod and the operator's",
     strangers
 )];
 
@@ -31,19 +31,19 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 const PORTS: [u16; 7] = [2379, 2380, 2381, 2382, 2383, 2384, 2385];
 /// The port of the operator.
 const OPERATORS_PORT: u16 = 8080;
-/// Strangers at each port: more than agent and launcher serve at a time.
+/// The clients at each port: more than the agent and the launcher serve at a time.
 const MANY: usize = 150;
-/// Pause before a stranger says more, or comes back after being sent away: ports are to be used up, and not processors.
+/// The pause before a client sends more or reconnects. The test is meant to exhaust connections, not CPU.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The ways of strangers.
+/// How a client misbehaves.
 #[derive(Clone)]
 enum Manner {
-    /// Says nothing.
+    /// Sends nothing.
     Silent,
     /// Sends one header after the other.
     Endless,
-    /// Sends what no protocol knows.
+    /// Sends bytes that belong to no protocol.
     Garbage,
     /// Sends one header after the other over TLS, with the certificate of a client.
     Known(TlsConnector, ServerName<'static>),
@@ -100,11 +100,11 @@ async fn operators_host(cx: &Ctx) -> Result<String> {
     addresses.next_back().context("the operator has no address")
 }
 
-/// Comes back for as long as it is polled.
+/// Reconnects for as long as it is polled.
 async fn bother(host: String, port: u16, manner: Manner) {
     loop {
         if let Ok(stream) = TcpStream::connect((host.as_str(), port)).await {
-            // It ends when the server has had enough.
+            // Returns when the server closes the connection.
             _ = talk(stream, &manner).await;
         }
         tokio::time::sleep(PAUSE).await;

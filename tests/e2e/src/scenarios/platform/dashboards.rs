@@ -33,7 +33,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 const CLUSTER: &str = "demo";
 /// The seconds from one scrape to the next.
 const INTERVAL: f64 = 2.0;
-/// Alerts that may be right about this machine.
+/// Alerts that this machine's disk and load may rightly trigger.
 const OF_THE_MACHINE: [&str; 4] = [
     "etcdHighCommitDurations",
     "etcdHighFsyncDurations",
@@ -118,7 +118,7 @@ fn span(from: f64) -> Result<Span> {
     Ok(Span { from, to, step })
 }
 
-/// Starts a Prometheus that asks the pods in this way, and plays the alerts.
+/// Starts a Prometheus with these scrape settings, which also evaluates the alerts.
 async fn start(cx: &Ctx, name: &str, scrape_configs: Vec<Value>) -> Result<Prometheus> {
     let root = cx.world.bed.root();
     let found = Command::new(root.join("hack/prometheus.sh")).arg("prometheus").output();
@@ -156,7 +156,7 @@ async fn targets(prometheus: &Prometheus) -> Result<BTreeSet<Vec<String>>> {
         .collect())
 }
 
-/// The names of the alerts that a query finds, but for those about the machine.
+/// The names of the alerts that a query finds, except those about the machine.
 async fn alerts(prometheus: &Prometheus, query: &str) -> Result<Vec<String>> {
     let found = prometheus.now(query).await?.into_iter();
     let names = found.filter_map(|mut alert| alert.metric.remove("alertname"));

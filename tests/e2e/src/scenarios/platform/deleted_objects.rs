@@ -1,4 +1,4 @@
-//! The objects around a StatefulSet: whoever deletes or edits one sees it again within seconds.
+//! The operator restores a cluster's objects within seconds after they are deleted or edited.
 
 use std::time::Instant;
 
@@ -29,7 +29,7 @@ const OBJECTS: [&str; 7] = [
     "service/demo-peer",
     ACCOUNT,
 ];
-/// A new ServiceAccount does not know the tokens that running pods have of the old one, so it is deleted last.
+/// Deleted last, because a new ServiceAccount invalidates the tokens of running pods.
 const ACCOUNT: &str = "serviceaccount/demo-agent";
 /// An edit of each that takes something away, as a JSON merge patch. A RoleBinding's role cannot be edited.
 const EDITS: [(&str, &str); 5] = [
@@ -69,7 +69,7 @@ async fn deleted_objects(cx: &Ctx) -> Result<()> {
     restored(cx, &before).await
 }
 
-/// Waits until all objects say what they said.
+/// Waits until all objects have their earlier content.
 async fn restored(cx: &Ctx, before: &[Value]) -> Result<()> {
     let start = Instant::now();
     until("the objects to be restored", secs(10), async || {
@@ -111,7 +111,7 @@ async fn content(cx: &Ctx) -> Result<Vec<Value>> {
     Ok(all)
 }
 
-/// Agents need their rights, and members the Services, in order to leave and to join.
+/// To leave and join, agents need their RBAC permissions, and members need the Services.
 async fn works(demo: &Cluster<'_>) -> Result<()> {
     demo.scale(1, By::Patch).await?;
     demo.scale(3, By::Patch).await?;

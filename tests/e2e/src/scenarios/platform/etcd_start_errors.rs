@@ -1,5 +1,5 @@
-//! An etcd that ends before it serves, and a volume that cannot be mounted: told within seconds in the words of etcd or
-//! Kubernetes, and mended by the correction alone.
+//! etcd exits before it serves, or its volume cannot be mounted. The status shows the error of etcd or Kubernetes within seconds,
+//! and the cluster starts as soon as the cause is fixed.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -15,20 +15,20 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "failures-are-told",
-        "an option that etcd does not have, too little memory, a volume that cannot be mounted: told, and mended",
+        "an unknown etcd flag, too little memory, a volume that cannot be mounted: each is reported, and clears when it is fixed",
         failures
     )
     .within(900),
     scenario!(
         Hard,
         "option-corrected-in-pods",
-        "data in the pods, and an option that etcd does not have: the corrected spec reaches them by itself",
+        "ephemeral storage and an unknown etcd flag: the corrected spec reaches the pods without further action",
         in_pods
     )
     .within(600),
 ];
 
-/// The option that etcd does not have, and its words for it.
+/// A flag that etcd does not have, and its error message.
 const OPTION: &str = "--no-such-flag=1";
 const OPTION_WORDS: &str = "flag provided but not defined: -no-such-flag";
 /// The default. The operator leaves unknown flags to etcd if the spec names a repository.
@@ -71,7 +71,7 @@ async fn failures(cx: &Ctx) -> Result<()> {
     patch(&started, &unknown_option()).await?;
     let [option, memory] = &mistakes;
     told(&cx.cluster(option.cluster), option.reason, option.words, TOLD).await?;
-    // With data each end of etcd ends its container, and the kubelet makes the pauses.
+    // With existing data, each exit of etcd stops its container, and the kubelet's backoff applies.
     told(&cx.cluster(memory.cluster), memory.reason, memory.words, secs(45)).await?;
     told(&started, "EtcdDoesNotStart", OPTION_WORDS, secs(45)).await?;
     told_once(cx, &["option", "memory", "started"]).await?;
@@ -92,7 +92,7 @@ async fn failures(cx: &Ctx) -> Result<()> {
     not_mounted(cx).await
 }
 
-/// Checks that an etcd that cannot start is not started at full speed: each time its whole usage text is in the log.
+/// Checks that a failing etcd is restarted with a backoff, because each start logs its whole usage text.
 async fn starts_seldom(cluster: &Cluster<'_>) -> Result<()> {
     let starts = async || {
         let args = ["logs", &cluster.seat(0), "--container=etcd"];
@@ -138,8 +138,8 @@ async fn not_mounted(cx: &Ctx) -> Result<()> {
     };
     apply(cx, &mistake).await?;
     let cluster = cx.cluster(mistake.cluster);
-    // The API server may not know yet that the claim is of this node's pod, which is told first. Then the kubelet waits for
-    // 15 s.
+    // The API server may not know yet that the PVC belongs to a pod on this node. That error is reported first, and the kubelet
+    // then waits for 15 s.
     told(&cluster, mistake.reason, mistake.words, secs(45)).await?;
     told_once(cx, &[mistake.cluster]).await?;
     cx.step(format!("mkdir {path}"));
@@ -147,7 +147,7 @@ async fn not_mounted(cx: &Ctx) -> Result<()> {
     mended(&cluster, 1).await
 }
 
-/// The founder has claimed the birth record when its etcd ends for the first time, and a new pod has another volume.
+/// The founder has claimed the birth record when its etcd first exits, and its next pod has a new volume.
 async fn in_pods(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(3);
@@ -167,7 +167,7 @@ async fn in_pods(cx: &Ctx) -> Result<()> {
         async || {
             let record = cluster.birth().await?;
             ensure!(record["phase"] == "formed", "it is {record:?}");
-            // One claim from the first to the last: no other cluster was founded.
+            // The bootstrap claim never changed, so no second cluster was bootstrapped.
             ensure!(
                 record["clusterID"] == claimed["clusterID"],
                 "{claimed:?} became {record:?}"

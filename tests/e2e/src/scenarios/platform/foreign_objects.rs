@@ -1,4 +1,4 @@
-//! Objects that somebody else writes: what they break stays theirs.
+//! Another application's objects have the cluster's name or labels, and neither side affects the other.
 
 use std::collections::BTreeSet;
 
@@ -174,7 +174,7 @@ async fn foreign_set(cx: &Ctx) -> Result<()> {
     cluster.reported(&settled).await
 }
 
-/// A condition whose message has a word.
+/// The first condition whose message contains `word`.
 async fn condition(cluster: &Cluster<'_>, word: &str) -> Result<String> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let conditions = object["status"]["conditions"].as_array().cloned().unwrap_or_default();

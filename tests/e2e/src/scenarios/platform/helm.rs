@@ -14,7 +14,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "helm",
-    "helm install, upgrade and uninstall: no pod of a cluster is replaced, and the clusters and the definitions stay",
+    "helm install, upgrade and uninstall: no pod of a cluster is replaced, and the clusters and the CRDs stay",
     release
 )
 .alone()

@@ -1,4 +1,4 @@
-//! Input that cannot work: it is refused where the user sees it, and nothing is touched.
+//! An invalid EtcdCluster is refused or reported where the user sees it, and nothing else is affected.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -13,14 +13,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Main,
         "refused-at-admission",
-        "a size of 10, an unsupported version, a changed immutable field: refused in a sentence",
+        "a size of 10, an unsupported version, a changed immutable field: each is refused with a message",
         refused
     )
     .per_commit(&[Variant::Pinned]),
     scenario!(
         Hard,
         "unreadable-object",
-        "an EtcdCluster that the operator cannot decode is stored: it says so, and the others are looked after",
+        "a stored EtcdCluster that the operator cannot decode reports that, and the others are still reconciled",
         unreadable_object
     )
     .alone()
@@ -75,7 +75,7 @@ async fn refused(cx: &Ctx) -> Result<()> {
 
 const DEFINITION: &str = "customresourcedefinition/etcdclusters.etcd.etcd.io";
 
-/// The bound that keeps such an object out, in the definition.
+/// The CRD's maximum that refuses such an object.
 const BOUND: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/podTemplate/properties/spec/properties/topologySpreadConstraints/items/properties/maxSkew/maximum";
 
 /// More than the 32 bits that Kubernetes itself has for it.
@@ -122,7 +122,7 @@ async fn unreadable_object(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Stores the object while the definition has no bound, as an older one had none.
+/// Stores the object while the CRD lacks the maximum, as an older CRD did.
 async fn store(cx: &Ctx, manifest: &Value) -> Result<()> {
     let definition = cx.kubectl.get(DEFINITION).await?.context("no definition")?;
     let bound = definition

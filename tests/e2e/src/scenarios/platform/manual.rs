@@ -78,7 +78,7 @@ impl<'a> Shell<'a> {
             env::var_os("KUBECONFIG").context("no KUBECONFIG")?,
             folder.join("kubeconfig"),
         )?;
-        // The images' build has put it into the cache.
+        // The image build has put it into the cache.
         let age = Command::new(root.join("hack/age.sh")).output().await?;
         let age = PathBuf::from(String::from_utf8(age.stdout)?.trim());
         let age = age.parent().context("hack/age.sh found no age")?.to_owned();
@@ -94,7 +94,7 @@ impl<'a> Shell<'a> {
         let steps = page::steps(&text);
         ensure!(!steps.is_empty(), "{name} has no commands");
         for step in steps {
-            // Each rollback rightly replaces the cluster with one other.
+            // Each rollback replaces the cluster with exactly one new one.
             if step.script.contains("muster rollback etcd ") || step.script.contains("etcd.etcd.io/rollback=") {
                 self.cx.watch.given_up("etcd");
                 self.cx.watch.recovered("etcd");

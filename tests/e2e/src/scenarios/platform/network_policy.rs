@@ -1,4 +1,4 @@
-//! The NetworkPolicy of a cluster, where somebody enforces it.
+//! A cluster's NetworkPolicy, enforced by kube-router.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use crate::wait::{secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "network-policy",
-    "an enforced NetworkPolicy: 1→3→5→3; strangers reach no member; chosen clients alone; none when it is disabled",
+    "an enforced NetworkPolicy: 1→3→5→3; outsiders reach no peer port; only chosen clients connect; it can be disabled",
     network_policy
 )
 .alone()
@@ -73,7 +73,7 @@ async fn network_policy(cx: &Ctx) -> Result<()> {
     reached(&demo, &[(2379, true), (2380, false)]).await
 }
 
-/// A cluster with every port that members have: its own pods reach them, and strangers do not.
+/// A cluster with every port that a member can have: its own pods reach them, and outsiders do not.
 async fn with_tls(cx: &Ctx) -> Result<()> {
     let secure = cx.cluster("secure").with_tls();
     let mut manifest = secure.manifest(1);
@@ -95,7 +95,7 @@ async fn set_on(cluster: &Cluster<'_>, network: Value) -> Result<()> {
     patch(cluster, &json!({ "network": network })).await
 }
 
-/// Waits until a stranger, which is no pod, reaches the ports that it should reach, and no other.
+/// Waits until a client that is not a pod reaches exactly the ports that should be open.
 async fn reached(cluster: &Cluster<'_>, ports: &[(u16, bool)]) -> Result<()> {
     let host = cluster.pod(0).await?.ip.context("no address")?;
     until("the policy to be enforced", NOTICED, async || {

@@ -1,5 +1,4 @@
-//! `kubectl muster` as a user types it: kubectl finds the plugin beside this program, and the plugin finds the cluster through
-//! the API server.
+//! Each command of `kubectl muster` against a real cluster, as a user types it.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +17,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "plugin",
-    "each command of kubectl muster, under writes: nobody notices a new leader, a snapshot or a defragmentation",
+    "each command of kubectl muster, under writes: clients do not notice a new leader, a snapshot or a defragmentation",
     plugin
 )
 .every_version()
@@ -47,7 +46,7 @@ async fn plugin(cx: &Ctx) -> Result<()> {
     missing_backup(&plugin).await
 }
 
-/// The snapshot on this machine becomes another cluster.
+/// Restores the local snapshot file as another cluster.
 async fn copy(plugin: &Plugin<'_>) -> Result<()> {
     let copy = plugin.cx.cluster("copy");
     let mut manifest = copy.manifest(1);
@@ -65,7 +64,7 @@ async fn copy(plugin: &Plugin<'_>) -> Result<()> {
     Ok(())
 }
 
-/// All pods end and come back, and then one seat gets another member.
+/// Hibernates and wakes the cluster, and then replaces one member.
 async fn sleep_and_renew(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     plugin.tell("hibernate demo").await?;
     until("no pods", secs(120), async || {
@@ -96,7 +95,7 @@ async fn sleep_and_renew(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<(
     cluster.check_data("before").await
 }
 
-/// A backup by hand, to where the schedule has it.
+/// A manual backup to the schedule's store.
 async fn back_up(plugin: &Plugin<'_>) -> Result<()> {
     let refusal = plugin.run("backup demo").await?;
     let said = String::from_utf8_lossy(&refusal.stderr);
@@ -121,7 +120,7 @@ async fn back_up(plugin: &Plugin<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Two of three volumes are gone, and the cluster goes on from the third.
+/// Deletes two of three volumes, and recovers the cluster from the third.
 async fn recover(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     let before = cluster.converged(3, secs(60)).await?;
     let refusal = plugin.run("recover demo --yes").await?;
@@ -144,7 +143,7 @@ async fn recover(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// The sight of a cluster at rest.
+/// The read-only commands, on a healthy cluster.
 async fn look(plugin: &Plugin<'_>) -> Result<()> {
     let all = plugin.tell("status").await?;
     ensure!(all.contains("demo") && all.contains("Ready"), "{all}");
@@ -165,7 +164,7 @@ async fn look(plugin: &Plugin<'_>) -> Result<()> {
     );
     let why = plugin.tell("why demo").await?;
     ensure!(why.contains("is not waiting for anything"), "{why}");
-    // The agent answers by itself: it says since when.
+    // Only the agent's own answer has the duration.
     let seat = plugin.tell("why demo 1").await?;
     ensure!(seat.contains("demo-1: Voter, Serving, for "), "{seat}");
     let events = plugin.tell("events demo").await?;
@@ -190,7 +189,7 @@ async fn lead(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Asks for other pods, and waits until all of them are others.
+/// Restarts the cluster, and waits until all pods are replaced.
 async fn replace(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     let before: BTreeSet<_> = cluster.pods().await?.into_values().map(|pod| pod.uid).collect();
     plugin.tell("restart demo").await?;
@@ -207,7 +206,7 @@ async fn replace(plugin: &Plugin<'_>, cluster: &Cluster<'_>) -> Result<()> {
     .await
 }
 
-/// Files: a snapshot, and a report.
+/// The commands that write files: `snapshot` and `report`.
 async fn save(plugin: &Plugin<'_>) -> Result<()> {
     let said = plugin.tell("snapshot demo demo.snapshot").await?;
     ensure!(said.contains("hash verified"), "{said}");
@@ -234,7 +233,7 @@ async fn missing_backup(plugin: &Plugin<'_>) -> Result<()> {
     Ok(())
 }
 
-/// A pod that no node takes.
+/// The commands, on a cluster whose pod cannot be scheduled.
 async fn trouble(plugin: &Plugin<'_>) -> Result<()> {
     let cx = plugin.cx;
     let mut stuck = cx.cluster("stuck").manifest(1);

@@ -1,4 +1,4 @@
-//! The etcd pods on other people's platforms: init containers, volumes that ignore fsGroup, an autoscaler, and zones.
+//! Pod settings that platforms need: init containers, volumes that ignore fsGroup, an autoscaler, and zones.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -83,7 +83,7 @@ async fn ignored_fs_group(cx: &Ctx) -> Result<()> {
         .kubectl
         .run_line(&format!("get namespace {namespace} -o jsonpath={{.metadata.uid}}"))
         .await?;
-    // The kubelet creates the directory for root, with mode 755. A node's /run ends with the node.
+    // The kubelet creates the directory for root, with mode 755. A node's /run is removed with the node.
     let volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume", "metadata": { "name": namespace },
         "spec": {

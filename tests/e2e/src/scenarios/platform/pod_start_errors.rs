@@ -1,5 +1,4 @@
-//! Mistakes that keep pods from running: each is told in a word and in a sentence, within seconds, and no longer than
-//! it lasts.
+//! Errors that keep pods from running. The status shows a reason and a message within seconds, and clears them after the fix.
 
 use std::time::{Duration, Instant};
 
@@ -15,14 +14,14 @@ use crate::wait::{holds, secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "mistakes-are-told",
-    "no node, no StorageClass, no image, Pod Security, a quota, a second disruption budget: told, and mended",
+    "no node, no StorageClass, no image, Pod Security, a quota, a second disruption budget: each is reported, and clears when it is fixed",
     mistakes
 )
 .within(900)];
 
-/// The time within which a mistake is told.
+/// The time within which a mistake must be reported.
 pub(super) const TOLD: Duration = secs(15);
-/// The time from the mend to a cluster that is ready. Kubernetes' own pauses between tries grow meanwhile.
+/// The time from the fix until the cluster is ready. Kubernetes' retry backoff has grown meanwhile.
 const MENDED: Duration = secs(180);
 /// The StorageClass that does not exist at first.
 const CLASS: &str = "e2e-not-yet";
@@ -33,9 +32,9 @@ pub(super) struct Mistake {
     pub(super) cluster: &'static str,
     /// The fields of the spec.
     pub(super) spec: Value,
-    /// The word that it is told with.
+    /// The reason in the status.
     pub(super) reason: &'static str,
-    /// Words of Kubernetes, or of etcd.
+    /// A part of the error message of Kubernetes or etcd.
     pub(super) words: &'static str,
 }
 
@@ -46,7 +45,7 @@ fn in_the_spec() -> Vec<Mistake> {
         reason,
         words,
     };
-    // The namespace is of the level restricted; what baseline forbids, too, is refused to the operator already.
+    // The namespace enforces the level restricted. The operator's own policy already refuses what baseline forbids.
     let capable = json!({ "name": "etcd", "securityContext": { "capabilities": { "add": ["CHOWN"] } } });
     vec![
         mistake(
@@ -65,7 +64,7 @@ fn in_the_spec() -> Vec<Mistake> {
             "no-image",
             "ImagePullBackOff",
             "container etcd",
-            // Nobody listens there, which the kubelet knows at once.
+            // Nothing listens there, so the pull fails at once.
             json!({ "image": "127.0.0.1:1/etcd:v1" }),
         ),
         mistake(
@@ -119,7 +118,7 @@ pub(super) async fn correct(cx: &Ctx, mistake: &Mistake) -> Result<()> {
     patch(&cx.cluster(mistake.cluster), &json!(without)).await
 }
 
-/// A quota with limits asks for limits of every container, and etcd's has none.
+/// A quota on limits requires limits on every container, and etcd's has none.
 async fn quota(cx: &Ctx) -> Result<()> {
     let quota = json!({ "apiVersion": "v1", "kind": "ResourceQuota", "metadata": { "name": "limits" },
         "spec": { "hard": { "limits.cpu": "10" } } });
@@ -132,7 +131,7 @@ async fn quota(cx: &Ctx) -> Result<()> {
     mended(&cluster, 1).await
 }
 
-/// With a second disruption budget for its pod the API server evicts it no more, whatever the budget allows.
+/// The API server refuses to evict a pod with two disruption budgets, whatever they allow.
 async fn second_budget(cluster: &Cluster<'_>) -> Result<()> {
     let cx = cluster.cx;
     let labels = json!({ CLUSTER_LABEL: cluster.name() });
@@ -162,7 +161,7 @@ async fn second_budget(cluster: &Cluster<'_>) -> Result<()> {
     mended(cluster, 1).await
 }
 
-/// Waits until a mistake is told: in `kubectl get`, and in the conditions with words of Kubernetes or etcd.
+/// Waits until `kubectl get` shows the reason, and the conditions have the error of Kubernetes or etcd.
 pub(super) async fn told(cluster: &Cluster<'_>, reason: &str, words: &str, limit: Duration) -> Result<()> {
     let (cx, start) = (cluster.cx, Instant::now());
     let what = format!("{} to say {reason}, and {words:?}", cluster.name());
@@ -195,7 +194,7 @@ pub(super) async fn told(cluster: &Cluster<'_>, reason: &str, words: &str, limit
     Ok(())
 }
 
-/// Checks that nothing is written while nothing changes but Kubernetes' tries.
+/// Checks that Kubernetes' retries cause no writes to the EtcdClusters.
 pub(super) async fn told_once(cx: &Ctx, clusters: &[&str]) -> Result<()> {
     let versions = || async {
         let mut versions = Vec::new();
@@ -214,7 +213,7 @@ pub(super) async fn told_once(cx: &Ctx, clusters: &[&str]) -> Result<()> {
     .await
 }
 
-/// Waits until the cluster works, and nothing is told of it any more.
+/// Waits until the cluster is ready, and its status reports no problem.
 pub(super) async fn mended(cluster: &Cluster<'_>, size: u32) -> Result<()> {
     let settled = cluster.converged(size, MENDED).await?;
     cluster.reported(&settled).await?;
@@ -232,7 +231,7 @@ pub(super) async fn mended(cluster: &Cluster<'_>, size: u32) -> Result<()> {
     .await
 }
 
-/// Makes the StatefulSet's StorageClass: as the bed's own, under the name that was asked for.
+/// Creates the missing StorageClass as a copy of the test cluster's.
 async fn class(cx: &Ctx) -> Result<()> {
     let own = cx.kubectl.get("storageclass/local").await?.context("no StorageClass")?;
     let kubectl = cx.kubectl.clone();

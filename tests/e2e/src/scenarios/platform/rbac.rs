@@ -1,4 +1,4 @@
-//! The operator's rights: enough for every step of a cluster's life, and for nothing of anybody else.
+//! RBAC: the operator's permissions suffice for a cluster's lifecycle, and reach no other application's objects.
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::authorization::v1::{ResourceRule, SelfSubjectRulesReview};
@@ -18,19 +18,19 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "least-rights",
-        "the operator makes, scales, changes and deletes a cluster, and its token changes nothing of somebody else",
+        "the operator creates, scales, changes and deletes a cluster, and its token cannot change foreign objects",
         least_rights
     ),
     scenario!(
         Hard,
         "token-rights",
-        "the API server allows a token of an agent, and one of the operator, what was reviewed and nothing else",
+        "the tokens of an agent and of the operator have exactly the reviewed permissions",
         token_rights
     ),
     scenario!(
         Hard,
         "one-namespace",
-        "deploy/one-namespace.yaml looks after its own namespace alone, then after two, and goes without harm",
+        "deploy/one-namespace.yaml manages only its own namespace, then two, and can be removed without harm",
         one_namespace
     )
     .alone(),
@@ -38,10 +38,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 
 /// The operator's service account, for kubectl.
 const OPERATOR: &str = "--as=system:serviceaccount:muster-system:muster-operator";
-/// The name of each object of somebody else.
+/// The name of each foreign object.
 const THEIRS: &str = "theirs";
 
-/// The rights of an agent's token: a resource, the names if it is not all of them, and the verbs.
+/// The permissions of an agent's token: a resource, its names if they are restricted, and the verbs.
 const OF_AGENT: &[&str] = &[
     "configmaps [demo-birth] [create get patch update]",
     "endpointslices.discovery.k8s.io [] [get list watch]",
@@ -59,7 +59,7 @@ const OF_AGENT: &[&str] = &[
     "pods [demo-8] [get]",
     "statefulsets.apps [demo] [get list watch]",
 ];
-/// The same of the operator's token. A `delete` on a line of its own is for owner references: see the scenario `owner-changes`.
+/// The same for the operator's token. A `delete` on a line of its own is for owner references: see the scenario `owner-changes`.
 const OF_OPERATOR: &[&str] = &[
     "certificates.cert-manager.io [] [create get patch]",
     "certificates.cert-manager.io [] [delete]",
@@ -117,7 +117,7 @@ async fn token_rights(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// The rights of a token in the scenario's namespace, without those that everybody has.
+/// The permissions of a token in the scenario's namespace, without those that every user has.
 async fn allowed(cx: &Ctx, token: &str) -> Result<Vec<String>> {
     let mut config = Config::from_kubeconfig(&KubeConfigOptions::default()).await?;
     config.auth_info = serde_json::from_value(json!({ "token": token }))?;
@@ -161,7 +161,7 @@ async fn least_rights(cx: &Ctx) -> Result<()> {
     manifest["spec"]["storage"] = json!({ "size": "1Gi", "whenDeleted": "Delete", "whenScaled": "Delete" });
     cx.kubectl.apply(&manifest).await?;
     cluster.converged(1, secs(90)).await?;
-    // Adopted, which is a scaling of the EtcdCluster by the operator.
+    // To adopt this size, the operator must scale the EtcdCluster.
     cluster.scale(3, By::StatefulSet).await?;
     cluster.scale(1, By::Scale).await?;
     claims(&cluster, 1).await?;
@@ -187,7 +187,7 @@ async fn least_rights(cx: &Ctx) -> Result<()> {
     claims(&cluster, 0).await
 }
 
-/// Waits until the cluster has so many volume claims.
+/// Waits until the cluster has this many PVCs.
 async fn claims(cluster: &Cluster<'_>, count: usize) -> Result<()> {
     until(&format!("{count} volume claims"), secs(90), async || {
         let names = cluster
@@ -201,7 +201,7 @@ async fn claims(cluster: &Cluster<'_>, count: usize) -> Result<()> {
     .await
 }
 
-/// Objects that are not of an etcd cluster: the operator's token may write their kinds, and none of them.
+/// The operator's token cannot write foreign objects, although it may write their kinds.
 async fn foreign_objects(cx: &Ctx) -> Result<()> {
     let object = |version: &str, kind: &str, rest: Value| {
         let mut object = json!({ "apiVersion": version, "kind": kind, "metadata": { "name": THEIRS } });
@@ -261,7 +261,7 @@ async fn foreign_objects(cx: &Ctx) -> Result<()> {
     .await
 }
 
-/// Objects with the label of a cluster, by which the operator's token could do through others what it may not do itself.
+/// The operator's token cannot escalate its privileges through objects with a cluster's label.
 async fn detours(cx: &Ctx) -> Result<()> {
     let agents = "theirs-agent";
     let metadata = json!({ "name": agents, "labels": { "etcd.etcd.io/cluster": THEIRS } });
@@ -294,14 +294,14 @@ async fn detours(cx: &Ctx) -> Result<()> {
         (set(module), "unprivileged containers", set(root)),
     ] {
         refused(cx, &create, Some(&wrong), said).await?;
-        // What an agent has, and an ordinary pod, is the operator's to make.
+        // The operator may create an agent's permissions, and an unprivileged pod.
         cx.kubectl.create_as(OPERATOR, &right).await?;
     }
     let line = format!("delete role/{agents} rolebinding/{agents} statefulset/{THEIRS}");
     cx.kubectl.run_line(&line).await.map(drop)
 }
 
-/// Checks that kubectl with the operator's rights is refused, in these words.
+/// Checks that kubectl as the operator is refused with this message.
 async fn refused(cx: &Ctx, args: &[&str], manifest: Option<&Value>, words: &str) -> Result<()> {
     let args = [args, &[OPERATOR]].concat();
     let said = cx.kubectl.refused(&args, manifest).await?;

@@ -1,5 +1,4 @@
-//! The harness itself, on plain etcd and without Muster: what it reports later
-//! is worth as much as this.
+//! Tests the harness itself, on plain etcd without Muster. The verdicts of all other scenarios depend on it.
 
 use anyhow::{Result, ensure};
 
@@ -14,7 +13,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Main,
     "self-check",
-    "the harness and the bed's faults, on plain etcd without Muster",
+    "the harness and the test cluster's faults, on plain etcd without Muster",
     self_check
 )
 .per_commit(&[Variant::Pinned])];

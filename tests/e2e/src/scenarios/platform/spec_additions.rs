@@ -1,4 +1,4 @@
-//! Additions of users to the objects of a cluster, in Kubernetes' own form.
+//! Labels, containers and other settings that the spec adds to a cluster's objects.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ use crate::scenario::{Scenario, scenario};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "additions",
-    "pods, Services, volume claims and more have what the spec adds; what belongs to Muster is refused with a sentence",
+    "pods, Services, PVCs and more have what the spec adds; a change to Muster's own parts is refused with a message",
     additions
 )];
 
@@ -116,7 +116,7 @@ async fn refusals(cx: &Ctx, manifest: &Value) -> Result<()> {
     Ok(())
 }
 
-/// Puts a value into an object, with the objects on the way to it.
+/// Sets the value at a path, creating the objects above it.
 fn put(object: &mut Value, path: &str, value: Value) {
     let place = path.split('/').skip(1).fold(object, |place, key| &mut place[key]);
     *place = value;

@@ -1,4 +1,4 @@
-//! Quantities, durations and etcd flags as people type them: each works as meant, or is refused with an example.
+//! Quantities, durations and etcd flags as users type them: each works as meant, or is refused with an example.
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     typed
 )];
 
-/// Fields of a spec with a mistake, and words of the refusal.
+/// Spec fields with a mistake, and a part of the message that refuses each.
 fn mistakes() -> Vec<(Value, &'static str)> {
     let memory = |value: &str| json!({ "resources": { "limits": { "memory": value } } });
     let size = |value: Value| json!({ "storage": { "size": value } });

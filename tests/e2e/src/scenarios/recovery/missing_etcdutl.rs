@@ -1,4 +1,4 @@
-//! An etcd image like Kubernetes' own: no etcdutl, and a revision in its tag.
+//! Recovery with an etcd image like Kubernetes' own, which has no etcdutl, and a revision in its tag.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Recoveries: some need no command, and the others say so.
+//! Damaged data and lost quorums: the cluster recovers by itself, or reports the command that an administrator must run.
 
 use std::fs::OpenOptions;
 use std::io::{Seek as _, SeekFrom, Write as _};
@@ -30,13 +30,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "quorum-lost",
-        "two of three hang, and the cluster says so; they come back, and it goes on by itself",
+        "two of three members hang, which is reported; the cluster recovers by itself when they return",
         lost_for_a_while
     ),
     scenario!(
         Hard,
         "quorum-lost-for-good",
-        "two of three lose their volumes: nothing is forced, until a person has the cluster go on from what is left",
+        "two of three lose their volumes: nothing is forced until an administrator recovers the cluster from the third",
         lost_for_good
     )
     .every_version()
@@ -44,13 +44,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "three-of-five-lost",
-        "three of five lose their volumes, the founder's among them: a person has the cluster go on from one that is left",
+        "three of five lose their volumes, including the founder: an administrator recovers the cluster from a survivor",
         three_of_five
     ),
     scenario!(
         Hard,
         "majority-given-up",
-        "a member is cut off, and a person has the cluster go on from its data; the old majority joins it",
+        "an administrator recovers the cluster from a member that is cut off; the old majority then joins it",
         given_up
     ),
     scenario!(
@@ -62,7 +62,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "every-volume-lost",
-        "all volumes are gone: nothing is founded, and the command that the status names starts over",
+        "all volumes are lost: no cluster is bootstrapped, and the command in the status starts an empty one",
         every_volume
     ),
 ];
@@ -107,7 +107,7 @@ fn damage_log(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
         .filter(|path| path.extension().is_some_and(|extension| extension == "wal"))
         .min()
         .context("no log")?;
-    // With the process goes the way to its files.
+    // Opened first, because the path is gone once the process has exited.
     let mut file = OpenOptions::new().write(true).open(&log)?;
     process.signal(Signal::KILL)?;
     cluster
@@ -196,7 +196,7 @@ async fn lost_for_good(cx: &Ctx) -> Result<()> {
     cluster.reported(&after).await
 }
 
-/// Orders it as docs/troubleshooting/disaster-recovery.md says.
+/// Requests a recovery from this seat, as docs/troubleshooting/disaster-recovery.md describes.
 pub(super) async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let outage = outage(cluster, seat).await?;
     cluster.cx.watch.recovered(cluster.name());
@@ -209,7 +209,7 @@ pub(super) async fn go_on_from(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     cluster.cx.kubectl.run(&patch).await.map(drop)
 }
 
-/// The name that a seat gives the loss of its quorum, once it has one.
+/// Waits until a seat reports the loss of its quorum; returns the outage's name.
 pub(super) async fn outage(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
     until("a name for the outage", secs(60), async || {
         let status = cluster.seat_status(seat).await?;
@@ -225,14 +225,14 @@ async fn three_of_five(cx: &Ctx) -> Result<()> {
     cluster.put_data("before").await?;
     delete_volumes(&cluster, &[0, 1, 3]).await?;
     go_on_from(&cluster, 4).await?;
-    // Seat 2 comes in with its old data.
+    // Seat 2 still has the old cluster's data when it joins.
     let after = cluster.converged(5, secs(240)).await?;
     ensure!(after.cluster_id != before.cluster_id, "it is the old cluster still");
     cluster.check_data("before").await?;
     cluster.reported(&after).await
 }
 
-/// Makes a cluster with some data, and cuts off seat 2; returns what it was, and what to heal.
+/// Creates a cluster with some data, and cuts off seat 2; returns the members and the cut.
 async fn cut_off(cluster: &Cluster<'_>) -> Result<(Settled, String)> {
     let cx = cluster.cx;
     let before = cluster.create(3).await?;
@@ -279,7 +279,7 @@ async fn given_up(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cx.fault(&format!("heal {cut}")).await?;
-    // Members that have a leader look at the birth record every five minutes.
+    // Members that have a leader read the birth record only every five minutes.
     let after = cluster.converged(3, secs(480)).await?;
     ensure!(after.cluster_id != before.cluster_id, "the old majority is back");
     cluster.check_data("before").await?;

@@ -1,4 +1,4 @@
-//! A cluster's continuous backup, as a user sets it up and looks at it.
+//! Sets up and inspects a cluster's continuous backup.
 
 use std::time::Duration;
 

@@ -10,7 +10,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::wait::{secs, until};
 
-/// The seat that gives a backup its snapshot, by the log of the Job.
+/// The seat that a backup took its snapshot from, according to the Job's log.
 pub(crate) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
     let log = cluster
         .cx
@@ -26,7 +26,7 @@ pub(crate) async fn source(cluster: &Cluster<'_>, backup: &str) -> Result<u32> {
         .context(log)
 }
 
-/// Writes so much that it goes into a store in parts: 24 MB that do not compress.
+/// Writes 24 MB that do not compress, so that a snapshot is uploaded in parts.
 pub(crate) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
     let mut client = cluster.client().await?;
     for n in 0..24 {
@@ -37,7 +37,7 @@ pub(crate) async fn fill(cluster: &Cluster<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Makes the EtcdBackup `once` of the cluster `demo` on a volume, tried before it counts; returns its snapshot.
+/// Makes the verified EtcdBackup `once` of the cluster `demo` on a PVC; returns its snapshot.
 pub(crate) async fn back_up(cx: &Ctx) -> Result<Value> {
     cx.step("kubectl apply an EtcdBackup");
     cx.kubectl.apply(&volume("1Gi")).await?;
@@ -62,7 +62,7 @@ pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
     json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": kind, "metadata": { "name": name }, "spec": spec })
 }
 
-/// The volume claim `backups`.
+/// The PVC `backups`.
 pub(crate) fn volume(size: &str) -> Value {
     let spec = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
     json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
@@ -81,7 +81,7 @@ pub(crate) async fn age_folder(cx: &Ctx) -> Result<PathBuf> {
     Ok(PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name(""))
 }
 
-/// A secret key of age, and its public one.
+/// A new age identity, and its recipient.
 pub(crate) async fn keys(cx: &Ctx) -> Result<(String, String)> {
     let program = age_folder(cx).await?.join("age-keygen");
     let made = String::from_utf8(Command::new(program).output().await?.stdout)?;

@@ -44,7 +44,7 @@ pub(crate) fn objects(text: &str) -> Result<Vec<Value>> {
         .collect())
 }
 
-/// The manifest is for a namespace and a version of the user's choice.
+/// Adapts an object to the scenario's namespace and etcd version.
 fn prepare(object: &mut Value, version: &str) {
     if let Some(metadata) = object["metadata"].as_object_mut() {
         metadata.remove("namespace");

@@ -16,7 +16,7 @@ use crate::wait::secs;
 /// The plugin in the namespace of a scenario.
 pub(crate) struct Plugin<'a> {
     pub(crate) cx: &'a Ctx,
-    /// Folders with programs, that of the plugin first.
+    /// `PATH`, with the plugin's folder first.
     pub(crate) path: OsString,
     /// The folder for the files that it writes.
     pub(crate) folder: PathBuf,
@@ -49,14 +49,14 @@ impl<'a> Plugin<'a> {
         command
     }
 
-    /// Runs a command, whatever it ends with.
+    /// Runs a command, whatever its exit code.
     pub(crate) async fn run(&self, line: &str) -> Result<Output> {
         self.cx.step(format!("kubectl muster {line}"));
         let output = tokio::time::timeout(secs(300), self.command(line).output()).await;
         Ok(output.with_context(|| format!("kubectl muster {line} does not end"))??)
     }
 
-    /// Starts a command that goes on until somebody ends it.
+    /// Starts a command that runs until it is stopped.
     pub(crate) fn watch(&self, line: &str) -> Result<Watching> {
         self.cx.step(format!("kubectl muster {line}"));
         let shown = self.folder.join("watched");
@@ -92,15 +92,15 @@ impl<'a> Plugin<'a> {
     }
 }
 
-/// A command that shows what changes.
+/// A running `--watch` command.
 pub(crate) struct Watching {
     process: Child,
-    /// The file with what it has shown.
+    /// The file with its output.
     shown: PathBuf,
 }
 
 impl Watching {
-    /// Ends the command, and returns what it has shown.
+    /// Stops the command, and returns its output.
     pub(crate) async fn end(mut self) -> Result<String> {
         self.process.kill().await?;
         Ok(std::fs::read_to_string(self.shown)?)

@@ -1,4 +1,4 @@
-//! The steps that the scenarios of this directory share.
+//! Common steps on an EtcdCluster: patch, back up, restore, delete, cut off, and wait for its status.
 
 use std::time::Duration;
 
@@ -176,7 +176,7 @@ pub(crate) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<(
     .await
 }
 
-/// The present revision of a cluster.
+/// The current revision of a cluster.
 pub(crate) async fn revision(cluster: &Cluster<'_>) -> Result<i64> {
     let address = cluster.address(0).await?;
     let read = async |mut client: etcd_client::Client| {
@@ -233,7 +233,7 @@ pub(crate) async fn unchanged(cluster: &Cluster<'_>, before: &Settled) -> Result
     cluster.reported(&after).await
 }
 
-/// Has a cluster hibernate, and wake as it was before.
+/// Hibernates and wakes a cluster, and checks that it is unchanged.
 pub(crate) async fn sleep_and_wake(cluster: &Cluster<'_>, before: &Settled, by: By) -> Result<()> {
     cluster.ask_size(0, by).await?;
     until("all pods to go", secs(150), async || {
@@ -242,7 +242,7 @@ pub(crate) async fn sleep_and_wake(cluster: &Cluster<'_>, before: &Settled, by: 
         Ok(())
     })
     .await?;
-    // That is what was asked for.
+    // A hibernated cluster is `Ready`, because it matches its spec.
     let wait = format!(
         "wait etcdcluster {} --for condition=Ready --timeout 20s",
         cluster.name()

@@ -28,7 +28,7 @@ pub(crate) async fn secret(cx: &Ctx, name: &str) -> Result<Files> {
     Ok(data.into_iter().map(|(file, bytes)| (file, bytes.0)).collect())
 }
 
-/// Asks over TLS, with a certificate or without; returns the answer's body.
+/// Sends a GET over TLS, with or without a client certificate; returns the response's body.
 pub(crate) async fn ask(
     cx: &Ctx,
     authority: &[u8],
@@ -43,7 +43,7 @@ pub(crate) async fn ask(
     get(stream, path).await
 }
 
-/// Connects as the holder of a certificate, or without one.
+/// A TLS connector that trusts this CA, with or without a client certificate.
 pub(crate) fn connector(authority: &[u8], certificate: Option<&Files>) -> Result<TlsConnector> {
     let mut roots = RootCertStore::empty();
     for authority in CertificateDer::pem_slice_iter(authority) {
@@ -101,7 +101,7 @@ pub(crate) async fn post(
     Ok(serde_json::from_str(body)?)
 }
 
-/// An issuer that signs with a certificate which another one has signed, as cert-manager's documentation has it.
+/// Creates the CA issuer `ca` from a self-signed issuer, as cert-manager's documentation describes.
 pub(crate) async fn issuer(cx: &Ctx) -> Result<()> {
     let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });
     let authority =
@@ -120,7 +120,7 @@ pub(crate) async fn set_tls(cluster: &Cluster<'_>, tls: &Value) -> Result<()> {
     patch(cluster, &json!({ "tls": tls })).await
 }
 
-/// Sets `spec.tls`, and waits until every pod is new and every member is reached at such a URL. Members stay who they are.
+/// Sets `spec.tls`, and waits until every pod is replaced and every peer URL has this scheme and port. The member IDs must stay.
 pub(crate) async fn reaches(
     cluster: &Cluster<'_>,
     before: &Settled,

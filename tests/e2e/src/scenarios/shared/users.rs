@@ -27,7 +27,7 @@ pub(crate) fn manifest(cluster: &Cluster<'_>, size: u32, users: &[Value]) -> Val
     manifest
 }
 
-/// Waits until the status of the present spec lists exactly so many users, all ready.
+/// Waits until the status of the current spec lists exactly this many users, all ready.
 pub(crate) async fn in_force(cluster: &Cluster<'_>, count: usize, seconds: u64) -> Result<()> {
     until_every("the users to be ready", secs(seconds), secs(1), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
@@ -58,7 +58,7 @@ pub(crate) async fn has_users(cluster: &Cluster<'_>, expected: &[&str]) -> Resul
     Ok(())
 }
 
-/// Waits until the status says that authentication is as it was asked for.
+/// Waits until the status reports that authentication is enabled or disabled, as requested.
 pub(crate) async fn auth_settled(cluster: &Cluster<'_>, enabled: bool) -> Result<()> {
     until("authentication to be settled", secs(200), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;

@@ -1,4 +1,4 @@
-//! The loss of volumes.
+//! Deletes volumes, and waits for the new member that follows.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -25,7 +25,7 @@ pub(crate) async fn delete_volumes(cluster: &Cluster<'_>, seats: &[u32]) -> Resu
     Ok(())
 }
 
-/// Deletes a seat's claim with its pod.
+/// Deletes a seat's PVC and pod, and waits until it has new ones.
 pub(crate) async fn lose_volume(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let (cx, name) = (cluster.cx, cluster.seat(seat));
     cx.step(format!("the volume of {name} is deleted"));

@@ -1,4 +1,4 @@
-//! Copies of volumes: by a clone, a snapshot, or a backup tool that maps namespaces.
+//! Copies of volumes, as a clone, a volume snapshot or a backup tool makes them in another namespace.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -15,13 +15,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "copied-volume",
-        "a copy of a live member's volume in another namespace, with and without names: refused there, and unnoticed here",
+        "a copy of a live member's volume in another namespace, with and without a recorded owner: it is refused, and the original is unaffected",
         copied_volume
     ),
     scenario!(
         Hard,
         "adopted-volume",
-        "copies of two members that the spec wants taken over: a new cluster has their data, and the original goes on",
+        "bootstrap.volumes on copies of two volumes: a new cluster has their data, and the original is unaffected",
         adopted_volume
     ),
 ];
@@ -113,7 +113,7 @@ async fn copied_volume(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Makes a volume's identity that of an earlier release, which noted neither namespace nor cluster.
+/// Rewrites a volume's identity file as an earlier release wrote it, without namespace and cluster.
 async fn forget_names(cx: &Ctx, path: &str) -> Result<()> {
     cx.step("the copy's identity loses its names");
     let (file, new) = (format!("{path}/identity.json"), format!("{path}/identity.new"));
@@ -125,8 +125,7 @@ async fn forget_names(cx: &Ctx, path: &str) -> Result<()> {
     Ok(tokio::fs::rename(&new, &file).await?)
 }
 
-/// Copies the volume of a seat as one that is bound to the claim of the same name in `namespace`; returns its name
-/// and its folder.
+/// Copies a seat's volume, and binds the copy to the PVC of the same name in `namespace`; returns its name and folder.
 async fn copy_volume(cx: &Ctx, there: &Kubectl, namespace: &str, seat: u32) -> Result<(String, String)> {
     let claim = format!("data-demo-{seat}");
     let original = cx.kubectl.volume_of(&claim).await?;
@@ -168,7 +167,7 @@ async fn remove((there, namespace, volume, path): (Kubectl, String, String, Stri
     Ok(())
 }
 
-/// The sentence with which seat 0 of the other namespace refuses its volume.
+/// The message with which seat 0 of the other namespace refuses its volume.
 async fn refused(there: &Kubectl) -> Result<String> {
     let cluster: Value = there.get("etcdcluster/demo").await?.context("no EtcdCluster")?;
     let seat = &cluster["status"]["seats"][0];

@@ -1,4 +1,4 @@
-//! Muster's own actions cost neither data nor clients.
+//! Neither a rollout on ephemeral storage nor the deletion of an EtcdCluster loses data or credentials by accident.
 
 use anyhow::{Result, ensure};
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! An administrator's mistakes, after which an eviction or a PVC deletion by the operator would cost data.
+//! A PVC is deleted under its pod, so that an eviction by the operator would lose the data.
 
 use anyhow::{Result, ensure};
 use serde_json::json;

@@ -12,7 +12,7 @@ use crate::wait::{holds, secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Main,
     "foreign-volume",
-    "a volume with another cluster's data is refused and kept; the others go on",
+    "a volume with another cluster's data is refused and kept; the other seats join",
     foreign_volume
 )
 .within(600)
@@ -61,7 +61,7 @@ async fn foreign_volume(cx: &Ctx) -> Result<()> {
     other.check_data("other").await
 }
 
-/// The volume of one claim becomes that of another.
+/// Binds the volume of one PVC to another.
 async fn hand_over(cx: &Ctx, from: &str, to: &str) -> Result<()> {
     cx.step(format!("the volume of {from} becomes that of {to}"));
     let claim = cx
@@ -95,7 +95,7 @@ async fn hand_over(cx: &Ctx, from: &str, to: &str) -> Result<()> {
         "metadata": { "name": to, "labels": claim["metadata"]["labels"] },
         "spec": claim["spec"],
     });
-    // The new claim is of the cluster whose name it bears.
+    // The new PVC gets the label of the cluster in its name.
     let instance = to
         .trim_start_matches("data-")
         .rsplit_once('-')
@@ -114,7 +114,7 @@ async fn hand_over(cx: &Ctx, from: &str, to: &str) -> Result<()> {
     .await
 }
 
-/// The sentence of a seat that refuses its volume.
+/// The message of a seat that refuses its volume.
 async fn seat_refuses(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
     let (said, name) = (cluster.seat_status(seat).await?, cluster.seat(seat));
     ensure!(

@@ -1,4 +1,4 @@
-//! A disk that lies: what one member keeps is no longer what was written, and etcd does not notice.
+//! Silent corruption: one member's database differs from what was written, and etcd does not notice.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt as _;
@@ -36,7 +36,7 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
     let leader = cluster.leader().await?;
     let liar = (leader + 1) % 3;
     let (leader, name) = (cluster.seat(leader), cluster.seat(liar));
-    // As one word: nothing here goes through a shell.
+    // As a list, because the value has spaces and no shell is involved.
     let put = ["exec", &leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
     cx.kubectl.run(&put).await?;
     until("the changed byte to be read", secs(20), async || {
@@ -81,7 +81,7 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// Changes the value where a member's database has it, under the running etcd. It may not be there yet, or be changed already.
+/// Changes the value in a running member's database file. It may not be there yet, or be changed already.
 fn falsify(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let database = etcd_of(cluster, seat)?
         .folder()

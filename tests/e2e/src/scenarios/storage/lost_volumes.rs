@@ -1,5 +1,4 @@
-//! Volumes get lost. A seat with an empty volume is a new member; it never
-//! takes up the identity of the one that lived there before.
+//! Lost volumes. A seat with an empty volume joins as a new member, and never reuses the previous member's identity.
 
 use anyhow::{Context as _, Result, ensure};
 

@@ -1,4 +1,4 @@
-//! Volume claims: who owns them, who may delete them, and where their pods run.
+//! PVCs: their owners, when they are deleted, and where their pods run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,13 +17,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "retention-delete-statefulset-deleted",
-        "whenDeleted: Delete, and the StatefulSet is deleted: made again with its data; the EtcdCluster takes the claims along",
+        "whenDeleted: Delete, and the StatefulSet is deleted: it is recreated with its data; deleting the EtcdCluster deletes the PVCs",
         set_deleted
     ),
     scenario!(
         Hard,
         "retention-changed-asleep",
-        "whenDeleted goes from Delete to Retain while the cluster hibernates: its claims outlive the EtcdCluster",
+        "whenDeleted changes from Delete to Retain while the cluster hibernates: its PVCs outlive the EtcdCluster",
         changed_asleep
     ),
     scenario!(
@@ -42,13 +42,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "claims-of-others",
-        "whenScaled: Delete deletes the claims of seats that left, and none that another application left",
+        "whenScaled: Delete deletes the PVCs of seats that left, and none of another application",
         of_others
     ),
     scenario!(
         Hard,
         "claims-of-voters",
-        "whenScaled: Delete, the leader's agent cut off, the StatefulSet scaled down without hooks: claims of voters stay",
+        "whenScaled: Delete, the leader's agent cut off, the StatefulSet scaled down without hooks: the PVCs of voters stay",
         of_voters
     ),
 ];
@@ -64,7 +64,7 @@ async fn apply(cluster: &Cluster<'_>, size: u32, storage: serde_json::Value) -> 
     Ok(())
 }
 
-/// The UIDs of the claims that are not being deleted, by name.
+/// The UIDs of the PVCs that are not being deleted, by name.
 async fn claims(cx: &Ctx) -> Result<BTreeMap<String, String>> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
     let all = api.list(&ListParams::default()).await?;
@@ -77,7 +77,7 @@ async fn claims(cx: &Ctx) -> Result<BTreeMap<String, String>> {
         .collect())
 }
 
-/// Waits until these seats have the only claims.
+/// Waits until only these seats have PVCs.
 async fn only_claims(cluster: &Cluster<'_>, seats: &[u32]) -> Result<()> {
     let wanted: BTreeSet<String> = seats.iter().map(|seat| claim_name(cluster, *seat)).collect();
     until(&format!("only {wanted:?} to be left"), secs(90), async || {
@@ -92,7 +92,7 @@ fn claim_name(cluster: &Cluster<'_>, seat: u32) -> String {
     format!("data-{}", cluster.seat(seat))
 }
 
-/// Waits until as many claims belong to an EtcdCluster, and none to a StatefulSet.
+/// Waits until this many PVCs belong to an EtcdCluster, and none to a StatefulSet.
 async fn owned(cluster: &Cluster<'_>, count: usize) -> Result<()> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(cluster.cx.world.client.clone(), &cluster.cx.namespace);
     until(
@@ -161,7 +161,7 @@ async fn changed_asleep(cx: &Ctx) -> Result<()> {
     cx.kubectl
         .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", patch])
         .await?;
-    // Paused or not, what the spec keeps is kept.
+    // `Retain` takes effect even while the cluster is paused.
     apply(&cluster, 0, json!({ "whenDeleted": "Retain" })).await?;
     owned(&cluster, 0).await?;
     until("the status to say so", secs(30), async || {
@@ -235,7 +235,7 @@ async fn three_nodes(cx: &Ctx) -> Result<()> {
 
 async fn of_others(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    // As a chart makes it, whose release has the EtcdCluster's name.
+    // The PVC of a Helm release that has the EtcdCluster's name.
     let foreign = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
         "metadata": { "name": claim_name(&cluster, 2), "labels": {
@@ -267,7 +267,7 @@ async fn of_voters(cx: &Ctx) -> Result<()> {
     cx.fault_at_end(&format!("heal {cut}"));
     cx.fault(&format!("cut {cut}")).await?;
     cluster.scale(5, By::Patch).await?;
-    // What no agent may remove meanwhile is a voter.
+    // With these agents stopped, seats 3 and 4 cannot be removed, and stay voters.
     for seat in 0..3 {
         cx.fault_at_end(&format!("cont {} agent", cluster.path(seat)));
         cx.fault(&format!("stop {} agent", cluster.path(seat))).await?;

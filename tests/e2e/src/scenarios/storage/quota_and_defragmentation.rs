@@ -1,4 +1,4 @@
-//! Databases that need somebody to look after them.
+//! Databases that reach their quota or need defragmentation.
 
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::Client;
@@ -16,14 +16,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "database-full",
-        "a database reaches its quota: the status warns and then says why writes fail, and when somebody has made room it goes on by itself",
+        "a database reaches its quota: the status warns, and then says why writes fail; they resume after a manual defragmentation",
         full
     )
     .every_version(),
     scenario!(
         Hard,
         "database-full-automatic",
-        "a database reaches its quota, and etcd forgets what it can: agents make room and end the alarm, outside of their window, and although one of them dies",
+        "a full database is compacted: agents defragment it and clear the alarm, outside their window, and although one of them dies",
         full_and_automatic
     ),
     scenario!(
@@ -32,16 +32,16 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "databases of 1 GB are left with a tenth of their data: agents wait for the window, defragment one after the other, and no client notices",
         defragmentation
     )
-    // Clients notice what makes the disk slow.
+    // Disk load from other scenarios would delay the clients.
     .alone()
     .within(600),
 ];
 
-/// The quota in megabytes, and the number of values of a megabyte after which there is a warning.
+/// The quota in megabytes, and the number of 1 MB values that triggers the warning.
 const QUOTA: u32 = 200;
 const NEARLY: u32 = 170;
 
-/// Creates three members with the small quota, whose agents defragment or do not. Their window is hours away.
+/// Creates three members with the small quota and this defragmentation mode. Their window is hours away.
 async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> {
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["version"] = json!(version.trim_start_matches('v'));
@@ -55,7 +55,7 @@ async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> 
 
 async fn full_and_automatic(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    // Agents leave earlier ones of 3.5 alone, as the pinned one.
+    // Agents do not defragment early releases of 3.5, such as the pinned one.
     create(&cluster, &cx.world.versions.resolve("newest-3.6")?, "Automatic").await?;
     let mut client = cluster.client().await?;
     cx.step("one key is written until etcd refuses");
@@ -106,14 +106,14 @@ async fn full(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// The values of a megabyte that are written, and the megabytes that a database may have in the end.
+/// The number of 1 MB values that are written, and the megabytes that a database may have in the end.
 const VALUES: usize = 1_000;
 const SMALL: i64 = 200;
 
 async fn defragmentation(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(3);
-    // Agents leave earlier ones of 3.5 alone, as the pinned one.
+    // Agents do not defragment early releases of 3.5, such as the pinned one.
     manifest["spec"]["version"] = json!(cx.world.versions.number("newest-3.6")?);
     manifest["spec"]["storage"]["size"] = json!("4Gi");
     manifest["spec"]["defragmentation"] = window_in(12);
@@ -175,13 +175,13 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// The settings with a window of two hours that opens so many hours after the last full one.
+/// A window of two hours that opens this many hours after the last full hour.
 fn window_in(hours: i64) -> Value {
     let hour = (Timestamp::now().as_second() / 3600 + hours) % 24;
     json!({ "window": { "schedule": format!("0 {hour} * * *"), "duration": "2h" } })
 }
 
-/// Waits until the status has the reason for which etcd refuses writes; returns its sentence.
+/// Waits until the status reports `DatabaseFull`; returns the message.
 async fn says_full(cluster: &Cluster<'_>) -> Result<String> {
     until("the reason", secs(90), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;

@@ -1,4 +1,4 @@
-//! Volumes that grow while the cluster serves, and those of a class that does not let them.
+//! Volumes are expanded while the cluster serves, or replaced if their size or class cannot change in place.
 
 use std::collections::BTreeMap;
 
@@ -20,20 +20,20 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "volume-growth",
-        "volumes grow while the cluster serves, and new seats begin with the new size; a class that forbids it is told",
+        "volumes grow while the cluster serves, and new seats start with the new size; a class that forbids expansion is reported",
         growth
     )
     .within(600),
     scenario!(
         Hard,
         "other-volumes",
-        "seat after seat gets a smaller volume of another class under writes, while agents die: no other pod ends",
+        "each seat in turn gets a smaller volume of another class, under writes and while agents die: no other pod is replaced",
         other_volumes
     )
     .within(600),
 ];
 
-/// A class of the bed whose volumes do not grow.
+/// A StorageClass of the test cluster that does not allow expansion.
 const FIXED: &str = "local-fixed";
 
 async fn growth(cx: &Ctx) -> Result<()> {
@@ -66,7 +66,7 @@ async fn growth(cx: &Ctx) -> Result<()> {
     fixed(cx).await
 }
 
-/// The class forbids growth: that is told, nothing else stops, and the size can be taken back.
+/// A class that forbids expansion is reported, blocks nothing else, and the size can be reverted.
 async fn fixed(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("fixed");
     let mut manifest = cluster.manifest(1);
@@ -130,7 +130,7 @@ async fn other_volumes(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// Waits until the condition about small volumes has these words; without words, until it is gone.
+/// Waits until the condition `VolumesTooSmall` contains this text, or is gone if the text is empty.
 async fn told(cluster: &Cluster<'_>, words: &str) -> Result<()> {
     until(&format!("{words:?} about small volumes"), secs(60), async || {
         let message = cluster.condition("VolumesTooSmall").await?;
@@ -141,7 +141,7 @@ async fn told(cluster: &Cluster<'_>, words: &str) -> Result<()> {
     .await
 }
 
-/// Waits until so many volumes, or more, have the size.
+/// Waits until at least this many volumes have the size.
 async fn have(cluster: &Cluster<'_>, count: usize, size: &str) -> Result<()> {
     until(&format!("{count} volumes of {size}"), secs(180), async || {
         let sizes = sizes(cluster).await?;
@@ -152,7 +152,7 @@ async fn have(cluster: &Cluster<'_>, count: usize, size: &str) -> Result<()> {
     .await
 }
 
-/// The sizes that each claim asks for, and that its volume has.
+/// The requested and the actual size of each PVC.
 async fn sizes(cluster: &Cluster<'_>) -> Result<BTreeMap<String, (String, String)>> {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(cluster.cx.world.client.clone(), &cluster.cx.namespace);
     let claims = api.list(&ListParams::default().labels(&cluster.selector())).await?;

@@ -1,4 +1,4 @@
-//! Clocks that jump by an hour, which is more than the life of the certificates, while their authority is changed.
+//! During a CA rotation, clocks jump by an hour, which is longer than the certificates are valid.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -16,7 +16,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "tls-clock",
-    "another authority, while the clock of the operator, of a member, and of all jumps by an hour, and back",
+    "CA rotations while the clock of the operator, of a member, and of all jumps by an hour, and back",
     clocks
 )
 .alone()
@@ -52,7 +52,7 @@ async fn clocks(cx: &Ctx) -> Result<()> {
             operators_clock(cx, operator).await?;
             if let [seat] = seats {
                 told(&cluster, *seat).await?;
-                // The roll-out may be replacing its pod, and the next one has the right time.
+                // The rollout may be replacing its pod, and the next one has the right time.
                 until("its clock to be set right", secs(120), async || {
                     members_clocks(&cluster, seats, 0).await
                 })

@@ -1,4 +1,4 @@
-//! Clusters whose certificates somebody else makes: cert-manager, or a person.
+//! Certificates that the operator does not issue: from cert-manager, or in Secrets that an administrator provides.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -14,7 +14,7 @@ use crate::writer::Writer;
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "cert-manager",
-    "certificates of an issuer of cert-manager: 1→3 and a renewal under writes; then of Secrets that a person keeps",
+    "certificates from a cert-manager issuer: 1→3 and a renewal under writes; then from an administrator's Secrets",
     cert_manager
 )
 .within(900)
@@ -48,7 +48,7 @@ async fn cert_manager(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// A renewed certificate is shown by the same processes.
+/// A certificate is renewed without replacing any pod.
 async fn renewal(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
     let (before, pods) = (secret(cx, "demo-server-tls").await?, cluster.pods().await?);
     cx.step("kubectl delete secret: cert-manager makes the certificates anew");
@@ -74,7 +74,7 @@ async fn renewal(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
     Ok(())
 }
 
-/// A cluster of the same issuer is no member of this one, and no agent believes its answers.
+/// Another cluster with the same issuer is not accepted as a peer, and agents do not trust its responses.
 async fn neighbour(cx: &Ctx, cluster: &Cluster<'_>, other: &Cluster<'_>) -> Result<()> {
     let (own, theirs) = (
         secret(cx, "demo-agent-tls").await?,
@@ -97,7 +97,7 @@ async fn neighbour(cx: &Ctx, cluster: &Cluster<'_>, other: &Cluster<'_>) -> Resu
     Ok(())
 }
 
-/// A person follows the sentences until the cluster runs.
+/// Follows the status messages, as an administrator would, until the cluster runs.
 async fn own_secrets(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("own").with_tls();
     let mut manifest = cluster.manifest(1);

@@ -12,6 +12,7 @@ use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::tls::{ask, connector, secret};
 use crate::wait::{secs, until};
 
+/// The scenario `cert-manager` deletes the Certificate CRD, so this one runs alone.
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "cert-manager-apart",

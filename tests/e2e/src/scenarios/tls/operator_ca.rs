@@ -1,4 +1,4 @@
-//! Clusters with TLS: who is let in, and what becomes of certificates and their authority.
+//! Mutual TLS with the operator's own CA: which clients are accepted, CA rotation, and deleted Secrets.
 
 use anyhow::{Context as _, Result, ensure};
 use rustls::pki_types::CertificateDer;
@@ -18,21 +18,21 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Main,
         "tls",
-        "1→3→5→3→1 with TLS under writes; kubectl exec etcdctl works, and strangers are let in nowhere",
+        "1→3→5→3→1 with TLS under writes; kubectl exec etcdctl works, and every port refuses foreign clients",
         tls
     )
     .every_version(),
     scenario!(
         Hard,
         "tls-authority",
-        "another certificate authority by wish, and after the Secret of the present one was deleted, under writes",
+        "CA rotations under writes: on request, and after the CA's Secret was deleted",
         authority
     )
     .within(2_400),
     scenario!(
         Hard,
         "tls-secrets-lost",
-        "certificates that somebody deletes are made again; without the authority too, a condition says what to do",
+        "deleted certificates are reissued; if the CA is deleted too, a condition says what to do",
         secrets_lost
     )
     .within(900),
@@ -61,7 +61,7 @@ async fn tls(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Tries every port that lets only holders of a certificate in.
+/// Checks that every port with mutual TLS refuses foreign clients.
 async fn strangers(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
     let (own, agent) = (
         secret(cx, "demo-client-tls").await?,
@@ -106,12 +106,12 @@ async fn authority(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Waits until only another authority is trusted than before `command`, by every pod.
+/// Runs `command`, and waits until every pod trusts only a new CA.
 pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
     let before = secret(cx, "demo-client-tls").await?;
     cx.kubectl.run_line(command).await?;
     until_every("another authority", secs(1_000), secs(2), async || {
-        // The writer goes on with what is there now.
+        // Gives the writer the current certificates.
         cluster.service_address().await?;
         let now = secret(cx, "demo-client-tls").await?;
         let trusted = CertificateDer::pem_slice_iter(&now["ca.crt"]).count();

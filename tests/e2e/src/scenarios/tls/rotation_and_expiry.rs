@@ -1,4 +1,4 @@
-//! Certificates that live for minutes: their rotation is interrupted, or does not take place until they have ended.
+//! Certificates that are valid for minutes: a CA rotation is interrupted or held, or they expire.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "tls-rotation-interrupted",
-        "another authority; at each stage operator, a pod, agents, API server and Secrets go, and Secrets get a stranger's certificate",
+        "a CA rotation; at each stage the operator, a pod, agents, the API server and Secrets are lost, and Secrets get a foreign certificate",
         interrupted
     )
     .alone()
@@ -28,7 +28,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "tls-expired",
-        "the operator is paused until every certificate has ended; then the cluster comes back with all its data",
+        "the operator is paused until every certificate has expired; then the cluster returns with all its data",
         expired
     )
     .within(1_800),
@@ -41,7 +41,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .within(1_500),
 ];
 
-/// Makes a cluster whose certificates end after ten minutes, the shortest time that there is.
+/// Creates a cluster whose certificates expire after ten minutes, the shortest validity allowed.
 pub(super) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
     let cluster = cx.cluster("demo").with_tls();
     let mut manifest = cluster.manifest(3);
@@ -80,7 +80,7 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     writer.finish(&cluster).await.map(drop)
 }
 
-/// The stage of a rotation, by the Secret of the authority.
+/// The stage of a rotation, according to the CA's Secret.
 async fn stage(cx: &Ctx) -> Result<&'static str> {
     let authority = secret(cx, "demo-ca").await?;
     let trusted = CertificateDer::pem_slice_iter(&authority["ca.crt"]).count();
@@ -111,7 +111,7 @@ async fn disturb(cluster: &Cluster<'_>) -> Result<()> {
         .await?;
     for seat in 0..3 {
         let kill = format!("kill {} agent", cluster.path(seat));
-        // The pod that was deleted, or one that the roll-out replaces now, has none for a while.
+        // A pod that was just deleted, or that the rollout is replacing, has no agent for a while.
         until("an agent to kill", secs(90), async || cx.fault(&kill).await).await?;
     }
     cx.watch.status_may_be_stale(true);

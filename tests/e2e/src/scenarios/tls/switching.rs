@@ -14,7 +14,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "tls-switch",
-        "plain text, both, TLS, and the way back, with a scaling in the middle, while clients without TLS and with it write",
+        "plain text, both, TLS, and back again, with scaling in the middle, while clients with and without TLS write",
         switch
     )
     .every_version()
@@ -22,7 +22,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "tls-switch-interrupted",
-        "the same way, while the operator, all pods at once and the StatefulSet go, and somebody changes their mind",
+        "the same switches while the operator, all pods and the StatefulSet are lost, and the spec is changed back and forth",
         interrupted
     )
     .alone()

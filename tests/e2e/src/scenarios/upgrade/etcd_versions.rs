@@ -1,4 +1,4 @@
-//! The etcd version that wrote the data outlives whatever knew it.
+//! Upgrades and downgrades of etcd, and the record of the version that wrote the data, which outlives the EtcdCluster.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
@@ -27,7 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "downgrades",
-        "a cluster goes back from 3.7 to 3.6 and to 3.5 under writes, grows meanwhile, and an upgrade that hangs is taken back",
+        "a cluster is downgraded from 3.7 to 3.6 and 3.5 under writes and grows meanwhile; a stuck upgrade is reverted",
         downgrades
     )
     .within(900),
@@ -71,7 +71,7 @@ async fn downgrades(cx: &Ctx) -> Result<()> {
     let writer = Writer::start(&cluster).await?;
     ask_version(&cluster, &middle).await?;
     runs(&cluster, &middle).await?;
-    // Who joins on the way waits for the first member of the earlier version at most.
+    // A seat that joins during the downgrade waits at most for the first member of the earlier version.
     ask_version(&cluster, &oldest).await?;
     cluster.ask_size(5, By::Patch).await?;
     runs(&cluster, &oldest).await?;
@@ -164,7 +164,7 @@ async fn remembered(cx: &Ctx) -> Result<()> {
     })
     .await?;
 
-    // Without a version, and not only in a new EtcdCluster.
+    // No `spec.version`, first in a new EtcdCluster and then with a new StatefulSet.
     cx.kubectl
         .run_line(&format!("delete etcdcluster {}", cluster.name()))
         .await?;

@@ -1,4 +1,4 @@
-//! The upgrade from a released commit: its CRD, RBAC and operator make the clusters, and the present manifests replace them.
+//! The upgrade from a released commit: its CRD, RBAC and operator create the clusters, and the current manifests replace them.
 
 use std::path::Path;
 
@@ -27,7 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The annotation that the operator adds to running pods, so that cluster-autoscaler may remove their nodes.
 const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
 
-/// The EtcdCluster in the words of the earlier CRD.
+/// The EtcdCluster with the fields of the earlier CRD.
 fn manifest(cluster: &Cluster<'_>, size: u32, crd: &str) -> Value {
     let mut manifest = cluster.with_tls().manifest(size);
     let (spec, placement) = (

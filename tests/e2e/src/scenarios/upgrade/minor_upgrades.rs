@@ -1,4 +1,4 @@
-//! Minor upgrades of etcd: the backup before one, and trouble in the middle of one.
+//! Minor upgrades of etcd: the backup before one, and faults in the middle of one.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "half-way-to-3-6",
-        "a cluster of 3.5 and 3.6 grows, shrinks, loses a pod and a volume, and then its upgrade goes on, whoever dies",
+        "a cluster of 3.5 and 3.6 grows, shrinks, and loses a pod and a volume; its upgrade then continues although the operator and an agent die",
         half_way_to_3_6
     )
     .alone()
@@ -100,7 +100,7 @@ async fn half_way(cx: &Ctx, from: &str, to: &str) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// Has a cluster of three begin with another version, and keeps it from going on: no further pod is evicted.
+/// Starts the upgrade of a cluster of three, and holds it after the first pod by blocking evictions.
 async fn begin_upgrade(cluster: &Cluster<'_>, to: &String) -> Result<()> {
     ask_version(cluster, to).await?;
     until("the first pod of the new version", secs(120), async || {
@@ -130,7 +130,7 @@ async fn asleep_half_way(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// The seats that still run the earlier version, of which there is one at least, as there is one of the later.
+/// Waits until both versions run; returns the seats with the earlier one.
 async fn mixed(cluster: &Cluster<'_>, from: &str) -> Result<Vec<u32>> {
     until("the status to name all versions", secs(20), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;

@@ -1,4 +1,4 @@
-//! Changes to the pods: one at a time, and only while all is well.
+//! Changes to the pod template are rolled out one pod at a time, and only while the cluster is healthy.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "template-hand-edit",
-        "kubectl set env and set image on the StatefulSet are put back, ever more seldom, not while paused; rollout restart is carried out",
+        "kubectl set env and set image on the StatefulSet are reverted with a backoff, but not while paused; rollout restart is carried out",
         hand_edit
     )
     .within(600),
@@ -163,8 +163,7 @@ async fn put_back(cluster: &Cluster<'_>, before: &PodTemplateSpec) -> Result<()>
     .await
 }
 
-/// Changes the template as soon as it is put back, as another controller would: the operator puts it back more and more
-/// seldom.
+/// Changes the template as soon as it is reverted, as another controller would. The operator must back off.
 async fn contend(cluster: &Cluster<'_>, before: &PodTemplateSpec, edit: &str) -> Result<()> {
     let mut edits = 0;
     holds("the operator's pauses to grow", secs(12), async || {
@@ -179,7 +178,7 @@ async fn contend(cluster: &Cluster<'_>, before: &PodTemplateSpec, edit: &str) ->
     put_back(cluster, before).await
 }
 
-/// Pauses the operator for a cluster, or lets it go on, and waits until the status says so.
+/// Sets `spec.paused`, and waits until the status follows.
 async fn pause(cluster: &Cluster<'_>, paused: bool) -> Result<()> {
     cluster.cx.step(format!("kubectl patch: paused {paused}"));
     let patch = json!({ "spec": { "paused": paused } }).to_string();

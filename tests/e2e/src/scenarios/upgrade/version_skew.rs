@@ -1,4 +1,4 @@
-//! Two releases side by side: an operator with agents of another one, and agents of both in one cluster.
+//! Version skew: an operator with agents of another release, and agents of both releases in one cluster.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Skew,
         "skew",
-        "an earlier operator scales a cluster of present agents; the present one scales a cluster of earlier agents, renews them, and gives it TLS if it has none",
+        "an earlier operator scales a cluster of current agents; the current one scales a cluster of earlier agents, updates them, and enables TLS if it has none",
         skew
     )
     .alone()
@@ -62,7 +62,7 @@ async fn skew(cx: &Ctx) -> Result<()> {
     newer.put_data("before").await?;
     cx.step(format!("the operator is {earlier}"));
     let of_present = newer.uids().await?;
-    // Releases from before TLS refuse every word about it. A cluster keeps what it was founded with.
+    // Releases from before TLS refuse `spec.tls`. Without it, a cluster keeps the mode that it was bootstrapped with.
     patch(&newer, &json!({ "tls": null })).await?;
     operate(&system, &images, &earlier).await?;
     let writer = Writer::start(&newer).await?;
@@ -113,7 +113,7 @@ async fn skew(cx: &Ctx) -> Result<()> {
     }
 }
 
-/// Creates a cluster of one, without a word about TLS if the earlier operator refuses that.
+/// Creates a cluster of one, without `spec.tls` if the earlier operator refuses that field.
 async fn create_as_then(cluster: &Cluster<'_>) -> Result<()> {
     cluster.apply(1).await?;
     let phase = until("the earlier operator to look", secs(60), async || {
@@ -130,7 +130,7 @@ async fn create_as_then(cluster: &Cluster<'_>) -> Result<()> {
     cluster.converged(1, secs(120)).await.map(drop)
 }
 
-/// The present operator gives TLS to a cluster that an earlier one made.
+/// The current operator enables TLS on a cluster that an earlier one created.
 async fn gets_tls(cx: &Ctx, older: &Cluster<'_>, after: &Settled) -> Result<()> {
     let both = json!({ "mode": "Auto", "plaintextClients": "Accepted" });
     reaches(older, after, 3, &both, "https://", ":2385").await?;
@@ -167,7 +167,7 @@ async fn mixed(cx: &Ctx) -> Result<()> {
         let after = cluster.converged(1, secs(90)).await?;
         ensure!(after == one, "seat 0 is another member: {one:?}, {after:?}");
     }
-    // With one member the writes stop while its pod is replaced; none that was confirmed may be gone.
+    // With one member, writes stop while its pod is replaced. No acknowledged write may be lost.
     writer.finish(&cluster).await?;
     cluster.check_data("before").await
 }
@@ -178,7 +178,7 @@ fn template(objects: &[Value]) -> Result<Value> {
     Ok(set.context("there is no StatefulSet in the manifest")?["spec"]["template"].clone())
 }
 
-/// Makes the operator that of a release, whose agents new pods get.
+/// Switches the operator, and the agent image of new pods, to a release.
 async fn operate(system: &Kubectl, images: &str, tag: &str) -> Result<()> {
     let patch = json!({ "spec": { "template": { "spec": { "containers": [{
         "name": "operator", "image": format!("{images}/operator:{tag}"),
@@ -191,7 +191,7 @@ async fn operate(system: &Kubectl, images: &str, tag: &str) -> Result<()> {
     system.run_line(&line).await.map(drop)
 }
 
-/// Checks that the agent of every seat says this release.
+/// Checks that the agent of every seat reports this release.
 pub(super) async fn agents(cluster: &Cluster<'_>, release: &str) -> Result<()> {
     let object = cluster.object().await?.context("no EtcdCluster")?;
     let seats = object["status"]["seats"].as_array().cloned().unwrap_or_default();

@@ -79,7 +79,7 @@ async fn rotated(cx: &Ctx) -> Result<()> {
     in_force(&cluster, 1, IN_FORCE).await
 }
 
-/// Nothing but time makes the operator look at this Secret.
+/// Only a timer makes the operator read this Secret.
 async fn renewed(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("other").with_tls();
     let mut shop = user("shop", "Password");

@@ -163,7 +163,7 @@ async fn without_the_operator(demo: &Cluster<'_>) -> Result<()> {
     phase(demo, &order, &["Completed"]).await.map(drop)
 }
 
-/// Has `rollback` carried out under writes. Each member must then hold the target, and what the new cluster acknowledged.
+/// Runs `rollback` under writes. Each member must then hold the target, and what the new cluster acknowledged.
 async fn roll_back(
     demo: &Cluster<'_>,
     target: &Contents,

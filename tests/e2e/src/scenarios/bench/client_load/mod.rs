@@ -27,6 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .alone()
     .needs(&[Tool::ClientLoad]),
+    // Alone, because beside others a starved leader could lose an election.
     scenario!(
         Hard,
         "client-operations",

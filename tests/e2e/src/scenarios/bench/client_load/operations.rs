@@ -56,7 +56,7 @@ pub(super) async fn walk(cx: &Ctx) -> Result<()> {
         let unnoticed = group.writes > 0 && group.failed.is_empty();
         ensure!(unnoticed, "while a follower was replaced: {group}");
     }
-    // The leader's pod is replaced too, so none would be an error of the count.
+    // The leader's pod is replaced too, so a count of 0 would be a counting error.
     ensure!(transfers == 1, "the roll-out had {transfers} leader changes");
     Ok(())
 }

@@ -40,7 +40,7 @@ pub(super) async fn offer(cluster: &Cluster<'_>, nodes: &[&str]) -> Result<()> {
     cluster.cx.kubectl.run_line(&line).await.map(drop)
 }
 
-/// The pod settings for one member on each node that was offered. Kubernetes gives a pod up after 40 s, not 7 min.
+/// The pod settings for one member on each node that was offered. Kubernetes gives up on a pod after 40 s, not 7 min.
 pub(super) fn placement(cluster: &Cluster<'_>) -> Value {
     json!({
         "nodeSelector": { label(cluster): "yes" },

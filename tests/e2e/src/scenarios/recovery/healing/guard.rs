@@ -15,7 +15,7 @@ use crate::wait::{secs, until};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// Plays a story under the invariant, and then gives each cluster its verdict.
+/// Runs `story` while the invariant is checked, and then gives each cluster its verdict.
 pub(super) async fn play(cx: &Ctx, subjects: &[&Subject<'_>], story: impl Future<Output = Result<()>>) -> Result<()> {
     let told = tokio::select! {
         told = Box::pin(story) => told,

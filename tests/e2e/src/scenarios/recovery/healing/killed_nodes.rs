@@ -1,6 +1,6 @@
 //! Two nodes lose power. Each cluster has a member on node4, unless its line says otherwise.
 //!
-//! | Cluster | Story |
+//! | Cluster | What happens |
 //! |---|---|
 //! | `healed` | is healed on its own, although the operator is killed during the waiting time |
 //! | `no-room` | has no node for the new pod, and serves with two voters until it gets one |

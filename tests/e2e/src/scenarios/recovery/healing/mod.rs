@@ -15,7 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "nodes-killed",
-        "two nodes die under eight clusters: healed, held, by hand, without room, with a killed operator, with nodes that return",
+        "two nodes die under eight clusters: automatic, held and manual healing, no spare node, a killed operator, nodes that return",
         killed_nodes::together
     )
     .alone()
@@ -23,7 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "nodes-rotated",
-        "each member's node is deleted, drained or killed, and nobody helps; a node that only loses the API server keeps its member",
+        "each member's node is deleted, drained or killed, and is healed automatically; a node that only loses the API server keeps its member",
         rotated_nodes::rotation
     )
     .alone()
@@ -31,7 +31,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Bench,
         "node-healed",
-        "how long writes stop, and the cluster is not whole, when the leader's node dies with its volume",
+        "the leader's node dies with its volume, and the cluster is healed: how long writes stop, and how long it is degraded",
         killed_nodes::alone
     )
     .alone()

@@ -12,7 +12,7 @@ use crate::churn::Observation;
 use crate::ctx::Ctx;
 use crate::wait::{holds, secs};
 
-/// How a node goes.
+/// How a node is lost.
 #[derive(Debug, Clone, Copy)]
 enum End {
     /// The machine and its Node vanish, as a spot instance does.
@@ -25,7 +25,7 @@ enum End {
 
 /// The successor of the first node. Until that is needed, it is the node that is cut off.
 const CUT: &str = "node7";
-/// The node of each round, its end, and its successor.
+/// The node of each round, how it is lost, and its successor.
 const ROUNDS: [(&str, End, &str); 3] = [
     ("node4", End::Deleted, CUT),
     ("node5", End::Drained, "node8"),
@@ -98,7 +98,7 @@ async fn cut_off(subject: &Subject<'_>) -> Result<()> {
     subject.unchanged().await
 }
 
-/// Kubernetes gives the pod up and the operator asks, but the member answers.
+/// Kubernetes gives up on the pod and the operator orders a replacement, but the member responds.
 async fn stays(subject: &Subject<'_>) -> Result<()> {
     let refused = async || {
         let object = subject.cluster.object().await?.context("no EtcdCluster")?;

@@ -1,4 +1,4 @@
-//! A cluster that loses a node: what it was before, what became of it, and its verdict.
+//! A cluster that loses a node: its state before and after, and its verdict.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +82,7 @@ impl<'a> Subject<'a> {
         format!("data-{}", self.cluster.seat(self.target().seat))
     }
 
-    /// Plays a part of this cluster's story, unless an earlier part has failed.
+    /// Runs one part of this cluster's test, unless an earlier part has failed.
     pub(super) async fn part(&self, part: impl Future<Output = Result<()>>) {
         let failed = !self.failures.borrow().is_empty();
         if !failed && let Err(error) = Box::pin(part).await {
@@ -186,7 +186,7 @@ impl<'a> Subject<'a> {
         self.until("the removal", limit, async || self.lists(false).await).await
     }
 
-    /// Waits until another member on another PVC has the target's seat. Returns when the cluster was whole.
+    /// Waits until another member on another PVC has the target's seat. Returns the time at which the cluster was healthy.
     pub(super) async fn replaced(&self, limit: u64) -> Result<Instant> {
         let (target, name) = (self.target(), self.cluster.seat(self.target().seat));
         let new_pvc = async || {
@@ -207,7 +207,7 @@ impl<'a> Subject<'a> {
         Ok(whole)
     }
 
-    /// Waits until the cluster is whole, with the members from before. It needs no operator.
+    /// Waits until the cluster is healthy, with the members from before. It needs no operator.
     pub(super) async fn returned(&self) -> Result<()> {
         let whole = async || judge::look(&self.cluster, self.size).await;
         let (after, before) = (self.until("all members", 180, whole).await?, self.target().before);
@@ -232,7 +232,7 @@ impl<'a> Subject<'a> {
     }
 }
 
-/// Waits until a cluster is whole; returns its member on this node, and the member of each PVC.
+/// Waits until a cluster is healthy; returns its member on this node, and the member of each PVC.
 async fn survey(cluster: &Cluster<'_>, size: u32, node: &str) -> Result<(Target, BTreeMap<String, u64>)> {
     let what = format!("{} to have {size} members", cluster.name());
     let before = until_every(&what, secs(300), secs(1), async || judge::look(cluster, size).await).await?;
