@@ -1,5 +1,4 @@
-# What is too long for every change: all scenarios, the plugin and the chart beside real servers, and images for other machines.
-# The machine is as in test.yml.
+# The tests that take too long for every commit, and the check for new advisories. The runner's requirements are in test.yml.
 name: nightly
 
 on:
@@ -20,6 +19,9 @@ jobs:
             command: make e2e SUITE=main JOBS=3
           - name: hard scenarios
             command: make e2e SUITE=hard JOBS=3
+          - name: oldest supported Kubernetes
+            command: make e2e SUITE=ci JOBS=3
+            kubernetes: "1.29"
           - name: plugin
             command: make plugin
           - name: continuous backup
@@ -30,6 +32,8 @@ jobs:
             command: make faults
           - name: yesterday's release beside this one
             command: make skew BASE="$(git rev-list --max-count=1 --before=yesterday HEAD)"
+          - name: upgrade from the released commits
+            command: make skew
           - name: deploy and release
             command: make release-test
     name: ${{ matrix.name }}
@@ -37,7 +41,9 @@ jobs:
     timeout-minutes: 350
     env:
       CARGO_INCREMENTAL: "0"
+      KUBERNETES: ${{ matrix.kubernetes }}
     steps:
+      # The whole history, because `make skew` builds earlier commits.
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
@@ -50,7 +56,13 @@ jobs:
       - name: Install the Rust of rust-toolchain.toml
         run: rustup toolchain install
 
-      # The test workflow keeps it.
+      # It installs the Kubernetes versions that are not built from source.
+      - if: matrix.kubernetes
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
+      # The test workflow saves this cache.
       - uses: actions/cache/restore@v5
         with:
           path: ~/.cache/muster
@@ -73,3 +85,23 @@ jobs:
             out/e2e
           if-no-files-found: ignore
           retention-days: 14
+
+  without-cluster:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: model
+            command: make model
+          - name: dependencies
+            command: cargo install --locked cargo-deny && make deny
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v6
+
+      - name: Install the Rust of rust-toolchain.toml
+        run: rustup toolchain install
+
+      - run: ${{ matrix.command }}
