@@ -1,32 +1,33 @@
-# What can be done here. `make help` lists it.
+# `make help` lists the targets. Their settings:
 #
-# SCENARIO=name[,name]   e2e: only these scenarios (default: the main suite)
-# AREA=name[,name]       e2e: only these areas
-# SUITE=main|hard|all|ci e2e: which suite, when no scenario is named (ci: what `make test` runs)
+# SCENARIO=name[,name]   e2e: only these scenarios
+# AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
+# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA)
 # ETCD=version           e2e: pinned, newest-3.5, newest-3.6, newest-3.7, or a version; faults: also mixed, mixed-3.7, all
-# CASE=name[,name]       faults: only these cases, or all of a step (join-added) or story (join)
-# TLS=0                  e2e: clusters use plain text; skew: the earlier release's gets TLS at the end
-# JOBS=n                 e2e: scenarios at a time, where they do not disturb each other; faults: cases; drill: seeds
-# MINUTES=n SEED=n[,n]   churn: how long, and which schedules (each on a cluster of its own)
-# STEPS=n SEED=n[,n]     drill: how many moves, and which
-# ROUNDS=n SEED=n[,n]    archive: how many rounds of writes with a fault, and which
-# CLUSTERS=n PODS=1      bench-operator: how many, and with a pod each
-# CHANGES=minutes        bench-operator: how long sizes are changed at the end
-# SNAPSHOT=file          bench-operator: the clusters of an earlier run; written if it is not there
-# LARGE=n                bench-operator: objects of 1 MiB that somebody gives the operator's label
+# CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
+# TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
+# JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
+# SEED=n[,n]             churn, drill, archive: the random seeds, each with its own cluster
+# MINUTES=n              churn: the duration
+# STEPS=n                drill: the steps for each seed
+# ROUNDS=n               archive: the rounds of writes, a fault and a restore
+# CLUSTERS=n PODS=1      bench-operator: the number of clusters, and a pod for each
+# CHANGES=minutes        bench-operator: how long to keep changing sizes at the end
+# SNAPSHOT=file          bench-operator: load the clusters from this file, or write it if it does not exist
+# LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
 # PERCENT=n              bench-backup, rollback-times: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
-# PLATFORM=linux/arm64   images: for machines with another processor than this one
+# PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
 # KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 is built from source
 #                        (default: 1.34 with micromamba, else 1.35)
 # REGISTRY=host/path     deploy, release, images: where the images are pushed
 # PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image
 # URL=address            release, plugin-archive: where the archives will be published
-# CHECKS="bans licenses sources"  deny: what it can check without a network (default: all, with the advisories)
-# BED=keep|down          after e2e, bench, churn: leave the bed, or remove it
-#                        (default: as it was found; `make test` removes it)
+# CHECKS="bans licenses sources"  deny: only the checks that need no network (default: all, with the advisories)
+# BED=keep|down          e2e, bench, churn: keep or remove the test cluster afterwards
+#                        (default: keep it only if it was running before; `make test` removes it)
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -57,21 +58,21 @@ export BED
 
 testbed := tests/testbed/testbed
 e2e := target/debug/muster-e2e
-# With a package instead of the workspace, cargo would choose other features, and compile most dependencies once more.
+# With a package instead of the workspace, cargo would choose other features, and compile most dependencies again.
 program = cargo build --locked -q --workspace $(addprefix --bin ,$(1))
 comma := ,
 e2e_selection = --suite $(SUITE) $(if $(AREA),--area $(AREA)) $(if $(ETCD),--etcd $(ETCD)) \
 	$(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
 say = @printf '\n==> %s\n' "$(strip $(1))"
 
-##@ The two to begin with
+##@ Start here
 
 .PHONY: demo
-demo: ## a local Kubernetes, and a cluster of 3 scaled to 5 and back to 3 (Linux, root)
+demo: ## start a local Kubernetes, and scale a cluster from 3 to 5 members and back (Linux, root)
 	@hack/demo.sh
 
 .PHONY: test
-test: ## verify, unit, users, replay, archive, faults-quick, the e2e suite ci, 3 minutes of churn (Linux, root; the bed is removed at the end)
+test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, the e2e suite ci and 3 minutes of churn (Linux, root; removes the test cluster)
 	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
@@ -101,7 +102,7 @@ release: ## push multi-arch images and the chart; write manifests, plugin archiv
 ##@ While you work
 
 .PHONY: check
-check: verify-format verify-clippy verify-tidy ## format, clippy, style, the core's tests and scenarios: the loop to work in
+check: verify-format verify-clippy verify-tidy ## check format, clippy and style, and run the core's tests: the quick loop
 	$(call say,check: the core's tests and golden scenarios)
 	cargo test --locked -q -p muster-reasons -p muster-membership
 
@@ -115,16 +116,16 @@ generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and
 	target/debug/muster-operator generate --dir deploy
 
 .PHONY: golden
-golden: ## write the golden texts of the core, of certificates, of statuses and of the plugin anew; read the difference before you commit it
+golden: ## regenerate the golden files of the core, certificates, statuses and the plugin; review the diff before you commit it
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test golden
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib -- stories golden_statuses
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins
 	git diff --stat -- crates/membership/tests/golden operator/src/pki/rotation/golden tests/gitops/golden plugin/tests/golden
 
-##@ Checks that change nothing
+##@ Checks that change no file
 
 .PHONY: verify
-verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell verify-workflows book ## format, clippy, style, links, generated files, scripts, workflows, the book
+verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell verify-workflows book ## check format, clippy, style, links, generated files, scripts, workflows and the book
 
 .PHONY: verify-format
 verify-format:
@@ -141,7 +142,7 @@ verify-tidy:
 	$(call say,verify: style)
 	cargo test --locked -q --workspace --test tidy
 
-# The pages are for people who work on the code, so they have private items, and links to them.
+# The pages are for contributors, so they include private items and may link to them.
 .PHONY: verify-docs
 verify-docs:
 	$(call say,verify: links of rustdoc)
@@ -160,7 +161,7 @@ verify-shell:
 	cd tests/testbed && shellcheck -x testbed lib/cni-bridge lib/kube
 	shellcheck -x hack/*.sh images/*.sh tests/monitoring/*.sh tests/release/*.sh .ci/run
 	@twice=$$(sed -n 's/^\([a-z_]*\)() {.*/\1/p' tests/testbed/testbed tests/testbed/lib/*.sh | sort | uniq -d); \
-		[ -z "$$twice" ] || { echo "tests/testbed: two functions of one name, and the later one wins:" $$twice >&2; exit 1; }
+		[ -z "$$twice" ] || { echo "tests/testbed: these functions are defined twice:" $$twice >&2; exit 1; }
 
 .PHONY: verify-workflows
 verify-workflows:
@@ -168,14 +169,14 @@ verify-workflows:
 	"$$(hack/actionlint.sh)" .github/workflows/*.yml
 
 .PHONY: deny
-deny: ## licences, versions and advisories of the dependencies, by deny.toml (CHECKS=; needs cargo-deny)
+deny: ## check the dependencies' licences, versions and advisories against deny.toml (CHECKS=; needs cargo-deny)
 	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny" >&2; exit 1; }
 	cargo deny --locked check $(CHECKS)
 
 ##@ Tests
 
 .PHONY: unit
-unit: ## all unit tests, the golden scenarios, the short searches of the model
+unit: ## run all unit tests, the golden scenarios and the short searches of the model
 	$(call say,unit: the workspace)
 	cargo test --locked --workspace
 	$(call say,unit: the checker of churn histories)
@@ -189,20 +190,20 @@ unit: ## all unit tests, the golden scenarios, the short searches of the model
 	@$(MAKE) monitoring-tests
 
 .PHONY: monitoring-tests
-monitoring-tests: ## play the alerts of deploy/monitoring with promtool
+monitoring-tests: ## test the alerts of deploy/monitoring with promtool
 	$(call say,monitoring: the alerts)
 	"$$(hack/prometheus.sh promtool)" test rules tests/monitoring/alerts/*.yaml
 
-# Without a local Kubernetes no API server sees the objects.
+# An API server validates the objects only if the test cluster is running.
 .PHONY: chart
-chart: ## lint and render the Helm chart with Helm itself; a local Kubernetes that runs checks the objects
+chart: ## lint and render the chart with Helm; a running test cluster also validates the objects
 	$(call say,chart: Helm itself)
 	@helm=$$(hack/helm.sh); \
 		if $(testbed) status >/dev/null 2>&1; then bed=$(abspath $(testbed)); fi; \
 		cd tests/chart; MUSTER_HELM=$$helm MUSTER_TESTBED=$${bed:-} go test -count=1 -v -run Helm ./...
 
 .PHONY: plugin
-plugin: ## each command of the kubectl plugin against a real API server and real etcd, without nodes, and its installation by krew (ETCD=; Linux)
+plugin: ## test each command of the kubectl plugin against a real API server and etcd, without nodes, and its installation with krew (ETCD=; Linux)
 	$(call say,plugin: etcd $(or $(ETCD),pinned))
 	@mkdir -p out
 	@cd tests/kubelet && go build -o ../../out/kubelet .
@@ -213,7 +214,7 @@ plugin: ## each command of the kubectl plugin against a real API server and real
 	@hack/krew.sh target/debug/kubectl-muster
 
 .PHONY: users
-users: ## declared users and login tokens against real etcd 3.5, 3.6 and 3.7; 500 users against the last (Linux)
+users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, and 500 users against 3.7 (Linux)
 	$(call say,users: real etcd)
 	@for name in pinned newest-3.6 newest-3.7; do \
 		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
@@ -224,7 +225,7 @@ users: ## declared users and login tokens against real etcd 3.5, 3.6 and 3.7; 50
 	done
 
 .PHONY: replay
-replay: ## snapshots made from a base and later revisions, checked by bbolt and by real etcd 3.5, 3.6 and 3.7; watches from Lua after a restore (Linux)
+replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (Linux)
 	$(call say,replay: real etcd)
 	@bbolt=$$(hack/bbolt.sh); for name in pinned newest-3.6 newest-3.7; do \
 		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
@@ -234,13 +235,13 @@ replay: ## snapshots made from a base and later revisions, checked by bbolt and 
 	done
 
 .PHONY: archive
-archive: ## continuous backups of random workloads, restored and compared on real etcd 3.5, 3.6 and 3.7 (SEED= ROUNDS=; Linux)
+archive: ## test continuous backups of random workloads by restoring them on etcd 3.5, 3.6 and 3.7 (SEED= ROUNDS=; Linux)
 	$(call say,archive: real etcd)
 	@hack/archive.sh $(ROUNDS) $(subst $(comma), ,$(SEED))
 
 .PHONY: model
-model: ## the long searches of the protocol's model, and its deliberate bugs (up to an hour)
-	$(call say,model: the long searches (up to an hour on one core))
+model: ## run the long searches of the membership model, and find its deliberate bugs (an hour or more)
+	$(call say,model: the long searches)
 	cargo run --locked -q --profile model -p muster-membership-model -- table
 	$(call say,model: recoveries from a lost quorum)
 	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 2
@@ -252,20 +253,20 @@ model: ## the long searches of the protocol's model, and its deliberate bugs (up
 	cargo run --locked -q --profile model -p muster-membership-model -- bugs
 
 .PHONY: faults
-faults: ## every fault at every step: real agents and etcd, no Kubernetes (CASE= ETCD= JOBS=; Linux, root)
+faults: ## inject every fault at every step, with real agents and etcd but no Kubernetes (CASE= ETCD= JOBS=; Linux, root)
 	$(call say,faults: $(or $(CASE),every step with every fault)$(if $(ETCD),$(comma) etcd $(ETCD)))
 	@$(call program,muster-agent muster-launcher muster-faults)
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) $(if $(ETCD),--etcd $(ETCD)) $(subst $(comma), ,$(CASE))
 	$(if $(CASE),,@target/debug/muster-faults defragmentation --interrupted)
 
 .PHONY: faults-quick
-faults-quick: ## 26 of these cases, in which each fault occurs, and nearly each story
+faults-quick: ## run a sample of the fault cases that includes each fault
 	$(call say,faults: each fault)
 	@$(call program,muster-agent muster-launcher muster-faults)
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick
 
 .PHONY: e2e
-e2e: ## scenarios on a real Kubernetes (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root)
+e2e: ## run scenarios on the test cluster (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root)
 	$(call say,e2e: $(or $(SCENARIO),the $(SUITE) suite$(if $(AREA), of $(AREA)))$(if $(ETCD), with etcd $(ETCD))$(if $(filter 0,$(TLS)), and plain text))
 	@$(call program,muster-e2e kubectl-muster)
 	@hack/e2e-programs.sh $(e2e_selection)
@@ -277,64 +278,67 @@ e2e-list: ## list the scenarios with their areas and tiers
 	@$(e2e) list
 
 .PHONY: churn
-churn: ## random scaling and faults; the clients' history is checked afterwards (MINUTES= SEED= ETCD=)
+churn: ## scale and inject faults at random, then check the clients' history (MINUTES= SEED= ETCD=)
 	$(call say,churn: $(MINUTES) minutes$(comma) seed $(SEED))
 	@hack/on-bed.sh $(e2e) churn --minutes $(MINUTES) --seed $(SEED) $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: drill
-drill: ## random disasters and mistakes; the data is checked against the status and the acknowledged writes (SEED= STEPS= JOBS= ETCD=)
+drill: ## run random disasters and mistakes, and check the data against the status and the acknowledged writes (SEED= STEPS= JOBS= ETCD=)
 	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) MUSTER_DRILL_JOBS=$(DRILL_JOBS) $(MAKE) e2e SCENARIO=drill JOBS=$(DRILL_JOBS)
 
 .PHONY: release-test
-release-test: ## deploy, undeploy and release, with a password-protected registry that a new test cluster pulls from (Linux, root)
+release-test: ## test deploy, undeploy and release, with a password-protected registry and a new test cluster (Linux, root)
 	@tests/release/run.sh
 
 .PHONY: skew
-skew: ## upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
+skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
 	$(call say,skew: $(or $(BASE),each released commit))
 	@hack/skew.sh $(if $(filter 0,$(TLS)),--plain) $(BASE)
 
-# Memory is measured, too, so its images are those of a release.
+##@ Benchmarks
+
+# It also measures memory, so it builds the images as a release does.
 .PHONY: bench
 bench: export CARGO_PROFILE_RELEASE_LTO = fat
-bench: ## the time of each step, beside the same pods without Muster
+bench: ## measure each step of scaling, compared with the same pods without Muster
 	$(call say,bench)
 	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD))
 
-.PHONY: bench-readme
-bench-readme: ## write the times of the last `make bench` into docs/reference/performance.md
+.PHONY: bench-docs bench-readme
+bench-readme: bench-docs
+bench-docs: ## write the times of the last `make bench` into docs/reference/performance.md
 	@$(call program,muster-e2e)
 	@$(e2e) bench-readme
 
 recovery_benchmarks := recovery-times,node-silent,node-healed,recovery-times-large,rollback-times
 .PHONY: bench-recovery
-bench-recovery: ## how long writes stop, and a cluster is not whole, after each of ten faults and in a rollback (ETCD= PERCENT= SCENARIO=; 45 GB of disk)
+bench-recovery: ## measure how long writes stop and a cluster is degraded, after faults and in a rollback (ETCD= PERCENT= SCENARIO=; 45 GB of disk)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(recovery_benchmarks))
 
 backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
 .PHONY: bench-backup
-bench-backup: ## snapshots beside etcdctl; continuous backup: lost writes, restores, memory, clients (ETCD= PERCENT= SCENARIO=)
+bench-backup: ## measure snapshots against etcdctl, and the continuous backup's lost writes, restores, memory and effect on clients (ETCD= PERCENT= SCENARIO=)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(backup_benchmarks))
 
 .PHONY: bench-clients
-bench-clients: ## etcd's Go client: throughput beside a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
+bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
 
 .PHONY: bench-operator
-bench-operator: ## the operator with many clusters: a restart, and at rest (CLUSTERS= PODS=1 LARGE= CHANGES= SNAPSHOT=)
+bench-operator: ## measure the operator with many clusters, during a restart and when idle (CLUSTERS= PODS=1 LARGE= CHANGES= SNAPSHOT=)
 	$(call say,bench-operator: $(CLUSTERS) clusters$(if $(PODS), with pods))
 	@cargo build --locked -q --release -p muster-operator
 	@cargo run --locked -q -p muster-operator-bench -- --clusters $(CLUSTERS) $(if $(PODS),--pods) $(if $(LARGE),--large $(LARGE)) $(if $(CHANGES),--changes $(CHANGES)) $(if $(SNAPSHOT),--snapshot $(SNAPSHOT)) \
 		--kubernetes "$$($(testbed) kubernetes-dir)" --etcd "$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')")"
 
-##@ Images and the test bed
+##@ Images and the test cluster
 
 .PHONY: images
 images: ## build out/images/: agent.tar, operator.tar and backup.tar (PLATFORM=linux/arm64; Linux)
 	images/build.sh
 
 .PHONY: images-compare
-images-compare: ## build the images of this commit twice, in two folders: they have to be the same
+images-compare: ## check that the images are reproducible, by building this commit in two folders
 	images/compare.sh
 
 .PHONY: plugin-archive
@@ -342,7 +346,7 @@ plugin-archive: ## build out/plugin/: the kubectl plugin as an archive, and its 
 	hack/plugin.sh $(PLATFORMS)
 
 .PHONY: book
-book: ## build out/book/: the pages of docs/ as a book; the style check follows their links
+book: ## build out/book/ from docs/; the style check verifies the links
 	$(call say,book: out/book/)
 	@hack/book.sh
 
@@ -356,20 +360,20 @@ bed-build: ## install or build the test cluster's Kubernetes and etcd, once for 
 	@$(testbed) build
 
 .PHONY: bed-up
-bed-up: ## start a local Kubernetes, load the images and run the operator (KUBERNETES=)
+bed-up: ## start the test cluster, a local Kubernetes, with the images and the operator (KUBERNETES=)
 	@hack/prerequisites.sh demo
 	@hack/install.sh
 
 .PHONY: bed-down
-bed-down: ## remove the local Kubernetes
+bed-down: ## remove the test cluster
 	@$(testbed) down
 
 .PHONY: clean-up
-clean-up: bed-down ## remove the local Kubernetes and out/ (compiled programs stay)
+clean-up: bed-down ## remove the test cluster and out/ (compiled programs stay)
 	rm -rf out
 
 .PHONY: prerequisites
-prerequisites: ## install what this machine lacks, or name it
+prerequisites: ## install the missing packages (as root), or list them
 	@hack/prerequisites.sh
 
 .PHONY: help
@@ -377,4 +381,4 @@ help: ## print this list
 	@awk 'BEGIN { FS = ":.*## " } \
 		/^##@ / { printf "\n%s\n", substr($$0, 5) } \
 		/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
-	@printf '\nSettings are described at the top of the Makefile.\n'
+	@printf '\nThe settings are described at the top of the Makefile.\n'
