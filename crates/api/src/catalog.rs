@@ -9,10 +9,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::HexId;
-use crate::backup_result::SavedSnapshot;
+use crate::protocol::backup_result::SavedSnapshot;
 
 mod lineage;
 mod newest;
+pub mod sources;
 mod target;
 #[cfg(test)]
 mod tests;

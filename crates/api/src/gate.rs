@@ -12,8 +12,8 @@ use std::marker::PhantomData;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 
-use crate::names::Names;
-use crate::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
+use crate::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
+use crate::protocol::names::Names;
 
 mod messages;
 #[cfg(test)]
@@ -252,7 +252,7 @@ impl Copies {
         let members = || status.members.iter().map(|it| names.seat_of_peer_url(&it.peer_url));
         let objects = facts.pods.keys().chain(facts.pvcs.keys()).copied();
         // A StatefulSet can be scaled directly to any number.
-        let within = 0..facts.replicas.min(crate::bounds::MAX_SIZE.cast_unsigned());
+        let within = 0..facts.replicas.min(crate::crd::sizes::MAX_SIZE.cast_unsigned());
         let numbers: BTreeSet<u32> = within.chain(objects).chain(members().flatten()).collect();
         let seats: BTreeMap<u32, Seat> = numbers.into_iter().map(|seat| (seat, facts.seat(seat))).collect();
         let external = members().filter(Option::is_none).count();

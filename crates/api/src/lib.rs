@@ -4,57 +4,45 @@
 //!
 //! There is no I/O here. Everything is a type, or a function of its arguments.
 
-pub mod auth;
-pub mod backup;
-pub mod backup_result;
-pub mod birth;
-pub mod bounds;
 pub mod catalog;
-pub mod cluster;
-pub mod declared_users;
-pub mod defragmentation;
-pub mod deprecated;
-mod digest;
-pub mod duration;
-pub mod endpoints;
-pub mod environment;
-mod event_note;
-pub mod flags;
+pub mod crd;
 pub mod gate;
-pub mod healing;
-pub mod id;
-pub mod image;
-pub mod limits;
-pub mod migration;
-pub mod names;
-pub mod network;
-pub mod options;
-pub mod quantities;
-mod quantity;
-pub mod replacement;
-pub mod restore_point;
-pub mod revision;
-pub mod rollback;
-mod rules;
+pub mod protocol;
 pub mod sha256;
 pub mod snapshot_hash;
-pub mod snapshot_source;
-pub mod status;
-pub mod status_report;
-pub mod template;
-pub mod tls;
-pub mod transport;
-pub mod users;
-pub mod version;
-pub mod window;
-pub mod workload;
-pub mod zones;
+pub mod values;
 
-pub use cluster::{EtcdCluster, EtcdClusterSpec};
-pub use digest::digest;
-pub use event_note::event_note;
-pub use id::HexId;
+pub use crd::cluster::{EtcdCluster, EtcdClusterSpec};
+pub use crd::status::EtcdClusterStatus;
 pub use muster_reasons::{self as reasons, Reason};
-pub use names::Names;
-pub use quantity::quantity;
-pub use status::EtcdClusterStatus;
+pub use protocol::names::Names;
+pub use values::digest::digest;
+pub use values::event_note::event_note;
+pub use values::id::HexId;
+pub use values::quantity::quantity;
+
+// The former flat paths, until all crates use the grouped ones.
+pub use flat::*;
+#[allow(missing_docs)]
+mod flat {
+    pub use crate::crd::{
+        auth, bad_quantities as quantities, cluster, defragmentation, deprecated, endpoints, healing, migration,
+        network, sizes as bounds, status, template, tls, users, window, zones,
+    };
+    pub use crate::protocol::orders::replacement;
+    pub use crate::protocol::{
+        backup_result, birth, declared_users, environment, image, names, restore_point, snapshot_source, status_report,
+        transport, workload,
+    };
+    pub use crate::values::flags::{self, allowed as options, limits};
+    pub use crate::values::{duration, id, revision, version};
+    pub mod backup {
+        pub use crate::crd::backup::*;
+        pub use crate::values::restore_target::{self as target, RestoreTarget};
+    }
+    pub mod rollback {
+        pub use crate::catalog::sources;
+        pub use crate::protocol::orders::rollback::*;
+    }
+}
+// End of the former flat paths.

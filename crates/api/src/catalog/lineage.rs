@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::HexId;
-use crate::birth::BirthRecord;
+use crate::protocol::birth::BirthRecord;
 
 /// The etcd cluster IDs whose data a cluster has had: its own, and those that it was restored, recovered or rolled back from.
 /// As text, the IDs with commas between them.

@@ -5,7 +5,7 @@ use chrono::{DateTime, TimeDelta, Utc};
 
 use super::trace::{SLACK, Trace};
 use super::{Catalog, Point, Refusal, Scope, Timeline};
-use crate::backup_result::SavedSnapshot;
+use crate::protocol::backup_result::SavedSnapshot;
 use crate::{HexId, Reason};
 
 impl Catalog {

@@ -7,8 +7,8 @@ use chrono::{DateTime, Utc};
 use super::trace::{Stored, Trace};
 use super::{Catalog, Point, Scope, Span, Timeline};
 use crate::Reason;
-use crate::backup::RestoreTarget;
-use crate::backup_result::SavedSnapshot;
+use crate::protocol::backup_result::SavedSnapshot;
+use crate::values::restore_target::RestoreTarget;
 
 /// The most timelines that a message names.
 const NAMED: usize = 4;

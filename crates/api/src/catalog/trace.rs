@@ -6,7 +6,7 @@ use chrono::{DateTime, TimeDelta, Utc};
 
 use super::{Catalog, Point, Scope, Timeline};
 use crate::HexId;
-use crate::backup_result::SavedSnapshot;
+use crate::protocol::backup_result::SavedSnapshot;
 
 /// Every restore, recovery and rollback, in every release, raises the revision above this.
 const RESTORED: i64 = 1_000_000_000;

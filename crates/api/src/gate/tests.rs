@@ -5,7 +5,7 @@ use proptest::test_runner::{Config, RngSeed};
 use serde_json::json;
 
 use super::*;
-use crate::transport::PeerListener;
+use crate::protocol::transport::PeerListener;
 
 /// A seat whose member is a voter.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -1,0 +1,74 @@
+//! Users and roles of etcd: the wish in an EtcdCluster's spec, and what agents say of it.
+
+#![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::declared_users::UsersReport;
+
+/// Client authentication with etcd users and roles.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Auth {
+    /// Enables etcd authentication. A client's user name is the common name of its
+    /// certificate. The certificate in the Secret NAME-client-tls authenticates as
+    /// root, which has full access, and the root password is in the Secret
+    /// NAME-etcd-root. Declare other users in spec.users.
+    pub enabled: bool,
+}
+
+/// State of etcd authentication, as reported by the leader's agent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AuthStatus {
+    /// Whether etcd authentication is enabled.
+    pub enabled: bool,
+    /// Describes the steps that are pending or blocked. Absent if there are none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+    /// State of the users in spec.users. Absent until the leader's agent has checked them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users: Option<UsersReport>,
+}
+
+impl AuthStatus {
+    /// True if authentication is as it was asked for, and nothing is left to be done.
+    #[must_use]
+    pub fn is_settled(&self, wanted: bool) -> bool {
+        self.enabled == wanted && self.message.is_empty()
+    }
+}
+
+/// The operator's wish for etcd's authentication, as agents read it from the StatefulSet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum AuthWish {
+    /// It stays as it is. Agents say something only if it locks them out.
+    #[default]
+    Nothing,
+    /// It stays as it is, and agents say how that is.
+    Tell,
+    /// Off.
+    Off,
+    /// On.
+    On,
+}
+
+impl AuthWish {
+    /// The annotation's text; none without a wish.
+    #[must_use]
+    pub fn text(self) -> Option<&'static str> {
+        match self {
+            Self::Nothing => None,
+            Self::Tell => Some("tell"),
+            Self::Off => Some("false"),
+            Self::On => Some("true"),
+        }
+    }
+
+    /// The wish that an annotation's text stands for; one that a later release may know is none.
+    #[must_use]
+    pub fn of_text(text: Option<&str>) -> Self {
+        let all = [Self::Tell, Self::Off, Self::On];
+        let named = |wish: &Self| text.is_some() && wish.text() == text;
+        all.into_iter().find(named).unwrap_or_default()
+    }
+}

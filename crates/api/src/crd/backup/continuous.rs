@@ -1,0 +1,104 @@
+//! Continuous backup: its settings in a schedule, and the names by which the programs find the archiver.
+
+#![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use kube::KubeSchema;
+use kube::core::Rule;
+use serde::{Deserialize, Serialize};
+
+use crate::Reason;
+use crate::crd::rules::rule;
+use crate::values::duration::{self, DAY, HOUR, MINUTE};
+
+/// The condition, of a schedule and of its EtcdCluster, that says whether the archiver keeps up.
+pub const ARCHIVING: &str = "Archiving";
+
+/// The interval of a schedule that sets none.
+pub const DEFAULT_INTERVAL: Duration = Duration::from_secs(10);
+/// The window of a schedule that sets none.
+pub const DEFAULT_WINDOW: Duration = Duration::from_secs(72 * HOUR);
+/// The intervals that are allowed.
+pub const INTERVALS: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(5 * MINUTE);
+/// The windows that are allowed.
+pub const WINDOWS: RangeInclusive<Duration> = Duration::from_secs(MINUTE)..=Duration::from_secs(3650 * DAY);
+
+const INTERVAL_MESSAGE: &str = "spec.continuous.interval must be a duration from 1s to 5m, for example 10s";
+const WINDOW_MESSAGE: &str = "spec.continuous.window must be a duration from 1m to 3650d, for example 72h or 7d";
+
+/// Settings of a continuous backup.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
+pub struct Continuous {
+    /// How often changes are written to the store, from 1s to 5m. The writes of the
+    /// last interval can be lost with the cluster. Default: 10s.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    #[x_kube(validation = interval_range())]
+    pub interval: Option<String>,
+    /// How far back any revision can be restored, for example 72h or 7d. Older changes
+    /// are deleted. Default: 72h.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    #[x_kube(validation = window_range())]
+    pub window: Option<String>,
+}
+
+impl Continuous {
+    /// The interval, rounded to seconds.
+    ///
+    /// # Errors
+    /// A message that names the field, if it is no duration in [`INTERVALS`].
+    pub fn interval(&self) -> Result<Duration, &'static str> {
+        within(self.interval.as_deref(), DEFAULT_INTERVAL, &INTERVALS).ok_or(INTERVAL_MESSAGE)
+    }
+
+    /// The window, rounded to seconds.
+    ///
+    /// # Errors
+    /// A message that names the field, if it is no duration in [`WINDOWS`].
+    pub fn window(&self) -> Result<Duration, &'static str> {
+        within(self.window.as_deref(), DEFAULT_WINDOW, &WINDOWS).ok_or(WINDOW_MESSAGE)
+    }
+}
+
+fn within(text: Option<&str>, default: Duration, allowed: &RangeInclusive<Duration>) -> Option<Duration> {
+    text.map_or(Some(default), duration::parse)
+        .filter(|value| allowed.contains(value))
+}
+
+/// The name of the Deployment that runs the archiver of a schedule.
+#[must_use]
+pub fn archiver_name(schedule: &str) -> String {
+    format!("{schedule}-archiver")
+}
+
+/// Whether a condition [`ARCHIVING`] is false although the archiver is meant to run.
+#[must_use]
+pub fn is_failing(condition: &Condition) -> bool {
+    let stopped = [Reason::ArchiveSuspended, Reason::ClusterNotRunning, Reason::Hibernated];
+    condition.status == "False" && !stopped.iter().any(|reason| condition.reason == reason.name())
+}
+
+fn interval_range() -> Rule {
+    rule(
+        format!(
+            "self.matches('^({})+$') && duration(self) >= duration('1s') && duration(self) <= duration('5m')",
+            duration::go_part()
+        ),
+        INTERVAL_MESSAGE,
+    )
+}
+
+/// CEL cannot read days, so the operator checks the range of those.
+fn window_range() -> Rule {
+    rule(
+        format!(
+            "self.matches('{}') && (self.contains('d') ? self.matches('[1-9]') : duration(self) >= duration('1m'))",
+            duration::pattern()
+        ),
+        WINDOW_MESSAGE,
+    )
+}

@@ -1,0 +1,142 @@
+//! The origin of a new cluster's data, as an EtcdCluster's spec has it.
+
+#![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
+
+use kube::KubeSchema;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::store::BackupStore;
+use super::{BackupJob, rules};
+use crate::crd::migration::Migration;
+use crate::values::restore_target::{RestoreTarget, Until};
+
+/// Source of a new cluster's initial data.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Bootstrap {
+    /// Snapshot to bootstrap the cluster from. A restore never overwrites data: if the
+    /// volumes of an earlier cluster with this name exist, the cluster resumes from
+    /// them. Default: the cluster starts empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Restore>,
+    /// External etcd cluster to join and take over, which preserves all data, revisions
+    /// and leases. See docs/guides/migration.md. Default: a new, independent cluster is
+    /// created.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub join: Option<Migration>,
+    /// Set to {} to bootstrap from existing PVCs that have this cluster's PVC names but
+    /// hold another etcd cluster's data, such as cloned volumes or those of a Helm
+    /// release. Default: such volumes are rejected.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub volumes: Option<AdoptedVolumes>,
+}
+
+/// Existing volumes from another etcd cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct AdoptedVolumes {}
+
+/// The snapshot to bootstrap a new cluster from. A restore never overwrites data:
+/// if the volumes of an earlier cluster with this name exist, the cluster resumes
+/// from them.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(
+    validation = rules::one_snapshot(),
+    validation = rules::hash_check_of_key(),
+    validation = rules::until_of_cluster()
+)]
+#[serde(rename_all = "camelCase")]
+pub struct Restore {
+    /// Name of an EtcdBackup in the same namespace. The restore waits for that backup
+    /// to complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub backup_name: Option<String>,
+    /// Store that holds the snapshot, for example one that another Kubernetes cluster
+    /// writes to. Select the snapshot with either key or latestOf.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub store: Option<BackupStore>,
+    /// Key of the snapshot in the store: status.snapshot.key of an EtcdBackup, or the
+    /// path of a snapshot from another tool, which may be compressed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub key: Option<String>,
+    /// Accepts the object at key even if its integrity hash is missing or wrong, as in
+    /// a copy of member/snap/db. Default: false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_hash_check: bool,
+    /// Restores the latest snapshot of this cluster, given as NAMESPACE/NAME, from the
+    /// store. The snapshot is chosen only once. The restore stops if an earlier
+    /// snapshot may be the better choice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
+    pub latest_of: Option<String>,
+    /// Restores the continuous backup of the cluster in latestOf up to a time, a
+    /// revision or its end, which may also be a snapshot. The restore fails if it cannot
+    /// reach that point.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Until>,
+    /// ID of the timeline to restore. Required only if several contain until.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 128))]
+    pub timeline: Option<String>,
+    /// Waits for you to upload an etcdctl snapshot file with kubectl muster restore
+    /// NAME FILE.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub from_file: bool,
+    /// Settings of the restore Job, which sends the snapshot to the first member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<BackupJob>,
+}
+
+impl Bootstrap {
+    /// The snapshot that the cluster is to be formed from, as people call it.
+    #[must_use]
+    pub fn snapshot(&self) -> Option<String> {
+        self.restore.as_ref().map(Restore::name)
+    }
+}
+
+/// The snapshot of `fromFile`, as a birth record names it.
+pub const AWAITED_FILE: &str = "a file, which you bring with `kubectl muster restore NAME FILE`";
+
+impl Restore {
+    /// The target of `until`; none for a restore of a snapshot alone.
+    ///
+    /// # Errors
+    /// A message that names the field, if `until` is invalid or goes with other fields than `store` and `latestOf`.
+    pub fn target(&self) -> Result<Option<RestoreTarget>, String> {
+        let names_snapshot = self.backup_name.is_some() || self.key.is_some() || self.from_file;
+        match &self.until {
+            None if self.timeline.is_none() => Ok(None),
+            Some(until) if self.store.is_some() && self.latest_of.is_some() && !names_snapshot => until
+                .target()
+                .map(Some)
+                .map_err(|error| format!("spec.bootstrap.restore.until: {error}")),
+            _ => Err(rules::UNTIL_OF_CLUSTER.to_owned()),
+        }
+    }
+
+    fn name(&self) -> String {
+        if let Some(backup) = &self.backup_name {
+            return format!("EtcdBackup {backup}");
+        }
+        if self.from_file {
+            return AWAITED_FILE.to_owned();
+        }
+        let store = self.store.as_ref().map(BackupStore::name).unwrap_or_default();
+        let cluster = self.latest_of.as_deref().unwrap_or_default();
+        match (&self.key, self.target()) {
+            (Some(key), _) => format!("{store} {key}"),
+            (None, Ok(Some(target))) => {
+                let timeline = self.timeline.as_ref().map(|id| format!(" in timeline {id}"));
+                format!(
+                    "{store}, {cluster} until {}{}",
+                    target.describe(),
+                    timeline.unwrap_or_default()
+                )
+            }
+            (None, _) => format!("{store}, the newest of {cluster}"),
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Settings of the defragmentation of databases.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::crd::window::MaintenanceWindow;
+
+/// Defragmentation of the members' databases.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Defragmentation {
+    /// How defragmentation is triggered. With Automatic, the agents defragment a
+    /// database that is mostly free space, one member at a time and the leader last.
+    /// This applies only to clusters with at least 3 members. With Manual, or with
+    /// ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
+    #[serde(default)]
+    pub mode: DefragmentationMode,
+    /// Maintenance window in which the agents may start to defragment a member. A
+    /// database that rejects writes because it has reached its quota does not wait for
+    /// the window. Default: any time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub window: Option<MaintenanceWindow>,
+}
+
+/// How defragmentation is triggered.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum DefragmentationMode {
+    /// By the agents, when it frees enough space and the cluster can spare the member
+    /// briefly.
+    #[default]
+    Automatic,
+    /// By an administrator.
+    Manual,
+}
+
+impl Defragmentation {
+    /// The settings that leave it to people.
+    pub const MANUAL: Self = Self {
+        mode: DefragmentationMode::Manual,
+        window: None,
+    };
+
+    /// The text by which agents learn of the settings; none of the usual ones.
+    #[must_use]
+    pub fn text(&self) -> Option<String> {
+        match (self.mode, &self.window) {
+            (DefragmentationMode::Manual, _) => Some("Manual".to_owned()),
+            (DefragmentationMode::Automatic, Some(window)) => {
+                Some(format!("Window {} {}", window.plain_duration(), window.schedule))
+            }
+            (DefragmentationMode::Automatic, None) => None,
+        }
+    }
+
+    /// Reads that text. With one that only a later release knows, it is left to people.
+    #[must_use]
+    pub fn of_text(text: Option<&str>) -> Self {
+        let Some(text) = text else { return Self::default() };
+        let Some((duration, schedule)) = text.strip_prefix("Window ").and_then(|rest| rest.split_once(' ')) else {
+            return Self::MANUAL;
+        };
+        Self {
+            mode: DefragmentationMode::Automatic,
+            window: Some(MaintenanceWindow {
+                schedule: schedule.to_owned(),
+                duration: duration.to_owned(),
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn agents_read_the_settings_that_the_operator_has_written() {
+        let window = json!({ "schedule": "0 2 * * SAT", "duration": "4h" });
+        for settings in [json!({}), json!({ "mode": "Manual" }), json!({ "window": window })] {
+            let settings: Defragmentation = serde_json::from_value(settings).unwrap();
+            assert_eq!(Defragmentation::of_text(settings.text().as_deref()), settings);
+        }
+        assert_eq!(Defragmentation::of_text(Some("Sundays")), Defragmentation::MANUAL);
+    }
+
+    #[test]
+    fn agents_of_earlier_releases_get_a_duration_with_one_unit() {
+        for duration in ["1h30m0s", "1.5h", "90m"] {
+            let window = json!({ "window": { "schedule": "0 2 * * *", "duration": duration } });
+            let settings: Defragmentation = serde_json::from_value(window).unwrap();
+            assert_eq!(settings.text().unwrap(), "Window 90m 0 2 * * *");
+        }
+    }
+}

@@ -1,0 +1,23 @@
+//! The custom resources, with their validation rules: `EtcdCluster` ([`cluster`] and [`status`]), and `EtcdBackup` and
+//! `EtcdBackupSchedule` ([`backup`]). Most other modules define one field of the cluster's spec.
+//!
+//! The doc comments of a type that derives a schema, here or in another group, are the texts of `kubectl explain`.
+
+pub mod auth;
+pub mod backup;
+pub mod bad_quantities;
+pub mod cluster;
+pub mod defragmentation;
+pub mod deprecated;
+pub mod endpoints;
+pub mod healing;
+pub mod migration;
+pub mod network;
+pub(crate) mod rules;
+pub mod sizes;
+pub mod status;
+pub mod template;
+pub mod tls;
+pub mod users;
+pub mod window;
+pub mod zones;

@@ -1,0 +1,168 @@
+//! The last words of a pod that makes or restores a backup: what it leaves as its termination message, for the operator.
+//!
+//! Such a pod has no right to write anything to the API server, and the kubelet passes on 4,096 bytes for it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::restore_point::RestorePoint;
+use crate::protocol::snapshot_source::SnapshotSource;
+use crate::values::id::HexId;
+
+/// Bytes that the kubelet passes on (`MaxContainerTerminationMessageLength`).
+pub const LONGEST_RESULT: usize = 4096;
+
+/// The outcome of a run of `muster-backup`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum BackupResult {
+    /// A snapshot is in the store, whole.
+    Saved(SavedSnapshot),
+    /// The agent of the founding seat has the snapshot, whole.
+    HandedIn(SavedSnapshot),
+    /// The agent of the founding seat has a snapshot that another tool wrote.
+    Imported(SnapshotSource),
+    /// This is the snapshot that `--latest-of` stands for.
+    Resolved(SavedSnapshot),
+    /// This is the point that `--until` stands for.
+    ResolvedPoint(RestorePoint),
+    /// The agent has a snapshot that was built for it, with `--until` or `--users-from`. It got this description too.
+    Replayed(SnapshotSource),
+    /// Nothing that looks whole was left behind.
+    Failed(BackupFailure),
+}
+
+/// A snapshot in a store. The entry beside it there has the same fields.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SavedSnapshot {
+    /// The name of its entry in the store, without the store's own URL: `{namespace}/{cluster}/{time}-{revision}`.
+    pub key: String,
+    /// Time at which it was taken, in the format of RFC 3339.
+    pub taken_at: String,
+    /// etcd's revision in it. A restored cluster goes on from a later one.
+    pub revision: i64,
+    /// The ID of the etcd cluster that it was taken from.
+    #[serde(rename = "clusterID")]
+    pub cluster_id: HexId,
+    /// The version of the member that it was taken from.
+    pub etcd_version: String,
+    /// Bytes of the snapshot as `etcdctl snapshot save` writes it.
+    pub size: u64,
+    /// Bytes that it takes in the store.
+    pub stored_size: u64,
+    /// SHA-256 of the snapshot as `etcdctl snapshot save` writes it, in hexadecimal.
+    pub sha256: String,
+    /// True if it is encrypted with age.
+    #[serde(default)]
+    pub encrypted: bool,
+    /// True if etcd started from it, and its data matched the source member's.
+    #[serde(default)]
+    pub verified: bool,
+    /// True if there was no quorum that could tell whether it has all writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub doubtful: bool,
+    /// The schedule that it belongs to; retention counts within it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<String>,
+    /// The UID of the EtcdCluster that it was taken from. A copy of a cluster has the same cluster ID, and another UID.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub instance: Option<String>,
+    /// Seconds that it took.
+    #[serde(default)]
+    pub seconds: u64,
+    /// Keys of older snapshots that retention has deleted in this run; the first ones, if there are many.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pruned: Vec<String>,
+}
+
+/// The cause for which a run of `muster-backup` has failed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BackupFailure {
+    /// The cause in one word: a [`Reason`](crate::Reason) of backups.
+    pub reason: String,
+    /// The cause in one sentence, with what to do.
+    pub message: String,
+}
+
+impl BackupResult {
+    /// The text of a termination message, short enough for the kubelet: a list of what was pruned is cut, and then the
+    /// sentence of a failure.
+    #[must_use]
+    pub fn to_message(&self) -> String {
+        let mut result = self.clone();
+        loop {
+            let text = serde_json::to_string(&result).unwrap_or_default();
+            if text.len() <= LONGEST_RESULT {
+                return text;
+            }
+            match &mut result {
+                Self::Saved(saved) | Self::HandedIn(saved) if !saved.pruned.is_empty() => {
+                    let half = saved.pruned.len() / 2;
+                    saved.pruned.truncate(half);
+                }
+                Self::Failed(failure) if failure.message.len() > 1 => {
+                    let half = failure.message.chars().count() / 2;
+                    failure.message = failure.message.chars().take(half).collect();
+                }
+                _ => return text,
+            }
+        }
+    }
+
+    /// Reads a termination message; `None` for any other text, as of a container that was killed.
+    #[must_use]
+    pub fn from_message(text: &str) -> Option<Self> {
+        serde_json::from_str(text.trim()).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn saved(pruned: usize) -> BackupResult {
+        BackupResult::Saved(SavedSnapshot {
+            key: "prod/db/20270101T000000Z-12".to_owned(),
+            taken_at: "2027-01-01T00:00:00Z".to_owned(),
+            revision: 12,
+            cluster_id: HexId(7),
+            etcd_version: "3.6.16".to_owned(),
+            size: 20_512,
+            stored_size: 900,
+            sha256: "00".repeat(32),
+            encrypted: false,
+            verified: false,
+            doubtful: false,
+            schedule: Some("nightly".to_owned()),
+            instance: None,
+            seconds: 1,
+            pruned: (0..pruned)
+                .map(|number| format!("prod/db/20260101T000000Z-{number}"))
+                .collect(),
+        })
+    }
+
+    #[test]
+    fn a_result_survives_its_way_and_no_other_text_is_one() {
+        for result in [saved(0), saved(3)] {
+            assert_eq!(BackupResult::from_message(&result.to_message()), Some(result));
+        }
+        assert_eq!(BackupResult::from_message("panicked at main.rs"), None);
+    }
+
+    #[test]
+    fn a_message_is_never_longer_than_the_kubelet_passes_on() {
+        let failed = |message: String| {
+            BackupResult::Failed(BackupFailure {
+                reason: "StoreRefuses".to_owned(),
+                message,
+            })
+        };
+        for long in [saved(1000), failed("ö".repeat(5000)), failed("\u{1}".repeat(5000))] {
+            let text = long.to_message();
+            assert!(text.len() <= LONGEST_RESULT, "{}", text.len());
+            assert!(BackupResult::from_message(&text).is_some());
+        }
+    }
+}

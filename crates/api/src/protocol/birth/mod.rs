@@ -1,0 +1,457 @@
+//! The birth record: proof that a cluster was formed, and of the seat that founded it.
+//!
+//! It is the data of a ConfigMap. A claim is final: once a record is claimed,
+//! only the volume that it names may ever start a new etcd cluster. A volume on
+//! which etcd never had a log can give the claim back, and the seat's next
+//! volume takes it over: token and cluster ID stay.
+//!
+//! ```text
+//!   Unclaimed ── compare-and-swap by the lowest seat ──▶ Claimed ──▶ Formed
+//! ```
+
+use std::collections::BTreeMap;
+
+use crate::protocol::snapshot_source::SnapshotSource;
+use crate::protocol::transport::Transport;
+use crate::values::id::HexId;
+
+mod revisions;
+pub mod rollback;
+#[cfg(test)]
+mod tests;
+pub mod token_key;
+
+/// The keys of the ConfigMap's data.
+pub mod key {
+    /// `unclaimed`, `claimed` or `formed`; absent or empty means unclaimed.
+    pub const PHASE: &str = "phase";
+    /// The UID of the EtcdCluster; empty for a plain manifest.
+    pub const OWNER: &str = "owner";
+    /// `true` if no older volume claim existed when the record was made.
+    pub const NO_OLDER_VOLUMES: &str = "noOlderVolumes";
+    /// The initial cluster token of the founding.
+    pub const TOKEN: &str = "token";
+    /// The seat that claimed.
+    pub const SEAT: &str = "seat";
+    /// The UUID of the volume that claimed.
+    pub const VOLUME: &str = "volume";
+    /// The ID of the cluster.
+    pub const CLUSTER_ID: &str = "clusterID";
+    /// The ID of a cluster that a person gave up.
+    pub const ABANDONED: &str = "abandoned";
+    /// The namespace for which a record without a founder was written: one that was copied elsewhere names another.
+    pub const NAMESPACE: &str = "namespace";
+    /// The etcd version that wrote the data last; absent without an operator.
+    pub const VERSION: &str = "version";
+    /// `true` if members reach each other over TLS, `both` if some may and some may not: it is in their peer URLs, and so in
+    /// the data.
+    pub const TLS: &str = "tls";
+
+    /// The snapshot that the cluster is to be formed from, as people call it; absent if it begins empty.
+    pub const SNAPSHOT: &str = "snapshot";
+
+    /// The snapshot that the EtcdCluster's spec names. If the cluster is abandoned, the next one starts from it.
+    pub const RESTORE: &str = "restore";
+    /// The key that `restore.latestOf` was resolved to, so that every attempt restores the same snapshot.
+    pub const RESOLVED: &str = "resolved";
+    /// The data that the formed cluster started from, as JSON.
+    pub const RESTORED_FROM: &str = "restoredFrom";
+    /// The ID of a cluster that had formed before the present EtcdCluster was created.
+    pub const INHERITED: &str = "inherited";
+    /// The namespace in which the operator saw the record first. A record in another one is a copy.
+    pub const HOME: &str = "home";
+    /// The outage in which a person has ordered to go on from one seat's data: `status.seats[].outage` of that seat.
+    pub const RECOVER: &str = "recover";
+    /// The IDs of the clusters with whose data this one and those before it began, after such orders: the last one before it is
+    /// the last.
+    pub const PREDECESSORS: &str = "predecessors";
+    /// `true` from the moment at which the data of a claimed successor is made: until then the cluster before it may come back.
+    pub const BEGUN: &str = "begun";
+
+    /// `true` if the cluster is to begin with the data of volumes that came from elsewhere.
+    pub const ADOPTS: &str = "adopts";
+    /// Client URLs, with commas between them, of an etcd cluster that runs elsewhere and that this one is to join.
+    pub const JOINS: &str = "joins";
+
+    /// The highest revision that a writer of the record knew of. It outlives every cluster that the record names.
+    pub const HIGHEST_REVISION: &str = "highestRevision";
+    /// `Short` or `Long`: the scale of the next first revision. If absent, the cluster's past decides.
+    pub const REVISION_SCALE: &str = "revisionScale";
+
+    /// The value of [`VOLUME`] while no volume has the claim: its last one gave it back.
+    pub const NO_VOLUME: &str = "none";
+
+    /// The keys that are fields of a record. Others, such as those that only the operator reads, are kept as they are.
+    pub const KNOWN: &[&str] = &[
+        PHASE,
+        OWNER,
+        NO_OLDER_VOLUMES,
+        TOKEN,
+        SEAT,
+        VOLUME,
+        CLUSTER_ID,
+        ABANDONED,
+        NAMESPACE,
+        VERSION,
+        TLS,
+        SNAPSHOT,
+        RESTORE,
+        RESTORED_FROM,
+        RECOVER,
+        PREDECESSORS,
+        BEGUN,
+        JOINS,
+        ADOPTS,
+    ];
+}
+
+/// The record of a cluster's founding.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BirthRecord {
+    /// UID of the EtcdCluster; empty for a plain manifest.
+    pub owner: String,
+    /// The record's creator attests that no volume claim of this cluster
+    /// existed when it made the record.
+    pub no_older_volumes: bool,
+    /// A cluster that a person gave up.
+    pub abandoned: Option<HexId>,
+    /// The namespace for which the record was written again; a founder's URL says it otherwise.
+    pub namespace: Option<String>,
+    /// The etcd version that wrote the data last. Text: agents pass it on and judge nothing by it.
+    pub version: Option<String>,
+    /// The ways in which the members of the data may reach each other.
+    pub transport: Transport,
+    /// The snapshot that the cluster is to be formed from, as people call it: its founder waits until somebody hands it in.
+    pub snapshot: Option<String>,
+    /// The snapshot that the EtcdCluster's spec names.
+    pub restore: Option<String>,
+    /// The data that the formed cluster started from.
+    pub restored_from: Option<SnapshotSource>,
+    /// The outage in which a person has ordered to go on from one seat's data.
+    pub recover: Option<String>,
+    /// The clusters that went on as this one, after such orders; the last one is the one whose data it began with.
+    pub predecessors: Vec<HexId>,
+    /// True once the data of a claimed successor is made: the cluster before it does not come back.
+    pub begun: bool,
+    /// Client URLs of an etcd cluster that runs elsewhere and that this one is to join; none if it is one of its own.
+    pub joins: Vec<String>,
+    /// True if the cluster is to begin with the data of volumes that came from elsewhere.
+    pub adopts: bool,
+    /// Progress of the founding.
+    pub phase: Founding,
+    /// Keys that another release wrote and this one does not know; they are kept.
+    pub unknown: BTreeMap<String, String>,
+}
+
+/// Progress of a cluster's founding.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Founding {
+    /// Nobody has claimed to found.
+    Unclaimed,
+    /// A volume has claimed, and may still be starting.
+    Claimed(Claim),
+    /// The cluster has served.
+    Formed(Formed),
+}
+
+/// The seat and the volume that found, or founded, the cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Claim {
+    /// The initial cluster token.
+    pub token: String,
+    /// The seat that claimed.
+    pub seat: u32,
+    /// The UUID of the volume that has the claim; none if its last one gave it back.
+    pub volume: Option<String>,
+    /// The ID the cluster has, or will have.
+    pub cluster_id: HexId,
+}
+
+/// A cluster that exists.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Formed {
+    /// The cluster's ID.
+    pub cluster_id: HexId,
+    /// The claim of its founder; unknown if the record was lost and published again.
+    pub claim: Option<Claim>,
+}
+
+/// A ConfigMap that is not a birth record.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum BirthError {
+    /// The phase is none of the three.
+    #[error("the birth record's phase is {0:?}; it must be unclaimed, claimed or formed")]
+    UnknownPhase(String),
+    /// A value that the phase requires is missing.
+    #[error("the birth record is {phase} but has no {key}")]
+    Missing {
+        /// The record's phase.
+        phase: &'static str,
+        /// The key that is missing.
+        key: &'static str,
+    },
+    /// A value cannot be read.
+    #[error("the birth record's {key} {value:?} cannot be read")]
+    Unreadable {
+        /// The key of the value.
+        key: &'static str,
+        /// The value.
+        value: String,
+    },
+    /// The revision scale is neither of the two.
+    #[error("the birth record's revisionScale is {0:?}: set it to Short or Long, or remove it")]
+    UnknownScale(String),
+}
+
+impl BirthRecord {
+    /// A record of a cluster that nobody has founded.
+    pub fn unclaimed(owner: impl Into<String>, no_older_volumes: bool) -> Self {
+        Self {
+            owner: owner.into(),
+            no_older_volumes,
+            abandoned: None,
+            namespace: None,
+            version: None,
+            transport: Transport::Plain,
+            snapshot: None,
+            restore: None,
+            restored_from: None,
+            recover: None,
+            predecessors: vec![],
+            begun: false,
+            joins: vec![],
+            adopts: false,
+            phase: Founding::Unclaimed,
+            unknown: BTreeMap::new(),
+        }
+    }
+
+    /// A record of a cluster that is known to exist.
+    pub fn formed(owner: impl Into<String>, cluster_id: HexId) -> Self {
+        let phase = Founding::Formed(Formed {
+            cluster_id,
+            claim: None,
+        });
+        Self {
+            phase,
+            ..Self::unclaimed(owner, false)
+        }
+    }
+
+    /// The ID of the cluster that was claimed or formed.
+    pub fn cluster_id(&self) -> Option<HexId> {
+        match &self.phase {
+            Founding::Unclaimed => None,
+            Founding::Claimed(claim) => Some(claim.cluster_id),
+            Founding::Formed(formed) => Some(formed.cluster_id),
+        }
+    }
+
+    /// The founding claim, if it is known.
+    pub fn claim(&self) -> Option<&Claim> {
+        match &self.phase {
+            Founding::Unclaimed => None,
+            Founding::Claimed(claim) => Some(claim),
+            Founding::Formed(formed) => formed.claim.as_ref(),
+        }
+    }
+
+    /// True if a person has given up the cluster that the record names.
+    pub fn is_given_up(&self) -> bool {
+        self.abandoned.is_some() && self.abandoned == self.cluster_id()
+    }
+
+    /// The record in effect: a cluster that a person gave up leaves it
+    /// unclaimed, and then nobody attests that older volumes are absent. The next cluster starts from the snapshot in the spec,
+    /// or from one that was still awaited; never from the data of the abandoned one.
+    pub fn effective(&self) -> Self {
+        if self.is_given_up() {
+            let awaited = matches!(self.phase, Founding::Claimed(_)) && self.predecessors.is_empty();
+            Self {
+                no_older_volumes: false,
+                snapshot: self.restore.clone().or(self.snapshot.clone().filter(|_| awaited)),
+                restored_from: None,
+                phase: Founding::Unclaimed,
+                ..self.clone()
+            }
+        } else {
+            self.clone()
+        }
+    }
+
+    /// Reads a ConfigMap's data.
+    ///
+    /// # Errors
+    /// The phase is unknown, or a value that it requires is absent or cannot be decoded.
+    pub fn from_data(data: &BTreeMap<String, String>) -> Result<Self, BirthError> {
+        let read = Reader { data };
+        Ok(Self {
+            owner: read.text(key::OWNER).unwrap_or_default(),
+            no_older_volumes: read.text(key::NO_OLDER_VOLUMES).as_deref() == Some("true"),
+            abandoned: read.parsed(key::ABANDONED)?,
+            namespace: read.text(key::NAMESPACE),
+            version: read.text(key::VERSION),
+            transport: transport(read.text(key::TLS).as_deref()),
+            snapshot: read.text(key::SNAPSHOT),
+            restore: read.text(key::RESTORE),
+            // No decision depends on it, so it is no reason to refuse the record.
+            restored_from: read
+                .text(key::RESTORED_FROM)
+                .and_then(|json| serde_json::from_str(&json).ok()),
+            recover: read.text(key::RECOVER),
+            predecessors: read.ids(key::PREDECESSORS)?,
+            begun: read.text(key::BEGUN).as_deref() == Some("true"),
+            joins: read.list(key::JOINS),
+            adopts: read.text(key::ADOPTS).as_deref() == Some("true"),
+            phase: read.phase()?,
+            unknown: read.unknown(),
+        })
+    }
+
+    /// Writes a ConfigMap's data.
+    pub fn to_data(&self) -> BTreeMap<String, String> {
+        let phase = match &self.phase {
+            Founding::Unclaimed => UNCLAIMED,
+            Founding::Claimed(_) => CLAIMED,
+            Founding::Formed(_) => FORMED,
+        };
+        let mut data = self.unknown.clone();
+        let mut put = |key: &str, value: String| data.insert(key.to_owned(), value);
+        put(key::PHASE, phase.to_owned());
+        put(key::OWNER, self.owner.clone());
+        put(key::NO_OLDER_VOLUMES, self.no_older_volumes.to_string());
+        let restored_from = self.restored_from.as_ref();
+        let texts = [
+            (key::NAMESPACE, self.namespace.clone()),
+            (key::VERSION, self.version.clone()),
+            (key::TLS, transport_text(self.transport).map(str::to_owned)),
+            (key::SNAPSHOT, self.snapshot.clone()),
+            (key::RESTORE, self.restore.clone()),
+            (
+                key::RESTORED_FROM,
+                restored_from.and_then(|source| serde_json::to_string(source).ok()),
+            ),
+            (key::RECOVER, self.recover.clone()),
+        ];
+        for (key, text) in texts {
+            if let Some(text) = text {
+                put(key, text);
+            }
+        }
+        if !self.predecessors.is_empty() {
+            let ids: Vec<_> = self.predecessors.iter().map(ToString::to_string).collect();
+            put(key::PREDECESSORS, ids.join(","));
+        }
+        if self.begun {
+            put(key::BEGUN, true.to_string());
+        }
+        if self.adopts {
+            put(key::ADOPTS, true.to_string());
+        }
+        if !self.joins.is_empty() {
+            put(key::JOINS, self.joins.join(","));
+        }
+        if let Some(abandoned) = self.abandoned {
+            put(key::ABANDONED, abandoned.to_string());
+        }
+        if let Some(cluster_id) = self.cluster_id() {
+            put(key::CLUSTER_ID, cluster_id.to_string());
+        }
+        if let Some(claim) = self.claim() {
+            put(key::TOKEN, claim.token.clone());
+            put(key::SEAT, claim.seat.to_string());
+            put(
+                key::VOLUME,
+                claim.volume.clone().unwrap_or_else(|| key::NO_VOLUME.to_owned()),
+            );
+        }
+        data
+    }
+}
+
+/// The value of [`key::TLS`]; none for plain text.
+#[must_use]
+pub fn transport_text(transport: Transport) -> Option<&'static str> {
+    match transport {
+        Transport::Plain => None,
+        Transport::Both => Some("both"),
+        Transport::Tls => Some("true"),
+    }
+}
+
+fn transport(text: Option<&str>) -> Transport {
+    let known = [Transport::Both, Transport::Tls];
+    let named = |transport: &Transport| text.is_some() && transport_text(*transport) == text;
+    known.into_iter().find(named).unwrap_or_default()
+}
+
+/// The value of [`key::PHASE`] while nobody has claimed to found.
+pub const UNCLAIMED: &str = "unclaimed";
+const CLAIMED: &str = "claimed";
+const FORMED: &str = "formed";
+
+struct Reader<'a> {
+    data: &'a BTreeMap<String, String>,
+}
+
+impl Reader<'_> {
+    fn phase(&self) -> Result<Founding, BirthError> {
+        match self.text(key::PHASE).as_deref() {
+            None | Some(UNCLAIMED) => Ok(Founding::Unclaimed),
+            Some(CLAIMED) => Ok(Founding::Claimed(self.claim(CLAIMED)?)),
+            Some(FORMED) => {
+                let claim = self
+                    .data
+                    .contains_key(key::TOKEN)
+                    .then(|| self.claim(FORMED))
+                    .transpose()?;
+                Ok(Founding::Formed(Formed {
+                    cluster_id: self.required(FORMED, key::CLUSTER_ID)?,
+                    claim,
+                }))
+            }
+            Some(other) => Err(BirthError::UnknownPhase(other.to_owned())),
+        }
+    }
+
+    fn claim(&self, phase: &'static str) -> Result<Claim, BirthError> {
+        let volume: String = self.required(phase, key::VOLUME)?;
+        Ok(Claim {
+            token: self.required(phase, key::TOKEN)?,
+            seat: self.required(phase, key::SEAT)?,
+            volume: Some(volume).filter(|volume| volume != key::NO_VOLUME),
+            cluster_id: self.required(phase, key::CLUSTER_ID)?,
+        })
+    }
+
+    fn unknown(&self) -> BTreeMap<String, String> {
+        let foreign = |(key, _): &(&String, &String)| !key::KNOWN.contains(&key.as_str());
+        let found = self.data.iter().filter(foreign);
+        found.map(|(key, value)| (key.clone(), value.clone())).collect()
+    }
+
+    fn text(&self, key: &str) -> Option<String> {
+        self.data.get(key).filter(|value| !value.is_empty()).cloned()
+    }
+
+    fn list(&self, key: &str) -> Vec<String> {
+        let text = self.text(key).unwrap_or_default();
+        let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
+        parts.map(str::to_owned).collect()
+    }
+
+    fn ids(&self, key: &'static str) -> Result<Vec<HexId>, BirthError> {
+        let parsed = |value: String| value.parse().map_err(|_| BirthError::Unreadable { key, value });
+        self.list(key).into_iter().map(parsed).collect()
+    }
+
+    fn parsed<T: std::str::FromStr>(&self, key: &'static str) -> Result<Option<T>, BirthError> {
+        self.text(key)
+            .map(|value| value.parse().map_err(|_| BirthError::Unreadable { key, value }))
+            .transpose()
+    }
+
+    fn required<T: std::str::FromStr>(&self, phase: &'static str, key: &'static str) -> Result<T, BirthError> {
+        self.parsed(key)?.ok_or(BirthError::Missing { phase, key })
+    }
+}

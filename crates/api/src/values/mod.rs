@@ -1,0 +1,11 @@
+//! Values with their text forms and checks, such as IDs, versions, durations and etcd's flags.
+
+pub(crate) mod digest;
+pub mod duration;
+pub(crate) mod event_note;
+pub mod flags;
+pub mod id;
+pub(crate) mod quantity;
+pub mod restore_target;
+pub mod revision;
+pub mod version;
