@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::imports::{Import, Modules};
 use crate::repository::File;
 
-/// The programs. The libraries are small, and the core's files may use each other.
+/// The programs. [`libraries`] finds the other crates to check.
 const PROGRAMS: &[&str] = &["agent/src/", "backup/src/", "operator/src/", "plugin/src/"];
 
 /// The order of the modules below `parent`. A module imports only from its own layer and from those to its right.
@@ -16,6 +16,11 @@ struct Layers {
 }
 
 const LAYERS: &[Layers] = &[
+    Layers {
+        program: "crates/api/src/",
+        parent: &[],
+        order: "catalog, gate > crd > protocol > values, sha256, snapshot_hash",
+    },
     Layers {
         program: "operator/src/",
         parent: &[],
@@ -78,7 +83,7 @@ pub(crate) fn violations(sources: &[File]) -> Vec<String> {
 /// The source folders of the libraries, so that a new one is checked without being listed.
 fn libraries(sources: &[File]) -> impl Iterator<Item = &str> {
     let roots = sources.iter().filter_map(|file| file.path.strip_suffix("lib.rs"));
-    roots.filter(|folder| folder.starts_with("crates/") && *folder != "crates/api/src/")
+    roots.filter(|folder| folder.starts_with("crates/"))
 }
 
 fn is_in_cycle(import: &Import, all: &[Import]) -> bool {

@@ -249,7 +249,7 @@ impl WorkloadReader {
         self.has_order.send_replace(replacement::order(set).is_some());
         self.has_rollback
             .send_replace(set.annotations().contains_key(rollback::HINT));
-        self.defragmentation.send_replace(workload::defragmentation(set));
+        self.defragmentation.send_replace(Defragmentation::of(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));
         self.subject

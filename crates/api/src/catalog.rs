@@ -5,11 +5,11 @@
 
 use std::fmt;
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::HexId;
 use crate::protocol::backup_result::SavedSnapshot;
+pub use crate::protocol::restore_point::Point;
 
 mod lineage;
 mod newest;
@@ -74,21 +74,6 @@ pub struct Span {
     pub first: Point,
     /// Its end.
     pub last: Point,
-}
-
-/// A revision, and a time at which it was current.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Point {
-    /// The etcd revision.
-    pub revision: i64,
-    /// The time, in RFC 3339 format, in UTC and with milliseconds.
-    pub time: String,
-}
-
-impl fmt::Display for Point {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "revision {} at {}", self.revision, self.time)
-    }
 }
 
 impl Timeline {

@@ -26,8 +26,8 @@ pub use flat::*;
 #[allow(missing_docs)]
 mod flat {
     pub use crate::crd::{
-        auth, bad_quantities as quantities, cluster, defragmentation, deprecated, endpoints, healing, migration,
-        network, sizes as bounds, status, template, tls, users, window, zones,
+        bad_quantities as quantities, cluster, defragmentation, deprecated, endpoints, healing, migration, network,
+        sizes as bounds, status, template, tls, users, window, zones,
     };
     pub use crate::protocol::orders::replacement;
     pub use crate::protocol::{
@@ -36,6 +36,10 @@ mod flat {
     };
     pub use crate::values::flags::{self, allowed as options, limits};
     pub use crate::values::{duration, id, revision, version};
+    pub mod auth {
+        pub use crate::crd::auth::*;
+        pub use crate::protocol::workload::AuthWish;
+    }
     pub mod backup {
         pub use crate::crd::backup::*;
         pub use crate::values::restore_target::{self as target, RestoreTarget};

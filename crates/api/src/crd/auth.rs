@@ -37,38 +37,3 @@ impl AuthStatus {
         self.enabled == wanted && self.message.is_empty()
     }
 }
-
-/// The operator's wish for etcd's authentication, as agents read it from the StatefulSet.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum AuthWish {
-    /// It stays as it is. Agents say something only if it locks them out.
-    #[default]
-    Nothing,
-    /// It stays as it is, and agents say how that is.
-    Tell,
-    /// Off.
-    Off,
-    /// On.
-    On,
-}
-
-impl AuthWish {
-    /// The annotation's text; none without a wish.
-    #[must_use]
-    pub fn text(self) -> Option<&'static str> {
-        match self {
-            Self::Nothing => None,
-            Self::Tell => Some("tell"),
-            Self::Off => Some("false"),
-            Self::On => Some("true"),
-        }
-    }
-
-    /// The wish that an annotation's text stands for; one that a later release may know is none.
-    #[must_use]
-    pub fn of_text(text: Option<&str>) -> Self {
-        let all = [Self::Tell, Self::Off, Self::On];
-        let named = |wish: &Self| text.is_some() && wish.text() == text;
-        all.into_iter().find(named).unwrap_or_default()
-    }
-}

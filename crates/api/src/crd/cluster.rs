@@ -21,7 +21,9 @@ use crate::crd::network::Network;
 use crate::crd::rules;
 use crate::crd::sizes::MAX_SIZE;
 use crate::crd::status::EtcdClusterStatus;
-use crate::crd::template::{AddedMetadata, DisruptionBudget, MetadataTemplate, PodTemplate, ServiceTemplate};
+use crate::crd::template::{
+    AddedMetadata, DisruptionBudget, MetadataTemplate, PodSettings, PodTemplate, ServiceTemplate,
+};
 use crate::crd::tls::Tls;
 use crate::crd::users::{MAX_USERS, User, permissions_need_auth, users_need_tls};
 use crate::values::revision::RevisionScale;
@@ -357,6 +359,14 @@ pub struct Storage {
     pub ephemeral: Option<Ephemeral>,
 }
 
+impl Storage {
+    /// The retention policy for the deletion of the EtcdCluster: `whenDeleted`, `retention`, or the default.
+    #[must_use]
+    pub fn when_deleted(&self) -> Retention {
+        self.when_deleted.or(self.retention).unwrap_or_default()
+    }
+}
+
 /// Storage in an emptyDir volume, which is deleted with its pod.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -396,6 +406,19 @@ pub fn is_etcd_cluster(owner: &OwnerReference) -> bool {
 }
 
 impl EtcdClusterSpec {
+    /// The additions to the pods: `podTemplate.spec`, with what `scheduling` sets.
+    #[must_use]
+    pub fn pod_settings(&self) -> PodSettings {
+        let mut pod = self.pod_template.clone().unwrap_or_default().spec;
+        let old = self.scheduling.clone().unwrap_or_default();
+        pod.node_selector.extend(old.node_selector);
+        pod.tolerations.extend(old.tolerations);
+        pod.affinity = pod.affinity.or(old.affinity);
+        pod.topology_spread_constraints.extend(old.topology_spread_constraints);
+        pod.priority_class_name = pod.priority_class_name.or(old.priority_class_name);
+        pod
+    }
+
     /// A spec of that size with a default for every other field.
     pub fn of_size(size: i32) -> Self {
         Self {

@@ -1,9 +1,11 @@
 //! Settings of the defragmentation of databases.
 
+use kube::ResourceExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::crd::window::MaintenanceWindow;
+use crate::protocol::workload::{DEFRAGMENTATION, Replicated};
 
 /// Defragmentation of the members' databases.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -49,6 +51,11 @@ impl Defragmentation {
             }
             (DefragmentationMode::Automatic, None) => None,
         }
+    }
+
+    /// The settings in the annotation [`DEFRAGMENTATION`] of a StatefulSet.
+    pub fn of(set: &impl Replicated) -> Self {
+        Self::of_text(set.annotations().get(DEFRAGMENTATION).map(String::as_str))
     }
 
     /// Reads that text. With one that only a later release knows, it is left to people.

@@ -9,9 +9,7 @@ use kube::core::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::crd::cluster::{EtcdClusterSpec, Retention, Storage};
 use crate::crd::rules::rule;
-use crate::crd::template::PodSettings;
 use crate::protocol::names::Names;
 
 /// The fields of [`Scheduling`], which have the same names in `podTemplate.spec`.
@@ -42,29 +40,6 @@ pub struct Scheduling {
     /// Deprecated alias of podTemplate.spec.priorityClassName.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub priority_class_name: Option<String>,
-}
-
-impl EtcdClusterSpec {
-    /// The additions to the pods: `podTemplate.spec`, with what `scheduling` sets.
-    #[must_use]
-    pub fn pod_settings(&self) -> PodSettings {
-        let mut pod = self.pod_template.clone().unwrap_or_default().spec;
-        let old = self.scheduling.clone().unwrap_or_default();
-        pod.node_selector.extend(old.node_selector);
-        pod.tolerations.extend(old.tolerations);
-        pod.affinity = pod.affinity.or(old.affinity);
-        pod.topology_spread_constraints.extend(old.topology_spread_constraints);
-        pod.priority_class_name = pod.priority_class_name.or(old.priority_class_name);
-        pod
-    }
-}
-
-impl Storage {
-    /// The retention policy for the deletion of the EtcdCluster: `whenDeleted`, `retention`, or the default.
-    #[must_use]
-    pub fn when_deleted(&self) -> Retention {
-        self.when_deleted.or(self.retention).unwrap_or_default()
-    }
 }
 
 impl Names {

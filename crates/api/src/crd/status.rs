@@ -3,8 +3,6 @@
 //! etcd's leader (membership), and every agent (its own seat).
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
-use std::fmt;
-
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::KubeSchema;
 use schemars::JsonSchema;
@@ -16,6 +14,7 @@ use crate::crd::users::UserStatus;
 use crate::protocol::orders::replacement::{Answer, Order};
 use crate::protocol::orders::rollback::RollbackStatus;
 use crate::protocol::snapshot_source::SnapshotSource;
+pub use crate::protocol::status_report::{Quorum, SeatPhase};
 use crate::values::id::HexId;
 
 /// The observed state of an etcd cluster.
@@ -290,92 +289,9 @@ impl SeatStatus {
     }
 }
 
-/// Phase of a seat.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum SeatPhase {
-    /// The seat cannot act yet.
-    Waiting,
-    /// The seat starts the cluster as its first member.
-    Founding,
-    /// The seat is being added to the cluster.
-    Joining,
-    /// The seat's member receives the log and does not vote yet.
-    Learner,
-    /// The seat's member votes.
-    Voter,
-    /// The seat's member is being removed from the cluster.
-    Leaving,
-    /// The seat's member is removed from the cluster.
-    Left,
-    /// The seat's volume holds data that must not start here.
-    Refused,
-    /// No volume of the wanted seats holds the cluster's data.
-    Lost,
-    /// The seat is in a phase that a later release knows, or says none.
-    #[default]
-    #[serde(other)]
-    Unknown,
-}
-
-impl SeatPhase {
-    /// The phase's name, as the status has it.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Waiting => "Waiting",
-            Self::Founding => "Founding",
-            Self::Joining => "Joining",
-            Self::Learner => "Learner",
-            Self::Voter => "Voter",
-            Self::Leaving => "Leaving",
-            Self::Left => "Left",
-            Self::Refused => "Refused",
-            Self::Lost => "Lost",
-            Self::Unknown => "Unknown",
-        }
-    }
-}
-
-impl fmt::Display for SeatPhase {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-/// The quorum as a seat sees it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum Quorum {
-    /// The seat's member answers linearizable reads.
-    Ok,
-    /// The seat's member runs and answers no linearizable read.
-    Lost,
-    /// The seat cannot say, or says something that a later release knows.
-    #[default]
-    #[serde(other)]
-    Unknown,
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_phase_is_shown_as_the_status_has_it() {
-        for phase in [
-            SeatPhase::Waiting,
-            SeatPhase::Founding,
-            SeatPhase::Joining,
-            SeatPhase::Learner,
-            SeatPhase::Voter,
-            SeatPhase::Leaving,
-            SeatPhase::Left,
-            SeatPhase::Refused,
-            SeatPhase::Lost,
-            SeatPhase::Unknown,
-        ] {
-            assert_eq!(serde_json::to_value(phase).unwrap(), phase.to_string());
-        }
-    }
 
     #[test]
     fn words_of_a_later_release_are_read_and_cost_nothing_else() {

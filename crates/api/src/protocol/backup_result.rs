@@ -75,6 +75,20 @@ pub struct SavedSnapshot {
     pub pruned: Vec<String>,
 }
 
+impl From<&SavedSnapshot> for SnapshotSource {
+    fn from(saved: &SavedSnapshot) -> Self {
+        Self {
+            source: String::new(),
+            key: Some(saved.key.clone()),
+            taken_at: Some(saved.taken_at.clone()),
+            revision: Some(saved.revision),
+            cluster_id: Some(saved.cluster_id),
+            doubtful: saved.doubtful,
+            ..Self::default()
+        }
+    }
+}
+
 /// The cause for which a run of `muster-backup` has failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

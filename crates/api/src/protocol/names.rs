@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::digest;
-use crate::protocol::transport::PeerListener;
 
 /// The API group of everything that Muster defines.
 pub const GROUP: &str = "etcd.etcd.io";
@@ -271,12 +270,6 @@ impl Names {
         format!("{}.{}.{namespace}.svc.{domain}", self.pod(seat), self.peer_service())
     }
 
-    /// The peer URL of a seat.
-    pub fn peer_url(&self, listener: PeerListener, seat: u32, namespace: &str, domain: &str) -> String {
-        let host = self.peer_host(seat, namespace, domain);
-        format!("{}://{host}:{}", listener.scheme(), listener.port())
-    }
-
     /// The seat of a pod of this cluster.
     pub fn seat_of_pod(&self, pod: &str) -> Option<u32> {
         seat_suffix(pod, &self.cluster)
@@ -364,6 +357,7 @@ fn seat_suffix(text: &str, prefix: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::transport::PeerListener;
 
     #[test]
     fn a_pod_name_names_its_seat() {

@@ -6,6 +6,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::values::id::HexId;
@@ -34,6 +35,21 @@ impl RestorePoint {
             timeline: self.timeline.clone(),
             revision: self.revision,
         }
+    }
+}
+
+/// A revision, and a time at which it was current.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Point {
+    /// The etcd revision.
+    pub revision: i64,
+    /// The time, in RFC 3339 format, in UTC and with milliseconds.
+    pub time: String,
+}
+
+impl fmt::Display for Point {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "revision {} at {}", self.revision, self.time)
     }
 }
 

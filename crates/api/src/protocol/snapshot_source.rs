@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::Point;
-use crate::protocol::backup_result::SavedSnapshot;
+use crate::protocol::restore_point::Point;
 use crate::values::id::HexId;
 use crate::values::revision::SOME_LONG_REVISION;
 
@@ -106,20 +105,6 @@ impl SnapshotSource {
         match facts.is_empty() {
             true => self.source.clone(),
             false => format!("{} ({})", self.source, facts.join(", ")),
-        }
-    }
-}
-
-impl From<&SavedSnapshot> for SnapshotSource {
-    fn from(saved: &SavedSnapshot) -> Self {
-        Self {
-            source: String::new(),
-            key: Some(saved.key.clone()),
-            taken_at: Some(saved.taken_at.clone()),
-            revision: Some(saved.revision),
-            cluster_id: Some(saved.cluster_id),
-            doubtful: saved.doubtful,
-            ..Self::default()
         }
     }
 }

@@ -1,8 +1,10 @@
 //! The answer of an agent to `GET /status`.
 
+use std::fmt;
+
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::crd::status::{Quorum, SeatPhase};
 use crate::values::id::HexId;
 
 /// An agent's view of its own seat.
@@ -109,6 +111,71 @@ pub struct StatusReport {
     pub data_hashes: Vec<DataHash>,
 }
 
+/// Phase of a seat.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum SeatPhase {
+    /// The seat cannot act yet.
+    Waiting,
+    /// The seat starts the cluster as its first member.
+    Founding,
+    /// The seat is being added to the cluster.
+    Joining,
+    /// The seat's member receives the log and does not vote yet.
+    Learner,
+    /// The seat's member votes.
+    Voter,
+    /// The seat's member is being removed from the cluster.
+    Leaving,
+    /// The seat's member is removed from the cluster.
+    Left,
+    /// The seat's volume holds data that must not start here.
+    Refused,
+    /// No volume of the wanted seats holds the cluster's data.
+    Lost,
+    /// The seat is in a phase that a later release knows, or says none.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+impl SeatPhase {
+    /// The phase's name, as the status has it.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Waiting => "Waiting",
+            Self::Founding => "Founding",
+            Self::Joining => "Joining",
+            Self::Learner => "Learner",
+            Self::Voter => "Voter",
+            Self::Leaving => "Leaving",
+            Self::Left => "Left",
+            Self::Refused => "Refused",
+            Self::Lost => "Lost",
+            Self::Unknown => "Unknown",
+        }
+    }
+}
+
+impl fmt::Display for SeatPhase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// The quorum as a seat sees it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Quorum {
+    /// The seat's member answers linearizable reads.
+    Ok,
+    /// The seat's member runs and answers no linearizable read.
+    Lost,
+    /// The seat cannot say, or says something that a later release knows.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
 /// etcd's hash of everything that a member keeps, made while it forgot old revisions: the same on every member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataHash {
@@ -128,6 +195,24 @@ fn one() -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_phase_is_shown_as_the_status_has_it() {
+        for phase in [
+            SeatPhase::Waiting,
+            SeatPhase::Founding,
+            SeatPhase::Joining,
+            SeatPhase::Learner,
+            SeatPhase::Voter,
+            SeatPhase::Leaving,
+            SeatPhase::Left,
+            SeatPhase::Refused,
+            SeatPhase::Lost,
+            SeatPhase::Unknown,
+        ] {
+            assert_eq!(serde_json::to_value(phase).unwrap(), phase.to_string());
+        }
+    }
 
     #[test]
     fn the_keys_of_a_report_are_part_of_the_interface() {

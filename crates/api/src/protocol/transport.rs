@@ -14,7 +14,7 @@ use std::str::FromStr;
 
 use serde::Serialize;
 
-use crate::protocol::names::{PEER_PORT, TRANSIT_PORT};
+use crate::protocol::names::{Names, PEER_PORT, TRANSIT_PORT};
 
 /// The ways in which a cluster's pods are reached.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -121,6 +121,14 @@ impl PeerListener {
         let port: u16 = rest.rsplit_once(':')?.1.parse().ok()?;
         let leads = |listener: &Self| listener.scheme() == scheme && listener.port() == port;
         Self::ALL.into_iter().find(leads)
+    }
+}
+
+impl Names {
+    /// The peer URL of a seat.
+    pub fn peer_url(&self, listener: PeerListener, seat: u32, namespace: &str, domain: &str) -> String {
+        let host = self.peer_host(seat, namespace, domain);
+        format!("{}://{host}:{}", listener.scheme(), listener.port())
     }
 }
 

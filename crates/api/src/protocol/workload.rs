@@ -8,8 +8,6 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
 
-use crate::crd::auth::AuthWish;
-use crate::crd::defragmentation::Defragmentation;
 use crate::protocol::transport::PeerListener;
 use crate::values::version::MinorVersion;
 
@@ -164,6 +162,41 @@ impl FromStr for Shrink {
     }
 }
 
+/// The operator's wish for etcd's authentication, as agents read it from the StatefulSet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum AuthWish {
+    /// It stays as it is. Agents say something only if it locks them out.
+    #[default]
+    Nothing,
+    /// It stays as it is, and agents say how that is.
+    Tell,
+    /// Off.
+    Off,
+    /// On.
+    On,
+}
+
+impl AuthWish {
+    /// The annotation's text; none without a wish.
+    #[must_use]
+    pub fn text(self) -> Option<&'static str> {
+        match self {
+            Self::Nothing => None,
+            Self::Tell => Some("tell"),
+            Self::Off => Some("false"),
+            Self::On => Some("true"),
+        }
+    }
+
+    /// The wish that an annotation's text stands for; one that a later release may know is none.
+    #[must_use]
+    pub fn of_text(text: Option<&str>) -> Self {
+        let all = [Self::Tell, Self::Off, Self::On];
+        let named = |wish: &Self| text.is_some() && wish.text() == text;
+        all.into_iter().find(named).unwrap_or_default()
+    }
+}
+
 /// A StatefulSet, or the part of one that is read here: an agent, which is to be small, decodes no more.
 pub trait Replicated: Resource {
     /// The replicas in the spec, if it names them.
@@ -217,11 +250,6 @@ pub fn downgrade(set: &impl Replicated) -> Option<MinorVersion> {
 /// True if members that belong to no seat are to be removed; see [`RETIRE`].
 pub fn retires(set: &impl Replicated) -> bool {
     set.annotations().get(RETIRE).is_some_and(|text| text == "true")
-}
-
-/// The settings for defragmentation; see [`DEFRAGMENTATION`].
-pub fn defragmentation(set: &impl Replicated) -> Defragmentation {
-    Defragmentation::of_text(set.annotations().get(DEFRAGMENTATION).map(String::as_str))
 }
 
 /// The end of the certificate that ends first; none of a cluster without TLS. It is the fifth word of [`CERTIFICATES`],

@@ -1,20 +1,11 @@
 //! The point in a cluster's history up to which a continuous backup is restored.
 
-#![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
-
 use std::fmt;
 use std::str::FromStr;
 
 use chrono::{DateTime, NaiveDateTime, SecondsFormat, Utc};
-use kube::KubeSchema;
-use kube::core::Rule;
-use serde::{Deserialize, Serialize};
 
-use crate::crd::rules::rule;
-
-const EXAMPLES: &str = "2027-01-01T03:00:00Z or 2027-01-01T04:00:00+01:00";
-/// RFC 3339. Some YAML tools rewrite an unquoted time with a space in place of the T.
-const TIME: &str = "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[-+]([01][0-9]|2[0-3]):[0-5][0-9])$";
+pub(crate) const EXAMPLES: &str = "2027-01-01T03:00:00Z or 2027-01-01T04:00:00+01:00";
 
 /// The last change that a restore includes. Its text is `2027-01-01T03:00:00Z`, `88312` or `end`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,7 +18,7 @@ pub enum RestoreTarget {
     End,
 }
 
-/// The cause for which a text or an [`Until`] is no [`RestoreTarget`].
+/// The cause for which a text or the field `until` is no [`RestoreTarget`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TargetError {
     /// A date and time without a zone, which readers in different places would take for different moments.
@@ -42,13 +33,13 @@ pub enum TargetError {
     /// None of the three forms.
     #[error("{0:?} is not a restore target: give a time with its zone ({EXAMPLES}), a revision (88312), or end")]
     Unknown(String),
-    /// None or several of the fields of an [`Until`].
+    /// None or several of the fields of `until`.
     #[error("set exactly one of time, revision and end: true")]
     NotOne,
 }
 
 impl RestoreTarget {
-    fn time(text: &str) -> Result<Self, TargetError> {
+    pub(crate) fn time(text: &str) -> Result<Self, TargetError> {
         if let Ok(time) = DateTime::parse_from_rfc3339(text) {
             return Ok(Self::Time(time.to_utc()));
         }
@@ -60,7 +51,7 @@ impl RestoreTarget {
         }
     }
 
-    fn revision(revision: i64) -> Result<Self, TargetError> {
+    pub(crate) fn revision(revision: i64) -> Result<Self, TargetError> {
         match revision {
             1.. => Ok(Self::Revision(revision)),
             _ => Err(TargetError::NoRevision(revision)),
@@ -105,53 +96,6 @@ impl fmt::Display for RestoreTarget {
     }
 }
 
-/// A point in a continuous backup.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
-#[x_kube(validation = one_target())]
-pub struct Until {
-    /// Time with its zone, in quotes, for example "2027-01-01T03:00:00Z".
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(max = 40))]
-    #[x_kube(validation = time_form())]
-    pub time: Option<String>,
-    /// Last etcd revision to restore.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
-    pub revision: Option<i64>,
-    /// Restores the newest data in the store, also if it has only snapshots.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub end: bool,
-}
-
-impl Until {
-    /// The target that the fields name.
-    ///
-    /// # Errors
-    /// If they name none or several, or the time or revision is invalid.
-    pub fn target(&self) -> Result<RestoreTarget, TargetError> {
-        match (&self.time, self.revision, self.end) {
-            (Some(time), None, false) => RestoreTarget::time(time),
-            (None, Some(revision), false) => RestoreTarget::revision(revision),
-            (None, None, true) => Ok(RestoreTarget::End),
-            _ => Err(TargetError::NotOne),
-        }
-    }
-}
-
-fn one_target() -> Rule {
-    rule(
-        "[has(self.time), has(self.revision), has(self.end) && self.end].filter(named, named).size() == 1",
-        "spec.bootstrap.restore.until must set exactly one of time, revision and end: true",
-    )
-}
-
-fn time_form() -> Rule {
-    rule(
-        format!("self.matches('{TIME}')"),
-        format!("spec.bootstrap.restore.until.time must be a time with seconds and a zone, for example {EXAMPLES}"),
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -182,15 +126,5 @@ mod tests {
             assert_eq!(error(text), TargetError::Unknown(text.into()));
         }
         assert_eq!(error("0"), TargetError::NoRevision(0));
-    }
-
-    #[test]
-    fn a_field_takes_only_its_own_form() {
-        let target = |json| serde_json::from_str::<Until>(json).unwrap().target();
-        assert_eq!(target(r#"{"revision":7,"end":false}"#), Ok(RestoreTarget::Revision(7)));
-        assert_eq!(target(r#"{"time":"7"}"#), Err(TargetError::NoTime("7".into())));
-        for json in ["{}", r#"{"end":false}"#, r#"{"revision":7,"end":true}"#] {
-            assert_eq!(target(json), Err(TargetError::NotOne));
-        }
     }
 }

@@ -3,13 +3,18 @@
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use kube::KubeSchema;
+use kube::core::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::store::BackupStore;
 use super::{BackupJob, rules};
 use crate::crd::migration::Migration;
-use crate::values::restore_target::{RestoreTarget, Until};
+use crate::crd::rules::rule;
+use crate::values::restore_target::{EXAMPLES, RestoreTarget, TargetError};
+
+/// RFC 3339. Some YAML tools rewrite an unquoted time with a space in place of the T.
+const TIME: &str = "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[-+]([01][0-9]|2[0-3]):[0-5][0-9])$";
 
 /// Source of a new cluster's initial data.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -137,6 +142,68 @@ impl Restore {
                 )
             }
             (None, _) => format!("{store}, the newest of {cluster}"),
+        }
+    }
+}
+
+/// A point in a continuous backup.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(validation = one_target())]
+pub struct Until {
+    /// Time with its zone, in quotes, for example "2027-01-01T03:00:00Z".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 40))]
+    #[x_kube(validation = time_form())]
+    pub time: Option<String>,
+    /// Last etcd revision to restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
+    pub revision: Option<i64>,
+    /// Restores the newest data in the store, also if it has only snapshots.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub end: bool,
+}
+
+impl Until {
+    /// The target that the fields name.
+    ///
+    /// # Errors
+    /// If they name none or several, or the time or revision is invalid.
+    pub fn target(&self) -> Result<RestoreTarget, TargetError> {
+        match (&self.time, self.revision, self.end) {
+            (Some(time), None, false) => RestoreTarget::time(time),
+            (None, Some(revision), false) => RestoreTarget::revision(revision),
+            (None, None, true) => Ok(RestoreTarget::End),
+            _ => Err(TargetError::NotOne),
+        }
+    }
+}
+
+fn one_target() -> Rule {
+    rule(
+        "[has(self.time), has(self.revision), has(self.end) && self.end].filter(named, named).size() == 1",
+        "spec.bootstrap.restore.until must set exactly one of time, revision and end: true",
+    )
+}
+
+fn time_form() -> Rule {
+    rule(
+        format!("self.matches('{TIME}')"),
+        format!("spec.bootstrap.restore.until.time must be a time with seconds and a zone, for example {EXAMPLES}"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_field_takes_only_its_own_form() {
+        let target = |json| serde_json::from_str::<Until>(json).unwrap().target();
+        assert_eq!(target(r#"{"revision":7,"end":false}"#), Ok(RestoreTarget::Revision(7)));
+        assert_eq!(target(r#"{"time":"7"}"#), Err(TargetError::NoTime("7".into())));
+        for json in ["{}", r#"{"end":false}"#, r#"{"revision":7,"end":true}"#] {
+            assert_eq!(target(json), Err(TargetError::NotOne));
         }
     }
 }
