@@ -1,5 +1,6 @@
 //! The programs of etcd's image, as the launcher and the hook find them.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use muster_api::image;
@@ -7,7 +8,9 @@ use muster_api::names::{CLIENT_PORT, Certificate, TLS_DIR};
 
 /// The program `name`, beside `etcd` or in `PATH`.
 pub(crate) fn find(etcd: &Path, name: &str) -> Option<PathBuf> {
-    image::find(name, etcd.parent())
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_executable = |file: &PathBuf| file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o111 != 0);
+    image::candidates(name, etcd.parent(), &path).find(is_executable)
 }
 
 /// The same, or the path at which it is missing.

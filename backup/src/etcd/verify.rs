@@ -5,6 +5,7 @@
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::net::TcpListener;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -186,7 +187,9 @@ async fn etcdutl(arguments: &[&str]) -> Result<Vec<u8>, BackupError> {
 }
 
 fn find(name: &str) -> Option<PathBuf> {
-    image::find(name, Some(Path::new(PROGRAMS)))
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let is_executable = |file: &PathBuf| file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o111 != 0);
+    image::candidates(name, Some(Path::new(PROGRAMS)), &path).find(is_executable)
 }
 
 /// A program of etcd's image. It ends with this one.

@@ -1,6 +1,11 @@
-//! The interface between Muster's parts: the `EtcdCluster` API and those of its backups, the names of
-//! the objects that belong to a cluster, the annotations on its StatefulSet, its
-//! birth record, the agent's status report, and the table of reasons.
+//! What Muster's programs share. Each module imports only from the rows below its own:
+//!
+//! | Module | Content |
+//! |---|---|
+//! | [`catalog`], [`gate`] | Decisions that all programs must make alike: which data to restore, and when a deletion is safe |
+//! | [`crd`] | The custom resources, their validation rules and their condition types |
+//! | [`protocol`] | What one program writes and another reads: names, annotations, the birth record, reports |
+//! | [`values`] | IDs, versions, times, quantities and etcd's flags, with their text forms |
 //!
 //! There is no I/O here. Everything is a type, or a function of its arguments.
 
