@@ -51,19 +51,15 @@ impl FromStr for Order {
     /// Accepts only what [`Display`](fmt::Display) writes, so that equal orders have equal texts.
     fn from_str(text: &str) -> Result<Self, InvalidOrder> {
         let read = || {
-            let mut parts = text.split(',');
-            let mut value = |key: &str| {
-                let value = parts.next()?.strip_prefix(key)?;
-                (!value.is_empty() && !value.contains(char::is_whitespace)).then_some(value)
-            };
+            let [seat, member, pvc, token] = super::values(text, ["seat", "member", "pvc", "token"]).ok()?;
             Some(Self {
-                seat: value("seat=")?.parse().ok()?,
-                member: value("member=")?.parse().ok()?,
-                pvc_uid: value("pvc=")?.to_owned(),
-                token: value("token=")?.to_owned(),
+                seat: seat?.parse().ok()?,
+                member: member?.parse().ok()?,
+                pvc_uid: pvc?.to_owned(),
+                token: token?.to_owned(),
             })
         };
-        let order = read().filter(|order| order.to_string() == text);
+        let order = read().filter(|order| order.to_string() == text && !text.contains(char::is_whitespace));
         order.ok_or_else(|| InvalidOrder(text.to_owned()))
     }
 }
@@ -128,6 +124,7 @@ mod tests {
             ("seat=1", "seat=01"),
             ("seat=1", "seat=-1"),
             ("00000000000000aa", "aa"),
+            ("seat=1,member=00000000000000aa", "member=00000000000000aa,seat=1"),
             ("5f-1c", ""),
             ("5f-1c", "5f 1c"),
             (",token=2026-01-01T00:00:00Z", ""),

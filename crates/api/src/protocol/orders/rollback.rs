@@ -104,16 +104,7 @@ fn read(text: &str) -> Result<Order, String> {
     if text.len() > LONGEST {
         return Err(format!("it is longer than {LONGEST} bytes"));
     }
-    let mut values = [None; KEYS.len()];
-    for part in text.split(',') {
-        let (key, value) = part.trim().split_once('=').unwrap_or((part, ""));
-        let index = KEYS.iter().position(|known| *known == key);
-        let index = index.ok_or_else(|| format!("{key:?} is not one of the keys {}", KEYS.join(", ")))?;
-        if value.is_empty() || values[index].replace(value).is_some() {
-            return Err(format!("{key} must have exactly one value"));
-        }
-    }
-    let [cluster, to, timeline, backup, secret, ordered] = values;
+    let [cluster, to, timeline, backup, secret, ordered] = super::values(text, KEYS)?;
     let source = match (to, timeline, backup) {
         (Some(to), _, None) => Source::Point {
             target: to.parse().map_err(|error| format!("to: {error}"))?,
