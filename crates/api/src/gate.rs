@@ -19,9 +19,6 @@ mod messages;
 #[cfg(test)]
 mod tests;
 
-/// The type of the condition that reports PVCs which are being deleted.
-pub const CONDITION: &str = "VolumeTerminating";
-
 /// What was read about a cluster.
 #[derive(Debug, Clone)]
 pub struct Facts<'a> {

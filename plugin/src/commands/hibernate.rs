@@ -4,6 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
+use muster_api::crd::conditions::VOLUME_TERMINATING;
 use muster_api::names::SIZE_BEFORE;
 use serde_json::{Value, json};
 
@@ -52,7 +53,7 @@ pub(crate) async fn hibernate(kubernetes: &ApiAccess, arguments: &HibernateArgum
     );
     resize(kubernetes, &before, 0, json!(size.to_string())).await?;
     let mut conditions = before.status.iter().flat_map(|status| &status.conditions);
-    if let Some(deletion) = conditions.find(|condition| condition.type_ == muster_api::gate::CONDITION) {
+    if let Some(deletion) = conditions.find(|condition| condition.type_ == VOLUME_TERMINATING) {
         return print(&format!(
             "Set the size of {name} to 0. The operator stops the pods only if a quorum of members keeps its data.\n{}\n",
             deletion.message

@@ -2,24 +2,15 @@
 
 use anstyle::Style;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use muster_api::backup::continuous::{ARCHIVING, is_failing};
+use muster_api::backup::continuous::is_failing;
+use muster_api::crd::conditions::{
+    ARCHIVING, AVAILABLE, BACKED_UP, DEGRADED, PROGRESSING, QUORUM_LOST, READY, RECONCILING, STALLED,
+};
 
 use crate::text::{BAD, GOOD, WARN};
 
-/// The condition that everything is as it should be.
-pub(crate) const READY: &str = "Ready";
-/// The condition that clients are served.
-const AVAILABLE: &str = "Available";
-/// The condition that the last backup is good.
-const BACKED_UP: &str = "BackedUp";
-/// The condition that is neither good nor bad news.
-pub(crate) const RECONCILING: &str = "Reconciling";
-/// Its deprecated alias.
-pub(crate) const PROGRESSING: &str = "Progressing";
-/// The condition that nothing changes until the user acts.
-pub(crate) const STALLED: &str = "Stalled";
 /// Conditions that tell of something out of order when they are true, the worst first. All others are news or warnings.
-pub(crate) const TROUBLES: [&str; 3] = [STALLED, "QuorumLost", "Degraded"];
+pub(crate) const TROUBLES: [&str; 3] = [STALLED, QUORUM_LOST, DEGRADED];
 
 /// True if the condition's status is True.
 pub(crate) fn holds(condition: &Condition) -> bool {

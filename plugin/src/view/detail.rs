@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::crd::conditions::{PROGRESSING, READY};
 use muster_api::endpoints::Endpoints;
 use muster_api::rollback::RollbackPhase;
 use muster_api::status::LastBackup;
@@ -12,7 +13,7 @@ use muster_api::users::UserStatus;
 use serde::Serialize;
 
 use super::cluster::ClusterLine;
-use super::conditions::{PROGRESSING, READY, holds, is_complaint, style};
+use super::conditions::{holds, is_complaint, style};
 use super::messages::{Line, Printed, SEE_ABOVE, grouped, split};
 use super::seat::SeatLine;
 use super::users::users;

@@ -1,9 +1,10 @@
 //! Ranks what a cluster and its seats report, so that `why` can lead with the root cause.
 
 use muster_api::Reason as R;
+use muster_api::crd::conditions::{RECONCILING, STALLED};
 use muster_api::status::SeatPhase;
 
-use super::conditions::{RECONCILING, STALLED, TROUBLES};
+use super::conditions::TROUBLES;
 use super::messages::Line;
 use super::seat::SeatLine;
 use super::wait::Waiting;

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::crd::conditions::RECONCILING;
 use serde::Serialize;
 
-use super::conditions::{RECONCILING, TROUBLES, holds, is_complaint};
+use super::conditions::{TROUBLES, holds, is_complaint};
 use super::detail::ClusterDetail;
 
 /// A problem, or work in progress.

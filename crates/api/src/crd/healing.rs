@@ -11,9 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::crd::rules;
 use crate::values::duration::{self, DAY, HOUR, MINUTE};
 
-/// The type of the condition that reports on healing.
-pub const CONDITION: &str = "Healing";
-
 /// Annotation of the StatefulSet: since when seats have been without a node, as `SEAT=TIME` with commas between them.
 pub const DOWN_SINCE: &str = "etcd.etcd.io/down-since";
 

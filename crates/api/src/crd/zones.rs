@@ -2,8 +2,6 @@
 
 /// The label of a node with its zone.
 pub const LABEL: &str = "topology.kubernetes.io/zone";
-/// The type of the condition.
-pub const CONDITION: &str = "SharedZone";
 /// The number of zones that a cluster needs to survive the failure of any one of them.
 pub const ENOUGH: usize = 3;
 

@@ -8,8 +8,9 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt as _};
 use muster_api::Reason;
+use muster_api::crd::conditions::SHARED_ZONE;
 use muster_api::template::Spread;
-use muster_api::zones::{CONDITION, ENOUGH, LABEL, SharedZone};
+use muster_api::zones::{ENOUGH, LABEL, SharedZone};
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
@@ -30,7 +31,7 @@ fn shared<'a>(cluster: &ClusterObject, detail: &'a ClusterDetail) -> Option<Shar
         .pod_template
         .as_ref()
         .and_then(|pods| pods.spread.as_deref());
-    let reported = detail.conditions.iter().any(|condition| condition.type_ == CONDITION);
+    let reported = detail.conditions.iter().any(|condition| condition.type_ == SHARED_ZONE);
     if reported || spread.is_some_and(|spread| spread != Spread::Zones.name()) {
         return None;
     }
@@ -43,7 +44,7 @@ fn shared<'a>(cluster: &ClusterObject, detail: &'a ClusterDetail) -> Option<Shar
 
 fn condition(shared: &SharedZone<'_>, zones: usize) -> Option<Condition> {
     Some(Condition {
-        type_: CONDITION.into(),
+        type_: SHARED_ZONE.into(),
         status: "True".into(),
         reason: Reason::MembersShareZone.name().into(),
         message: shared.message(zones)?,

@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, PropagationPolicy};
 use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use muster_api::crd::conditions::STALLED;
 use muster_api::quantity;
 use muster_api::version::Version;
 use muster_api::workload::VERSION;
@@ -102,7 +103,7 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
         status.observed_generation == cluster.metadata.generation,
         "the operator has not reconciled the latest spec yet. Try again"
     );
-    let stalled = status.conditions.iter().any(|condition| condition.type_ == "Stalled");
+    let stalled = status.conditions.iter().any(|condition| condition.type_ == STALLED);
     ensure!(
         !spec.paused && !stalled,
         "the cluster is paused or stalled. Unpause it, or resolve its Stalled condition"

@@ -8,6 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::{Patch, PatchParams};
 use muster_api::Names;
+use muster_api::crd::conditions::STALLED;
 use muster_api::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
 use muster_api::replacement::{Order, REPLACE};
 use serde_json::json;
@@ -15,7 +16,7 @@ use serde_json::json;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::objects::{ClusterObject, stateful_set};
-use crate::view::conditions::{STALLED, holds};
+use crate::view::conditions::holds;
 
 /// How a seat is replaced.
 #[derive(Debug, PartialEq, Eq)]

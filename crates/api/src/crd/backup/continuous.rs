@@ -14,9 +14,6 @@ use crate::Reason;
 use crate::crd::rules::rule;
 use crate::values::duration::{self, DAY, HOUR, MINUTE};
 
-/// The condition, of a schedule and of its EtcdCluster, that says whether the archiver keeps up.
-pub const ARCHIVING: &str = "Archiving";
-
 /// The interval of a schedule that sets none.
 pub const DEFAULT_INTERVAL: Duration = Duration::from_secs(10);
 /// The window of a schedule that sets none.
@@ -75,7 +72,7 @@ pub fn archiver_name(schedule: &str) -> String {
     format!("{schedule}-archiver")
 }
 
-/// Whether a condition [`ARCHIVING`] is false although the archiver is meant to run.
+/// Whether the condition `Archiving` is false although the archiver is meant to run.
 #[must_use]
 pub fn is_failing(condition: &Condition) -> bool {
     let stopped = [Reason::ArchiveSuspended, Reason::ClusterNotRunning, Reason::Hibernated];

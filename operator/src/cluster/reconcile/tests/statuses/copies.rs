@@ -1,6 +1,6 @@
 //! Follows clusters whose PVCs are being deleted, and one whose rollout strands a pod.
 
-use muster_api::gate::CONDITION;
+use muster_api::crd::conditions::VOLUME_TERMINATING;
 use muster_api::replacement::REPLACE;
 
 use super::*;
@@ -55,7 +55,7 @@ async fn the_only_pod_outlasts_a_rollout_until_others_have_the_data_of_its_delet
     assert_eq!(world.removed(), [""; 0]);
     let scale = "kubectl --namespace ns scale etcdcluster db --replicas=3.";
     for (kind, start) in [
-        (CONDITION, "VolumeTerminating: PVC data-db-0"),
+        (VOLUME_TERMINATING, "VolumeTerminating: PVC data-db-0"),
         ("Stalled", Reason::RolloutHeld.name()),
     ] {
         let message = world.says(kind);
@@ -72,7 +72,7 @@ async fn a_deleted_pvc_is_reported_while_the_cluster_is_paused_or_invalid() {
         let world = World::of_size(3).await;
         world.delete_pvc(1);
         world.changed(spec).await;
-        let message = world.says(CONDITION);
+        let message = world.says(VOLUME_TERMINATING);
         assert!(message.ends_with("delete pod db-1."), "{message}");
     }
 }
