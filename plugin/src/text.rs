@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use anstyle::{AnsiColor, Style};
 use k8s_openapi::jiff::Timestamp;
+use muster_api::values::bytes;
 
 /// The style of a healthy state.
 pub(crate) const GOOD: Style = AnsiColor::Green.on_default();
@@ -92,17 +93,7 @@ pub(crate) fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
 
 /// Writes a number of bytes with three digits at the most.
 pub(crate) fn bytes(number: u64) -> String {
-    let mut unit = "B";
-    let mut value = number as f64;
-    for next in ["KiB", "MiB", "GiB", "TiB"] {
-        if value < 1023.5 {
-            break;
-        }
-        value /= 1024.0;
-        unit = next;
-    }
-    let decimals = usize::from(unit != "B" && value < 9.95);
-    format!("{value:.decimals$} {unit}")
+    bytes::format(number, bytes::Style::Binary)
 }
 
 /// Formats `part` as a percentage of `whole`. Zero of zero is 0%.

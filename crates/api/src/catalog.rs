@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::HexId;
 use crate::protocol::backup_result::SavedSnapshot;
 pub use crate::protocol::restore_point::Point;
+use crate::values::bytes::{self, Style};
 
 mod lineage;
 mod newest;
@@ -108,8 +109,8 @@ impl Catalog {
                 entry.key.clone(),
                 entry.taken_at.clone(),
                 entry.revision.to_string(),
-                size(entry.size),
-                size(entry.stored_size),
+                bytes::format(entry.size, Style::Decimal),
+                bytes::format(entry.stored_size, Style::Decimal),
                 entry.etcd_version.clone(),
                 entry.cluster_id.to_string(),
                 if entry.doubtful { "doubtful: no quorum" } else { "" }.to_owned(),
@@ -165,14 +166,4 @@ fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]
         text.push('\n');
     }
     text
-}
-
-/// A number of bytes for people.
-fn size(bytes: u64) -> String {
-    match bytes {
-        0..1_000 => format!("{bytes} B"),
-        1_000..1_000_000 => format!("{:.1} kB", bytes as f64 / 1e3),
-        1_000_000..1_000_000_000 => format!("{:.1} MB", bytes as f64 / 1e6),
-        _ => format!("{:.1} GB", bytes as f64 / 1e9),
-    }
 }

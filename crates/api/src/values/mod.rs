@@ -1,5 +1,6 @@
 //! Values with their text forms and checks, such as IDs, versions, durations and etcd's flags.
 
+pub mod bytes;
 pub(crate) mod digest;
 pub mod duration;
 pub(crate) mod event_note;

@@ -2,6 +2,7 @@
 //! a field.
 
 use muster_api::backup::EtcdBackupStatus;
+use muster_api::values::bytes::{self, Style};
 
 /// Fills in `size` and `duration` from the other fields of the status.
 pub(super) fn add(mut status: EtcdBackupStatus) -> EtcdBackupStatus {
@@ -12,17 +13,8 @@ pub(super) fn add(mut status: EtcdBackupStatus) -> EtcdBackupStatus {
 }
 
 /// Formats bytes as a Kubernetes quantity with one decimal, such as `4.0Mi`.
-fn format_size(bytes: i64) -> String {
-    let (mut value, mut unit) = (bytes as f64 / 1024.0, "Ki");
-    for next in ["Mi", "Gi", "Ti"] {
-        // Anything larger would be rounded to 1024.0.
-        if value < 1023.95 {
-            break;
-        }
-        value /= 1024.0;
-        unit = next;
-    }
-    format!("{value:.1}{unit}")
+fn format_size(size: i64) -> String {
+    bytes::format(size.try_into().unwrap_or(0), Style::Quantity)
 }
 
 /// Formats seconds with at most two units, such as `3s`, `2m5s` or `1h30m`. Clock skew can make the input negative.
