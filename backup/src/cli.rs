@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use chrono::{DateTime, Utc};
 use clap::{Args, Parser, Subcommand};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::backup::RestoreTarget;
 use muster_api::backup::continuous::{INTERVALS, WINDOWS};
 use muster_api::catalog::Lineage;
 use muster_api::duration;
+use muster_api::values::time;
 use muster_api::version::Version;
 use url::Url;
 
@@ -115,8 +116,12 @@ pub(crate) struct PointArguments {
     #[arg(long, value_name = "ID,ID,…", requires = "until")]
     pub(crate) lineage: Option<Lineage>,
     /// Prefer a base snapshot, and so users and roles, from before this time [default: the time in --until]
-    #[arg(long, value_name = "TIME", requires = "until")]
-    pub(crate) base_before: Option<DateTime<Utc>>,
+    #[arg(long, value_name = "TIME", requires = "until", value_parser = parse_time)]
+    pub(crate) base_before: Option<Timestamp>,
+}
+
+fn parse_time(text: &str) -> Result<Timestamp, &'static str> {
+    time::parse_lenient(text).ok_or("expected a time with its zone, for example 2027-01-01T03:00:00Z")
 }
 
 /// The arguments of `save`.

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
-use chrono::{DateTime, TimeDelta};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::HexId;
 use tokio::sync::mpsc::{self, Receiver, UnboundedSender};
 use tokio::time::{sleep, sleep_until};
@@ -140,9 +140,11 @@ impl Follower<'_> {
     }
 
     fn new_timeline(&mut self, cluster: HexId, why: &str) -> TimelineId {
-        self.ctx.clock.restart(DateTime::UNIX_EPOCH);
+        self.ctx.clock.restart(Timestamp::UNIX_EPOCH);
         // A restart resumes the timeline that started last, whatever the clock has done.
-        let earliest = self.newest.map(|newest| newest.started + TimeDelta::milliseconds(1));
+        let earliest = self
+            .newest
+            .and_then(|newest| newest.started.checked_add(SignedDuration::from_millis(1)).ok());
         let started = self.ctx.clock.now().stamp.max(earliest.unwrap_or_default());
         let timeline = TimelineId::new(started, cluster, self.ctx.arguments.instance.as_deref());
         tracing::info!("starting timeline {timeline}: {why}");

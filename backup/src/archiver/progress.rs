@@ -186,13 +186,13 @@ impl Progress {
 
 #[cfg(test)]
 mod tests {
-    use chrono::DateTime;
+    use k8s_openapi::jiff::Timestamp;
     use muster_api::HexId;
 
     use super::*;
 
     fn position(revision: i64) -> Position {
-        let timeline = TimelineId::new(DateTime::UNIX_EPOCH, HexId(1), None);
+        let timeline = TimelineId::new(Timestamp::UNIX_EPOCH, HexId(1), None);
         Position { timeline, revision }
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 
 use super::pace::Pace;
@@ -103,7 +103,10 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
 }
 
 /// A past time on the monotonic clock.
-fn instant_of(time: DateTime<Utc>) -> Instant {
-    let (now, age) = (Instant::now(), (Utc::now() - time).to_std().unwrap_or_default());
+fn instant_of(time: Timestamp) -> Instant {
+    let (now, age) = (
+        Instant::now(),
+        Timestamp::now().duration_since(time).try_into().unwrap_or_default(),
+    );
     now.checked_sub(age).unwrap_or(now)
 }

@@ -3,7 +3,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
+use muster_api::values::time;
 
 use super::Context;
 use super::progress::{Base, Part};
@@ -48,16 +49,17 @@ pub(super) async fn run(ctx: Rc<Context>) {
 
 /// Publishes the gaps of this `EtcdCluster` that end within the window.
 pub(super) fn count_gaps(ctx: &Context, history: &History) {
-    let (catalog, now) = (history.catalog(), Utc::now());
+    let (catalog, now) = (history.catalog(), Timestamp::now());
     let is_own = |id: &str| {
         id.parse::<TimelineId>()
             .is_ok_and(|id| id.is_of(ctx.arguments.instance.as_deref()))
     };
     let own = catalog.timelines.iter().filter(|timeline| is_own(&timeline.id));
     let gaps = own.flat_map(|timeline| &timeline.gaps);
-    let ends = gaps.filter_map(|gap| gap.last.time.parse::<DateTime<Utc>>().ok());
-    let is_recent = |end: &DateTime<Utc>| (now - *end).to_std().unwrap_or_default() <= ctx.arguments.window;
-    let ends: Vec<_> = ends.filter(is_recent).map(|end| end.timestamp()).collect();
+    let ends = gaps.filter_map(|gap| time::parse(&gap.last.time));
+    let is_recent =
+        |end: &Timestamp| Duration::try_from(now.duration_since(*end)).unwrap_or_default() <= ctx.arguments.window;
+    let ends: Vec<_> = ends.filter(is_recent).map(|end| end.as_second()).collect();
     let last = ends.iter().copied().max().unwrap_or(0);
     ctx.progress
         .send_modify(|it| (it.gaps, it.last_gap) = (ends.len(), last));

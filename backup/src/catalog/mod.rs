@@ -17,7 +17,7 @@ mod tests;
 
 use std::collections::BTreeSet;
 
-use chrono::{DateTime, SecondsFormat, Utc};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Catalog, Point, Span, Timeline};
 
@@ -112,14 +112,14 @@ fn timeline(runs: &[Run<'_>], truncated: &[SegmentName]) -> Timeline {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Moment {
     revision: i64,
-    time: DateTime<Utc>,
+    time: Timestamp,
 }
 
 impl From<Moment> for Point {
     fn from(moment: Moment) -> Self {
         Self {
             revision: moment.revision,
-            time: moment.time.to_rfc3339_opts(SecondsFormat::Millis, true),
+            time: format!("{:.3}", moment.time),
         }
     }
 }

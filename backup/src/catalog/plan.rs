@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use chrono::{DateTime, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::backup::RestoreTarget;
 use muster_api::backup_result::SavedSnapshot;
@@ -34,7 +34,7 @@ impl Plan {
 /// The search for the revision of a time. Names do not tell it: read [`Self::next`] and give it to [`Self::take`], until that answers.
 #[derive(Debug, Clone)]
 pub(crate) struct TimeSearch {
-    time: DateTime<Utc>,
+    time: Timestamp,
     /// The last revision that is known to have existed at that time.
     before: Moment,
     /// The earliest later point that was seen.
@@ -80,12 +80,12 @@ impl History {
     ///
     /// # Errors
     /// No range of the timeline has it.
-    pub(crate) fn plan(&self, timeline: &str, revision: i64, time: Option<DateTime<Utc>>) -> Result<Plan, BackupError> {
+    pub(crate) fn plan(&self, timeline: &str, revision: i64, time: Option<Timestamp>) -> Result<Plan, BackupError> {
         let run = self.run_with(timeline, RestoreTarget::Revision(revision))?;
         let bases = run.bases.iter().filter(|base| base.snapshot.revision <= revision);
         // The time of a snapshot is rounded down to a second.
-        let (before, after): (Vec<&Base<'_>>, Vec<_>) =
-            bases.partition(|base| time.is_none_or(|time| base.taken + TimeDelta::seconds(1) <= time));
+        let (before, after): (Vec<&Base<'_>>, Vec<_>) = bases
+            .partition(|base| time.is_none_or(|time| time.duration_since(base.taken) >= SignedDuration::from_secs(1)));
         let bases = before.into_iter().rev().chain(after);
         Ok(Plan {
             timeline: run.timeline,
@@ -99,7 +99,7 @@ impl History {
     ///
     /// # Errors
     /// No range of the timeline has it.
-    pub(crate) fn search_time(&self, timeline: &str, time: DateTime<Utc>) -> Result<TimeSearch, BackupError> {
+    pub(crate) fn search_time(&self, timeline: &str, time: Timestamp) -> Result<TimeSearch, BackupError> {
         let run = self.run_with(timeline, RestoreTarget::Time(time))?;
         let (earlier, unread): (Vec<SegmentName>, Vec<_>) = run.segments.iter().partition(|name| name.to < time);
         let before = earlier.iter().map(|name| (name.last, name.to)).max();
@@ -114,7 +114,7 @@ impl History {
     /// The run behind the range that the catalog has for a revision or a time.
     fn run_with(&self, timeline: &str, target: RestoreTarget) -> Result<Run<'_>, BackupError> {
         let (catalog, id) = (self.catalog(), timeline.parse().ok());
-        let run = match catalog.find(target, Scope::Timeline(timeline), DateTime::UNIX_EPOCH)? {
+        let run = match catalog.find(target, Scope::Timeline(timeline), Timestamp::UNIX_EPOCH)? {
             Found::Range(_, range) => {
                 let mut runs = self.runs().into_iter();
                 runs.find(|run| Some(run.timeline) == id && run.end.revision == range.last.revision)

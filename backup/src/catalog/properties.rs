@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chrono::TimeDelta;
+use k8s_openapi::jiff::SignedDuration;
 use muster_api::backup::RestoreTarget;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -157,7 +157,9 @@ fn pruning_keeps_every_time_of_the_window() {
     let mut pruned = 0;
     for seed in 0..SEEDS {
         let life = Life::new(seed);
-        let expired = life.history.expired_for(INSTANCE, TimeDelta::seconds(100), at(400));
+        let expired = life
+            .history
+            .expired_for(INSTANCE, SignedDuration::from_secs(100), at(400));
         let mut left = life.history.clone();
         left.segments.retain(|name| !expired.segments.contains(name));
         left.snapshots.retain(|snapshot| !expired.bases.contains(snapshot));

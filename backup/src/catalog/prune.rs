@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use chrono::{DateTime, TimeDelta, Utc};
+use k8s_openapi::jiff::tz::Offset;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::version::Version;
 
@@ -38,7 +39,7 @@ impl Pruner<'_> {
     }
 
     /// The place of the newest base that makes all earlier ones needless for the points from `start` on.
-    fn oldest_needed(&self, run: &Run<'_>, start: DateTime<Utc>) -> Option<usize> {
+    fn oldest_needed(&self, run: &Run<'_>, start: Timestamp) -> Option<usize> {
         let minor = |base: &Base<'_>| {
             base.snapshot
                 .etcd_version
@@ -58,24 +59,23 @@ impl Pruner<'_> {
 impl History {
     /// What an archiver may delete: what the longest window of its `EtcdCluster`'s schedules does not need. That window ends at
     /// the last segment if that is before `now`, so a cluster that is down loses nothing.
-    pub(crate) fn expired(&self, pruner: Pruner<'_>, now: DateTime<Utc>) -> Expired {
+    pub(crate) fn expired(&self, pruner: Pruner<'_>, now: Timestamp) -> Expired {
         let (instance, own) = (pruner.instance, pruner.promise);
         let others = self
             .promises
             .iter()
             .filter(|it| it.instance == own.instance && !it.is_by(own));
         let window = others.map(|it| it.window).fold(own.window, Ord::max);
-        let window = TimeDelta::from_std(window).unwrap_or(TimeDelta::MAX);
         let mut runs = self.runs();
         runs.retain(|run| run.timeline.is_of(instance));
         let newest = runs.iter().map(|run| run.end.time).max();
-        let Some(start) = newest.and_then(|newest| newest.min(now).checked_sub_signed(window)) else {
+        let Some(start) = newest.and_then(|newest| newest.min(now).checked_sub(window).ok()) else {
             return Expired::default();
         };
         // Data go only when later data have been restorable for a whole window: the time to notice that those are the wrong ones.
         let settled = runs.iter().filter(|run| run.start().is_some_and(|it| it.time <= start));
         let replaced_before = settled.map(|run| run.end.time.min(start)).max();
-        let is_replaced = |time: DateTime<Utc>| replaced_before.is_some_and(|before| time < before);
+        let is_replaced = |time: Timestamp| replaced_before.is_some_and(|before| time < before);
         let (mut segments, mut needed) = (Vec::<SegmentName>::new(), BTreeSet::new());
         for run in &runs {
             if is_replaced(run.end.time) {
@@ -108,7 +108,7 @@ impl History {
             let mut seen = BTreeSet::new();
             for Base { snapshot, taken } in run.bases.into_iter().filter(is_dependable) {
                 let readers = snapshot.schedule.as_ref().filter(|_| snapshot.encrypted);
-                if seen.insert((taken.date_naive(), readers, &snapshot.etcd_version)) {
+                if seen.insert((Offset::UTC.to_datetime(taken).date(), readers, &snapshot.etcd_version)) {
                     needed.insert(snapshot.key.as_str());
                 }
             }
@@ -117,10 +117,10 @@ impl History {
     }
 
     /// True for a snapshot that the archiver took more than a day before `now`, for a timeline that has no segment any more.
-    pub(crate) fn is_orphan(&self, snapshot: &SavedSnapshot, now: DateTime<Utc>) -> bool {
+    pub(crate) fn is_orphan(&self, snapshot: &SavedSnapshot, now: Timestamp) -> bool {
         let is_gone = |timeline| self.segments.iter().all(|name| name.timeline != timeline);
         TimelineId::of_base(snapshot).is_some_and(is_gone)
-            && Base::of(snapshot).is_some_and(|base| now - base.taken > TimeDelta::days(1))
+            && Base::of(snapshot).is_some_and(|base| now.duration_since(base.taken) > SignedDuration::from_hours(24))
     }
 }
 
@@ -130,8 +130,8 @@ fn is_dependable(base: &Base<'_>) -> bool {
 }
 
 /// True if the snapshot was complete at `time`, so that it has no later revision. Both of its times are rounded down.
-fn is_done(base: &Base<'_>, time: DateTime<Utc>) -> bool {
-    let since = u64::try_from((time - base.taken).num_seconds());
+fn is_done(base: &Base<'_>, time: Timestamp) -> bool {
+    let since = u64::try_from(time.duration_since(base.taken).as_secs());
     since.is_ok_and(|since| since >= base.snapshot.seconds.saturating_add(2))
 }
 

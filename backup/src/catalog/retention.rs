@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::backup_result::SavedSnapshot;
+use muster_api::values::time;
 
 use crate::catalog::History;
 use crate::cli::Keep;
 
 /// The snapshots that a run of `new`'s schedule deletes: those that neither `keep` nor the continuous backup needs, and those that
 /// the archiver took for segments which are gone.
-pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now: DateTime<Utc>) -> Vec<SavedSnapshot> {
+pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now: Timestamp) -> Vec<SavedSnapshot> {
     let needed = history.needed_bases();
     let mut deletable = superfluous(history.snapshots.clone(), new, keep);
     deletable.retain(|snapshot| !needed.contains(snapshot.key.as_str()));
@@ -37,7 +38,7 @@ fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> 
     let of_schedule = entries
         .into_iter()
         .filter(|entry| ours(entry) && entry.taken_at <= new.taken_at);
-    let dated = of_schedule.filter_map(|entry| Some((entry.taken_at.parse::<DateTime<Utc>>().ok()?, entry)));
+    let dated = of_schedule.filter_map(|entry| Some((time::parse_lenient(&entry.taken_at)?, entry)));
     let mut dated: Vec<_> = dated.collect();
     dated.sort_by(|(a, one), (b, other)| (b, &other.key).cmp(&(a, &one.key)));
     let good = dated.iter().filter(|(_, entry)| !entry.doubtful);
@@ -54,7 +55,7 @@ fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> 
 }
 
 /// The places of the times that are kept. The newest is first.
-fn kept(times: &[DateTime<Utc>], keep: Keep) -> BTreeSet<usize> {
+fn kept(times: &[Timestamp], keep: Keep) -> BTreeSet<usize> {
     let periods = [
         (keep.hourly, "%Y-%m-%d %H"),
         (keep.daily, "%Y-%m-%d"),
@@ -65,7 +66,7 @@ fn kept(times: &[DateTime<Utc>], keep: Keep) -> BTreeSet<usize> {
     for (count, format) in periods {
         let mut periods: Vec<_> = times
             .iter()
-            .map(|time| time.format(format).to_string())
+            .map(|time| time.strftime(format).to_string())
             .enumerate()
             .collect();
         periods.dedup_by(|later, first| later.1 == first.1);
@@ -76,17 +77,19 @@ fn kept(times: &[DateTime<Utc>], keep: Keep) -> BTreeSet<usize> {
 
 #[cfg(test)]
 mod tests {
+    use k8s_openapi::jiff::SignedDuration;
+
     use super::*;
 
     /// The times that are kept, of one snapshot every six hours for ten weeks before Sunday, 3 January 2027.
     fn kept_of_many(keep: Keep) -> Vec<String> {
-        let last: DateTime<Utc> = "2027-01-03T18:00:00Z".parse().unwrap();
+        let last: Timestamp = "2027-01-03T18:00:00Z".parse().unwrap();
         let times: Vec<_> = (0..280)
-            .map(|count| last - chrono::Duration::hours(6 * count))
+            .map(|count| last - SignedDuration::from_hours(6 * count))
             .collect();
         kept(&times, keep)
             .into_iter()
-            .map(|at| times[at].format("%m-%d %H").to_string())
+            .map(|at| times[at].strftime("%m-%d %H").to_string())
             .collect()
     }
 

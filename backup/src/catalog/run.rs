@@ -1,8 +1,9 @@
 //! A run: segments of one timeline without a hole, and the snapshots to which they may be applied.
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::SLACK;
+use muster_api::values::time;
 
 use super::Moment;
 use crate::formats::segment::{SegmentName, TimelineId};
@@ -22,12 +23,12 @@ pub(super) struct Run<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Base<'a> {
     pub(super) snapshot: &'a SavedSnapshot,
-    pub(super) taken: DateTime<Utc>,
+    pub(super) taken: Timestamp,
 }
 
 impl<'a> Base<'a> {
     pub(super) fn of(snapshot: &'a SavedSnapshot) -> Option<Self> {
-        let taken = snapshot.taken_at.parse().ok()?;
+        let taken = time::parse_lenient(&snapshot.taken_at)?;
         Some(Self { snapshot, taken })
     }
 }
@@ -92,7 +93,7 @@ impl<'a> Run<'a> {
                 return false;
             }
             has_seen = segment.last >= snapshot.revision;
-            if has_seen || segment.to - taken >= SLACK {
+            if has_seen || segment.to.duration_since(taken) >= SLACK {
                 break;
             }
         }

@@ -1,6 +1,6 @@
 //! Single situations: forks, gaps, disasters and pruning.
 
-use chrono::TimeDelta;
+use k8s_openapi::jiff::SignedDuration;
 use muster_api::backup::RestoreTarget;
 use muster_api::catalog::{Found, Lineage, Scope};
 use muster_api::{HexId, Reason};
@@ -36,8 +36,8 @@ impl History {
         self.plan(&timeline, revision, None)
     }
 
-    pub(super) fn expired_for(&self, instance: Option<&str>, window: TimeDelta, now: DateTime<Utc>) -> prune::Expired {
-        let promise = &Promise::new(instance, Some("nightly"), window.to_std().unwrap());
+    pub(super) fn expired_for(&self, instance: Option<&str>, window: SignedDuration, now: Timestamp) -> prune::Expired {
+        let promise = &Promise::new(instance, Some("nightly"), window.try_into().unwrap());
         self.expired(
             Pruner {
                 instance,
@@ -200,7 +200,7 @@ fn the_end_is_never_that_of_an_empty_cluster_or_a_copy() {
 
 #[test]
 fn old_data_go_only_after_newer_data_were_restorable_for_a_window() {
-    let window = TimeDelta::seconds(100);
+    let window = SignedDuration::from_secs(100);
     let mut history = history(10, 100);
     assert_eq!(
         history.expired_for(INSTANCE, window, at(DAY)),
@@ -238,7 +238,7 @@ fn a_short_retention_neither_shortens_the_window_nor_stops_pruning() {
         let new = snapshot(now, now);
         history.snapshots.push(new.clone());
         let deletable = retention::deletable(&history, &new, keep, at(now));
-        let expired = history.expired_for(INSTANCE, TimeDelta::days(3), at(now));
+        let expired = history.expired_for(INSTANCE, SignedDuration::from_hours(72), at(now));
         history
             .snapshots
             .retain(|it| !deletable.contains(it) && !expired.bases.contains(it));

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::backup_result::SavedSnapshot;
 use tokio_util::sync::CancellationToken;
 
@@ -96,7 +97,7 @@ pub(crate) async fn take(
             transfer(store, &taken.key, &source, trial, arguments, patience, told).await?;
         let snapshot = SavedSnapshot {
             key: taken.key.clone(),
-            taken_at: taken.at.to_rfc3339_opts(chrono::SecondsFormat::Secs, true),
+            taken_at: format!("{:.0}", taken.at),
             revision,
             cluster_id: source.status.cluster,
             etcd_version: source.status.version.clone(),
@@ -184,7 +185,7 @@ async fn tidy(store: &SnapshotStore, new: &SavedSnapshot, arguments: &SaveArgume
     }
     match store.history(&arguments.cluster).await {
         Ok(history) => {
-            let superfluous = retention::deletable(&history, new, arguments.keep, chrono::Utc::now());
+            let superfluous = retention::deletable(&history, new, arguments.keep, Timestamp::now());
             store.delete(&superfluous, gone).await;
         }
         Err(error) => tracing::warn!("skipping retention: {error}"),

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use hyper::body::Bytes;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::Point;
@@ -79,7 +80,9 @@ impl ChosenSnapshot {
             },
             Self::Foreign { object, .. } => SnapshotSource {
                 key: Some(object.location.to_string()),
-                taken_at: Some(object.last_modified.to_rfc3339_opts(chrono::SecondsFormat::Secs, true)),
+                taken_at: Timestamp::from_second(object.last_modified.timestamp())
+                    .ok()
+                    .map(|time| time.to_string()),
                 ..SnapshotSource::default()
             },
         }

@@ -1,11 +1,12 @@
 //! The entries: which snapshots a store has.
 
 use backon::{ExponentialBuilder, Retryable as _};
-use chrono::{DateTime, SubsecRound as _, Utc};
 use futures::{StreamExt as _, TryStreamExt as _};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Catalog, Point};
+use muster_api::values::time;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore as _, ObjectStoreExt as _, PutMode};
 use serde::{Deserialize, Serialize};
@@ -25,7 +26,7 @@ const UNWRITTEN: &str = "cannot write to the store";
 #[derive(Debug, Clone)]
 pub(crate) struct TakenKey {
     pub(crate) key: String,
-    pub(crate) at: DateTime<Utc>,
+    pub(crate) at: Timestamp,
 }
 
 /// An entry as it is stored.
@@ -46,8 +47,8 @@ impl SnapshotStore {
     /// The store cannot be written.
     pub(crate) async fn take_key(&self, cluster: &str, revision: i64) -> Result<TakenKey, BackupError> {
         loop {
-            let at = Utc::now().trunc_subsecs(0);
-            let key = format!("{cluster}/{}-{revision}", at.format(KEY_TIME));
+            let at = time::whole_seconds(Timestamp::now());
+            let key = format!("{cluster}/{}-{revision}", at.strftime(KEY_TIME));
             let begun = begun_path(&key);
             let taken = match self.file(&begun) {
                 Some(file) => volume::take(&file).await.map_err(refusal(UNWRITTEN))?,
@@ -264,7 +265,7 @@ impl SnapshotStore {
     pub(crate) async fn latest(&self, cluster: &str) -> Result<(SavedSnapshot, Option<Point>), BackupError> {
         let catalog = self.snapshot_catalog(cluster).await?;
         self.check_newest_entry(&catalog).await?;
-        match catalog.latest_snapshot(Utc::now()) {
+        match catalog.latest_snapshot(Timestamp::now()) {
             Ok(snapshot) => Ok((snapshot.clone(), catalog.beyond(snapshot).cloned())),
             Err(refusal) if refusal.reason == Reason::BackupMissing => Err(self.missing(refusal)),
             Err(refusal) => Err(refusal.into()),

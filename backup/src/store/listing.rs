@@ -22,18 +22,18 @@ pub(super) fn settled(first: &[SegmentName], mut second: Vec<SegmentName>) -> Ve
 
 #[cfg(test)]
 mod tests {
-    use chrono::DateTime;
+    use k8s_openapi::jiff::Timestamp;
 
     use super::*;
     use crate::formats::segment::TimelineId;
 
     fn listing(ends: &[i64]) -> Vec<SegmentName> {
         let name = |last: &i64| SegmentName {
-            timeline: TimelineId::new(DateTime::UNIX_EPOCH, muster_api::HexId(1), None),
+            timeline: TimelineId::new(Timestamp::UNIX_EPOCH, muster_api::HexId(1), None),
             after: last - 1,
             last: *last,
-            from: DateTime::UNIX_EPOCH,
-            to: DateTime::UNIX_EPOCH,
+            from: Timestamp::UNIX_EPOCH,
+            to: Timestamp::UNIX_EPOCH,
             catch_up: false,
             size: 1,
             checksum: 0,

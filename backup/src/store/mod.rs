@@ -32,6 +32,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use k8s_openapi::jiff::civil;
 use object_store::ObjectStore;
 use object_store::path::Path;
 
@@ -94,6 +95,7 @@ fn split(path: &Path) -> Option<(&str, &str)> {
 pub(crate) fn is_own(key: &str) -> bool {
     let name = key.rsplit('/').next().unwrap_or_default();
     name.split_once('-').is_some_and(|(time, revision)| {
-        chrono::NaiveDateTime::parse_from_str(time, KEY_TIME).is_ok() && revision.parse::<i64>().is_ok()
+        // `%Y` would accept a sign.
+        !time.contains('+') && civil::DateTime::strptime(KEY_TIME, time).is_ok() && revision.parse::<i64>().is_ok()
     })
 }

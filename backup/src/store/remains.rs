@@ -46,8 +46,11 @@ impl SnapshotStore {
         };
         let ends = files.iter().filter_map(|file| split(&file.location));
         let whole: BTreeSet<_> = ends.filter(|(_, end)| *end == ENTRY).map(|(key, _)| key).collect();
-        let before = chrono::Utc::now() - OLD;
-        for file in files.iter().filter(|file| file.last_modified < before) {
+        let before = SystemTime::now() - OLD;
+        for file in files
+            .iter()
+            .filter(|file| SystemTime::from(file.last_modified) < before)
+        {
             let ours = split(&file.location).is_some_and(|(key, end)| {
                 is_own(key) && (end.starts_with("db.zst") && !whole.contains(key) || end == BEGUN)
             });

@@ -2,9 +2,9 @@
 
 use std::sync::atomic::Ordering;
 
-use chrono::Utc;
 use futures::{StreamExt as _, TryStreamExt as _};
 use hyper::body::Bytes;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
 use object_store::path::Path;
@@ -147,7 +147,7 @@ impl SnapshotStore {
     /// The store cannot be listed.
     pub(crate) async fn prune(&self, cluster: &str, pruner: Pruner<'_>) -> Result<History, BackupError> {
         let mut history = self.history(cluster).await?;
-        let expired = history.expired(pruner, Utc::now());
+        let expired = history.expired(pruner, Timestamp::now());
         let delete = |name: SegmentName| async move {
             match self.objects.delete(&segment_path(cluster, &name)).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(name),

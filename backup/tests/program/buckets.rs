@@ -1,5 +1,6 @@
 //! Buckets that work, each in its own way.
 
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 
 use crate::bucket::{Bucket, CHECKSUM, Quirk, parameter};
@@ -146,7 +147,7 @@ async fn a_snapshot_that_may_not_be_read_is_not_overwritten() {
     world.set("AWS_CONDITIONAL_PUT", "disabled");
     // Whichever key the run takes, it has a snapshot.
     for second in 0..3600 {
-        let time = (chrono::Utc::now() + chrono::TimeDelta::seconds(second)).format("%Y%m%dT%H%M%SZ");
+        let time = (Timestamp::now() + SignedDuration::from_secs(second)).strftime("%Y%m%dT%H%M%SZ");
         let entry = format!("etcd/{CLUSTER}/{time}-{}.json", crate::etcd::REVISION);
         bucket.state().objects.insert(entry, "old".into());
     }

@@ -17,6 +17,7 @@ use muster_api::birth::BirthRecord;
 use muster_api::catalog::{Catalog, Lineage, Scope};
 use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source};
+use muster_api::values::time;
 use muster_api::{HexId, Names};
 
 use self::preview::{Goal, Preview};
@@ -121,7 +122,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
             cluster: id,
             source,
             secret: arguments.secret.clone(),
-            ordered: format!("{:.3}", Timestamp::now()).parse()?,
+            ordered: time::whole_millis(Timestamp::now()),
         };
         Ok(order.to_string().parse()?)
     };

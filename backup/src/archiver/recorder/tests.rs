@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use chrono::DateTime;
+use k8s_openapi::jiff::Timestamp;
 
 use super::*;
 
@@ -11,7 +11,7 @@ const CLUSTER: HexId = HexId(7);
 fn at(seconds: u32) -> Moment {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     Moment {
-        stamp: DateTime::from_timestamp(seconds.into(), 0).unwrap(),
+        stamp: Timestamp::from_second(seconds.into()).unwrap(),
         instant: *START + Duration::from_secs(seconds.into()),
     }
 }
@@ -58,7 +58,7 @@ fn after(last: Arrival) -> Recorder {
 
 fn marks(closed: &Closed) -> Vec<(i64, i64)> {
     let marks = closed.segment.marks.iter();
-    marks.map(|mark| (mark.time.timestamp(), mark.revision)).collect()
+    marks.map(|mark| (mark.time.as_second(), mark.revision)).collect()
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use chrono::SecondsFormat;
 use muster_api::HexId;
 use muster_api::backup_result::SavedSnapshot;
 use rand::rngs::StdRng;
@@ -156,7 +155,7 @@ impl World {
     fn save(&mut self, schedule: Option<String>, key: Key, time: i64) -> SavedSnapshot {
         let saved = SavedSnapshot {
             key: format!("{time:09}"),
-            taken_at: at(time).to_rfc3339_opts(SecondsFormat::Secs, true),
+            taken_at: format!("{:.0}", at(time)),
             revision: self.present().last,
             cluster_id: self.present().lineage[0],
             etcd_version: self.version.to_owned(),

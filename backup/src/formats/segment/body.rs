@@ -10,7 +10,7 @@
 
 use std::io::{self, Read};
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
 use super::{Checkpoint, Event, ITEM_BYTES, Lease, Mark, Revision, Segment};
@@ -23,7 +23,7 @@ pub(super) async fn write(segment: &Segment, out: &mut (impl AsyncWrite + Unpin)
     out.write_i64(segment.after).await?;
     out.write_u32(count(segment.revisions.len())?).await?;
     for revision in &segment.revisions {
-        out.write_i64(revision.arrived.timestamp_millis()).await?;
+        out.write_i64(revision.arrived.as_millisecond()).await?;
         out.write_u8(revision.catch_up.into()).await?;
         out.write_u32(count(revision.events.len())?).await?;
         for event in &revision.events {
@@ -51,7 +51,7 @@ pub(super) async fn write(segment: &Segment, out: &mut (impl AsyncWrite + Unpin)
     }
     out.write_u32(count(segment.marks.len())?).await?;
     for mark in &segment.marks {
-        out.write_i64(mark.time.timestamp_millis()).await?;
+        out.write_i64(mark.time.as_millisecond()).await?;
         out.write_i64(mark.revision).await?;
     }
     Ok(())
@@ -119,8 +119,8 @@ impl<R: Read> BodyReader<R> {
         }
     }
 
-    fn time(&mut self) -> io::Result<DateTime<Utc>> {
-        DateTime::from_timestamp_millis(self.number()?).ok_or_else(|| io::Error::other("it has an invalid time"))
+    fn time(&mut self) -> io::Result<Timestamp> {
+        Timestamp::from_millisecond(self.number()?).map_err(|_| io::Error::other("it has an invalid time"))
     }
 
     /// Reads a count of things that take `each` bytes.

@@ -12,10 +12,10 @@ use std::path::Path;
 
 use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
-use chrono::SubsecRound as _;
 use hyper::body::{Buf as _, Bytes};
 use muster_api::Reason;
 use muster_api::sha256::Sha256;
+use muster_api::values::time;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufWriter};
 
 use super::{FORMAT, MAX_BYTES, RevisionDigest, Segment, SegmentName, TimelineId, body};
@@ -128,8 +128,8 @@ impl Segment {
             timeline,
             after: self.after,
             last: self.last(),
-            from: from.trunc_subsecs(3),
-            to: to.trunc_subsecs(3),
+            from: time::whole_millis(from),
+            to: time::whole_millis(to),
             catch_up: self.revisions.iter().any(|revision| revision.catch_up),
             size: 0,
             checksum: 0,

@@ -10,7 +10,7 @@ pub(crate) mod samples;
 #[cfg(test)]
 mod tests;
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 
 pub(crate) use digest::RevisionDigest;
 pub(crate) use format::{EncodedSegment, PackedSegment, newer_format};
@@ -39,7 +39,7 @@ pub(crate) struct Event {
 pub(crate) struct Revision {
     pub(crate) number: i64,
     /// When the archiver received it. Times are stored in milliseconds.
-    pub(crate) arrived: DateTime<Utc>,
+    pub(crate) arrived: Timestamp,
     /// It came from etcd's history, so it may have been committed long before it arrived.
     pub(crate) catch_up: bool,
     pub(crate) events: Vec<Event>,
@@ -67,7 +67,7 @@ pub(crate) struct Checkpoint {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Mark {
     /// Taken before the linearizable read that returned `revision`.
-    pub(crate) time: DateTime<Utc>,
+    pub(crate) time: Timestamp,
     /// At most the segment's last revision: a mark waits until its revision has arrived.
     pub(crate) revision: i64,
 }
@@ -119,7 +119,7 @@ impl Segment {
     }
 
     /// The revision that was current at `time`, if this segment proves it. Revision `after` must have existed by then.
-    pub(crate) fn revision_at(&self, time: DateTime<Utc>) -> Option<i64> {
+    pub(crate) fn revision_at(&self, time: Timestamp) -> Option<i64> {
         let next = self.revisions.iter().find(|revision| revision.arrived > time);
         let current = next.map_or(self.last(), |next| next.number - 1);
         let is_marked = self.marks.iter().any(|it| it.time >= time && it.revision == current);

@@ -3,10 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-use chrono::{DateTime, NaiveDateTime, SubsecRound as _, Utc};
+use k8s_openapi::jiff::tz::Offset;
+use k8s_openapi::jiff::{Timestamp, civil};
 use muster_api::HexId;
 use muster_api::backup_result::SavedSnapshot;
 use muster_api::sha256::Sha256;
+use muster_api::values::time;
 
 use super::FORMAT;
 
@@ -17,7 +19,7 @@ const BASE: &str = "continuous:";
 /// One history of one cluster, written as `START-CLUSTERID-INSTANCE`. Timelines sort by their start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TimelineId {
-    pub(crate) started: DateTime<Utc>,
+    pub(crate) started: Timestamp,
     pub(crate) cluster_id: HexId,
     /// A hash of the `EtcdCluster`'s UID.
     instance: u32,
@@ -25,9 +27,9 @@ pub(crate) struct TimelineId {
 
 impl TimelineId {
     /// A new timeline. It exists in the store from its first segment on.
-    pub(crate) fn new(now: DateTime<Utc>, cluster_id: HexId, instance: Option<&str>) -> Self {
+    pub(crate) fn new(now: Timestamp, cluster_id: HexId, instance: Option<&str>) -> Self {
         Self {
-            started: now.trunc_subsecs(3),
+            started: time::whole_millis(now),
             cluster_id,
             instance: instance_tag(instance),
         }
@@ -55,8 +57,10 @@ pub(crate) fn instance_tag(instance: Option<&str>) -> u32 {
     hash.first_chunk().copied().map_or(0, u32::from_be_bytes)
 }
 
-fn time(text: &str) -> Option<DateTime<Utc>> {
-    Some(NaiveDateTime::parse_from_str(text, TIME).ok()?.and_utc())
+fn parse_time(text: &str) -> Option<Timestamp> {
+    Offset::UTC
+        .to_timestamp(civil::DateTime::strptime(TIME, text).ok()?)
+        .ok()
 }
 
 impl fmt::Display for TimelineId {
@@ -64,7 +68,7 @@ impl fmt::Display for TimelineId {
         write!(
             f,
             "{}-{}-{:08x}",
-            self.started.format(TIME),
+            self.started.strftime(TIME),
             self.cluster_id,
             self.instance
         )
@@ -78,7 +82,7 @@ impl FromStr for TimelineId {
         let read = || {
             let mut parts = text.split('-');
             Some(Self {
-                started: time(parts.next()?)?,
+                started: parse_time(parts.next()?)?,
                 cluster_id: parts.next()?.parse().ok()?,
                 instance: u32::from_str_radix(parts.next()?, 16).ok()?,
             })
@@ -99,9 +103,9 @@ pub(crate) struct SegmentName {
     /// Its last revision; `after` for an idle marker.
     pub(crate) last: i64,
     /// The earliest time of a revision or mark.
-    pub(crate) from: DateTime<Utc>,
+    pub(crate) from: Timestamp,
     /// The latest such time.
-    pub(crate) to: DateTime<Utc>,
+    pub(crate) to: Timestamp,
     /// It has a revision of a catch-up.
     pub(crate) catch_up: bool,
     /// Bytes in the store.
@@ -119,8 +123,8 @@ impl SegmentName {
             timeline,
             after: revision()?.checked_sub(1)?,
             last: revision()?,
-            from: time(parts.next()?)?,
-            to: time(parts.next()?)?,
+            from: parse_time(parts.next()?)?,
+            to: parse_time(parts.next()?)?,
             catch_up: parts.next()? == "c",
             size: parts.next()?.parse().ok()?,
             checksum: u64::from_str_radix(parts.next()?, 16).ok()?,
@@ -136,7 +140,7 @@ impl SegmentName {
 
     /// The part of the file name that the content decides.
     pub(super) fn stem(&self) -> String {
-        let (from, to) = (self.from.format(TIME), self.to.format(TIME));
+        let (from, to) = (self.from.strftime(TIME), self.to.strftime(TIME));
         let kind = if self.catch_up { 'c' } else { 'l' };
         format!("{:019}-{:019}-{from}-{to}-{kind}", self.after + 1, self.last)
     }

@@ -1,6 +1,6 @@
 //! Segments and snapshots for tests. Times are seconds since the beginning of 2020.
 
-use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::HexId;
 use muster_api::backup_result::SavedSnapshot;
 
@@ -9,8 +9,8 @@ use super::{Event, Mark, Revision, Segment, SegmentName, TimelineId};
 pub(crate) const CLUSTER: &str = "prod/db";
 pub(crate) const INSTANCE: Option<&str> = Some("uid");
 
-pub(crate) fn at(seconds: i64) -> DateTime<Utc> {
-    "2020-01-01T00:00:00Z".parse::<DateTime<Utc>>().unwrap() + TimeDelta::seconds(seconds)
+pub(crate) fn at(seconds: i64) -> Timestamp {
+    "2020-01-01T00:00:00Z".parse::<Timestamp>().unwrap() + SignedDuration::from_secs(seconds)
 }
 
 pub(crate) fn timeline(started: i64) -> TimelineId {
@@ -52,8 +52,8 @@ pub(crate) fn name(timeline: TimelineId, segment: &Segment) -> SegmentName {
 /// A snapshot of the schedule `nightly`.
 pub(crate) fn snapshot(revision: i64, taken: i64) -> SavedSnapshot {
     let entry = serde_json::json!({
-        "key": format!("{CLUSTER}/{}-{revision}", at(taken).format("%Y%m%dT%H%M%SZ")),
-        "takenAt": at(taken).to_rfc3339_opts(SecondsFormat::Secs, true), "revision": revision, "clusterID": "a",
+        "key": format!("{CLUSTER}/{}-{revision}", at(taken).strftime("%Y%m%dT%H%M%SZ")),
+        "takenAt": format!("{:.0}", at(taken)), "revision": revision, "clusterID": "a",
         "instance": INSTANCE, "schedule": "nightly", "etcdVersion": "3.6.16", "size": 1, "storedSize": 1, "sha256": "",
     });
     serde_json::from_value(entry).unwrap()

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
-use chrono::{DateTime, SecondsFormat, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::backup::RestoreTarget;
 use muster_api::backup_result::SavedSnapshot;
@@ -18,9 +18,9 @@ use crate::formats::segment::{Segment, SegmentName};
 use crate::store::{SegmentReader, SnapshotStore};
 
 /// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
-const SILENCE: TimeDelta = TimeDelta::minutes(6);
+const SILENCE: SignedDuration = SignedDuration::from_mins(6);
 /// How far the clock of whoever chose a time may be ahead.
-const SKEW: TimeDelta = TimeDelta::seconds(5);
+const SKEW: SignedDuration = SignedDuration::from_secs(5);
 /// The longest wait for a revision. Unlike a time, it may never come.
 const FOR_REVISION: Duration = Duration::from_secs(30);
 
@@ -31,7 +31,7 @@ pub(crate) struct Wanted<'a> {
     timeline: Option<String>,
     lineage: Option<Lineage>,
     /// The time whose users and roles are wanted.
-    base_before: Option<DateTime<Utc>>,
+    base_before: Option<Timestamp>,
 }
 
 /// What a target stands for.
@@ -62,7 +62,7 @@ impl<'a> Wanted<'a> {
     }
 
     /// True if the target is after all that the store has, and the next segments may bring it.
-    fn is_due(&self, history: &History, now: DateTime<Utc>) -> bool {
+    fn is_due(&self, history: &History, now: Timestamp) -> bool {
         let timelines = history.segments.chunk_by(|one, next| one.timeline == next.timeline);
         let in_scope = |names: &&[SegmentName]| {
             let id = names[0].timeline;
@@ -78,16 +78,15 @@ impl<'a> Wanted<'a> {
                 RestoreTarget::Revision(revision) => revision > newest.last,
                 RestoreTarget::End => false,
             };
-            is_later && now - newest.to < SILENCE
+            is_later && now.duration_since(newest.to) < SILENCE
         })
     }
 
     /// Adds to a refusal what it means that the target is recent, or in the future.
-    fn explain(&self, error: BackupError, history: &History, now: DateTime<Utc>) -> BackupError {
+    fn explain(&self, error: BackupError, history: &History, now: Timestamp) -> BackupError {
         let hint = match self.target {
             RestoreTarget::Time(time) if time > now + SKEW => {
-                let now = now.to_rfc3339_opts(SecondsFormat::Secs, true);
-                format!("The target is in the future, as it is now {now}: check its date and zone")
+                format!("The target is in the future, as it is now {now:.0}: check its date and zone")
             }
             _ if self.is_due(history, now) => {
                 "If the archiver is running, try again; to restore all that it has stored, use the target `end`"
@@ -138,14 +137,14 @@ impl<'a> Route<'a> {
                 history: store.history(wanted.cluster).await?,
                 damage: None,
             };
-            let is_due = wanted.is_due(&route.history, Utc::now());
+            let is_due = wanted.is_due(&route.history, Timestamp::now());
             let error = match route.point(wanted).await {
                 Ok(point) => return Ok((route, point)),
                 Err(error) if error.reason == Reason::TargetUnreachable => error,
                 Err(error) => return Err(error),
             };
             let Some(pause) = pauses.next().filter(|_| is_due && begin.elapsed() < limit) else {
-                return Err(wanted.explain(route.blame(error), &route.history, Utc::now()));
+                return Err(wanted.explain(route.blame(error), &route.history, Timestamp::now()));
             };
             tracing::info!("waiting for the archiver to store {}", wanted.target.describe());
             tokio::time::sleep(pause).await;
@@ -163,7 +162,7 @@ impl<'a> Route<'a> {
     /// Nothing if it came upon a damaged segment.
     async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<Destination>, BackupError> {
         let catalog = self.history.catalog();
-        let (timeline, range) = match catalog.find(wanted.target, wanted.scope(), Utc::now())? {
+        let (timeline, range) = match catalog.find(wanted.target, wanted.scope(), Timestamp::now())? {
             Found::Range(timeline, range) => (&timeline.id, range),
             Found::Snapshot(snapshot) => {
                 self.store.check_newest_entry(&catalog).await?;
@@ -200,7 +199,7 @@ impl<'a> Route<'a> {
         Ok(Some(Destination::Point(RestorePoint {
             timeline: plan.timeline.to_string(),
             revision: plan.revision,
-            time: arrived.map(|time| time.to_rfc3339_opts(SecondsFormat::Millis, true)),
+            time: arrived.map(|time| format!("{time:.3}")),
             cluster_id: plan.timeline.cluster_id,
         })))
     }
@@ -279,7 +278,7 @@ mod tests {
 
     #[test]
     fn only_what_a_running_archiver_may_still_store_is_waited_for() {
-        let at = |seconds| DateTime::UNIX_EPOCH + TimeDelta::seconds(seconds);
+        let at = |seconds| Timestamp::UNIX_EPOCH + SignedDuration::from_secs(seconds);
         let (old, new) = (
             TimelineId::new(at(0), HexId(1), None),
             TimelineId::new(at(1), HexId(2), None),

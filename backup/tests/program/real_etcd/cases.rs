@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use chrono::{SecondsFormat, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::backup_result::{BackupResult, SavedSnapshot};
 use muster_test_support::wait::{secs, until};
@@ -228,8 +228,8 @@ async fn two_histories_of_one_cluster_are_never_mixed() {
 async fn a_seat_gets_the_resolved_point_or_nothing() {
     let (bench, archiver) = archived(true).await;
     let target = put(&bench, &[&archiver], "wanted").await;
-    let time = |time: chrono::DateTime<Utc>| time.to_rfc3339_opts(SecondsFormat::Millis, true);
-    let now = time(Utc::now());
+    let time = |time: Timestamp| format!("{time:.3}");
+    let now = time(Timestamp::now());
     // No segment proves that time yet.
     let (point, _) = tokio::join!(bench.resolve(&now, &[]), async {
         tokio::time::sleep(std::time::Duration::from_millis(500)).await;
@@ -247,7 +247,7 @@ async fn a_seat_gets_the_resolved_point_or_nothing() {
         .failure(&[&restore[..], &["--scratch=/nonexistent"]].concat())
         .await;
     assert!(no_scratch.message.contains("--scratch"), "{no_scratch:?}");
-    let future = time(Utc::now() + TimeDelta::hours(1));
+    let future = time(Timestamp::now() + SignedDuration::from_hours(1));
     assert!(
         bench
             .refused(&future, Reason::TargetUnreachable)

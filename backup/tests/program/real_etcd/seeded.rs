@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use chrono::{SecondsFormat, Utc};
+use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_test_support::wait::{secs, until};
 use rand::rngs::StdRng;
@@ -144,7 +144,7 @@ async fn move_leader(members: &Members) {
 async fn quiet_moment(bench: &Bench, archiver: &Archiver) -> (String, Sample) {
     let quiet = async || {
         let revision = bench.settle(archiver).await;
-        let time = Utc::now().to_rfc3339_opts(SecondsFormat::Millis, true);
+        let time = format!("{:.3}", Timestamp::now());
         // It waits for the segment that proves this time.
         let point = bench.resolve(&time, &[]).await;
         ensure!(bench.members.revision().await == revision, "a lease has expired");

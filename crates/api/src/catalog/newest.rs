@@ -1,7 +1,7 @@
 //! The newest data in a store. It is not always the right data: it may come from a member that was cut off, or from an empty
 //! cluster that took the name after a disaster.
 
-use chrono::{DateTime, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 use super::trace::{SLACK, Trace};
 use super::{Catalog, Point, Refusal, Scope, Timeline};
@@ -13,7 +13,7 @@ impl Catalog {
     ///
     /// # Errors
     /// There is none, or other data may be better.
-    pub fn latest_snapshot(&self, now: DateTime<Utc>) -> Result<&SavedSnapshot, Refusal> {
+    pub fn latest_snapshot(&self, now: Timestamp) -> Result<&SavedSnapshot, Refusal> {
         let traces = without_outdone(&self.traces(Scope::Name), false);
         let newest = newest_snapshot(&traces, now).and_then(|it| Some((it, it.snapshot()?)));
         let Some((newest, snapshot)) = newest else {
@@ -63,7 +63,7 @@ impl Catalog {
     }
 
     /// The snapshot or timeline that `end` stands for. A rollback always goes to the end of a timeline.
-    pub(super) fn newest(&self, scope: Scope<'_>, now: DateTime<Utc>) -> Result<Option<Trace<'_>>, Refusal> {
+    pub(super) fn newest(&self, scope: Scope<'_>, now: Timestamp) -> Result<Option<Trace<'_>>, Refusal> {
         let mut traces = without_outdone(&self.traces(scope), true);
         traces.retain(|it| it.is_timeline() || matches!(scope, Scope::Name));
         let timeline = traces.iter().filter(|it| it.is_timeline()).max_by_key(|it| it.time);
@@ -84,7 +84,7 @@ impl Catalog {
 
 /// Where the times are too close to tell, the revisions do.
 fn is_after(snapshot: &Trace<'_>, timeline: &Trace<'_>) -> bool {
-    match snapshot.cluster_id == timeline.cluster_id && (snapshot.time - timeline.time).abs() <= SLACK {
+    match snapshot.cluster_id == timeline.cluster_id && snapshot.time.duration_since(timeline.time).abs() <= SLACK {
         true => snapshot.revision > timeline.revision,
         false => snapshot.time > timeline.time,
     }
@@ -102,16 +102,22 @@ fn without_outdone<'a>(traces: &[Trace<'a>], timelines: bool) -> Vec<Trace<'a>> 
 }
 
 /// A clock that was ahead once must not hide all later snapshots.
-fn newest_snapshot<'a, 'b>(traces: &'b [Trace<'a>], now: DateTime<Utc>) -> Option<&'b Trace<'a>> {
+fn newest_snapshot<'a, 'b>(traces: &'b [Trace<'a>], now: Timestamp) -> Option<&'b Trace<'a>> {
     let snapshots = traces.iter().filter(|it| !it.is_timeline());
-    snapshots.max_by_key(|it| (it.time <= now + TimeDelta::hours(1), it.time, it.revision))
+    snapshots.max_by_key(|it| {
+        (
+            it.time.duration_since(now) <= SignedDuration::from_hours(1),
+            it.time,
+            it.revision,
+        )
+    })
 }
 
 /// Data that may be better than the `newest`, and the reason.
 fn rival<'a, 'b>(traces: &'b [Trace<'a>], newest: &Trace<'_>) -> Option<(&'b Trace<'a>, &'static str)> {
     // The archiver goes on after a snapshot. That is more of the same history, and no other.
     let continues = |it: &Trace<'_>| {
-        let is_later = it.time + SLACK >= newest.time || newest.is_doubtful();
+        let is_later = newest.time.duration_since(it.time) <= SLACK || newest.is_doubtful();
         it.is_timeline() && !newest.is_timeline() && it.cluster_id == newest.cluster_id && is_later
     };
     let others = traces.iter().filter(|it| !continues(it));

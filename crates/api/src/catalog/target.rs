@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use chrono::{DateTime, Utc};
+use k8s_openapi::jiff::Timestamp;
 
 use super::trace::{Stored, Trace};
 use super::{Catalog, Point, Scope, Span, Timeline};
@@ -85,7 +85,7 @@ impl Catalog {
     ///
     /// # Errors
     /// It cannot be restored, or may mean other data too.
-    pub fn find(&self, target: RestoreTarget, scope: Scope<'_>, now: DateTime<Utc>) -> Result<Found<'_>, Refusal> {
+    pub fn find(&self, target: RestoreTarget, scope: Scope<'_>, now: Timestamp) -> Result<Found<'_>, Refusal> {
         let in_scope = |it: &&Timeline| scope.has(it.cluster_id, Some(&it.id));
         let timelines: Vec<_> = self.timelines.iter().filter(in_scope).collect();
         if target == RestoreTarget::End {

@@ -2,16 +2,17 @@
 
 use std::fmt;
 
-use chrono::{DateTime, TimeDelta, Utc};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 use super::{Catalog, Point, Scope, Timeline};
 use crate::HexId;
 use crate::protocol::backup_result::SavedSnapshot;
+use crate::values::time;
 
 /// Every restore, recovery and rollback, in every release, raises the revision above this.
 const RESTORED: i64 = 1_000_000_000;
 /// A snapshot's time is rounded down to a second, and comes from another clock than the archiver's.
-pub const SLACK: TimeDelta = TimeDelta::seconds(2);
+pub const SLACK: SignedDuration = SignedDuration::from_secs(2);
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Stored<'a> {
@@ -25,21 +26,17 @@ pub(super) struct Trace<'a> {
     pub(super) stored: Stored<'a>,
     pub(super) cluster_id: HexId,
     first_revision: i64,
-    pub(super) first_time: DateTime<Utc>,
+    pub(super) first_time: Timestamp,
     /// The last revision, and its time.
     pub(super) revision: i64,
-    pub(super) time: DateTime<Utc>,
+    pub(super) time: Timestamp,
 }
 
 impl Point {
     /// The time; the epoch if it cannot be read.
-    pub(super) fn at(&self) -> DateTime<Utc> {
-        time(&self.time)
+    pub(super) fn at(&self) -> Timestamp {
+        time::parse(&self.time).unwrap_or_default()
     }
-}
-
-fn time(text: &str) -> DateTime<Utc> {
-    DateTime::parse_from_rfc3339(text).map_or(DateTime::UNIX_EPOCH, |time| time.to_utc())
 }
 
 impl Catalog {
@@ -57,7 +54,7 @@ impl Catalog {
 
 impl<'a> Trace<'a> {
     pub(super) fn of_snapshot(snapshot: &'a SavedSnapshot) -> Self {
-        let time = time(&snapshot.taken_at);
+        let time = time::parse(&snapshot.taken_at).unwrap_or_default();
         Self {
             stored: Stored::Snapshot(snapshot),
             cluster_id: snapshot.cluster_id,
@@ -116,7 +113,9 @@ impl<'a> Trace<'a> {
     /// volumes were set back. The store need not show that revision, as it may be pruned, in a gap or not yet archived.
     pub(super) fn may_reuse(&self, earlier: &Self, revision: i64) -> bool {
         let is_same = self.cluster_id == earlier.cluster_id;
-        if is_same && (self.is_doubtful() || self.time <= earlier.time + SLACK) || self.time < earlier.time {
+        if is_same && (self.is_doubtful() || self.time.duration_since(earlier.time) <= SLACK)
+            || self.time < earlier.time
+        {
             return false;
         }
         let is_unrelated = !is_same && self.began_empty();

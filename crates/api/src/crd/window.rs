@@ -3,13 +3,13 @@
 
 use std::fmt;
 
-use chrono::DateTime;
 use croner::Cron;
 use k8s_openapi::jiff::Timestamp;
 use kube::KubeSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::crd::rules;
+use crate::values::cron::CronTime;
 use crate::values::duration::{self, DAY, MINUTE};
 
 /// Seconds of the shortest window, in which each of nine members can have its turn, and of the longest.
@@ -105,8 +105,8 @@ impl fmt::Display for MaintenanceWindow {
 
 /// True if the schedule has this second, counted since 1970.
 fn is_time(cron: &Cron, second: u64) -> bool {
-    let time = DateTime::from_timestamp(second.cast_signed(), 0);
-    time.is_some_and(|time| cron.is_time_matching(&time).unwrap_or(false))
+    let time = Timestamp::from_second(second.cast_signed());
+    time.is_ok_and(|time| cron.is_time_matching(&CronTime(time)).unwrap_or(false))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Values with their text forms and checks, such as IDs, versions, durations and etcd's flags.
 
 pub mod bytes;
+pub mod cron;
 pub(crate) mod digest;
 pub mod duration;
 pub(crate) mod event_note;
@@ -9,4 +10,5 @@ pub mod id;
 pub(crate) mod quantity;
 pub mod restore_target;
 pub mod revision;
+pub mod time;
 pub mod version;

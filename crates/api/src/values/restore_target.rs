@@ -3,7 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use chrono::{DateTime, NaiveDateTime, SecondsFormat, Utc};
+use k8s_openapi::jiff::Timestamp;
+
+use crate::values::time;
 
 pub(crate) const EXAMPLES: &str = "2027-01-01T03:00:00Z or 2027-01-01T04:00:00+01:00";
 
@@ -11,7 +13,7 @@ pub(crate) const EXAMPLES: &str = "2027-01-01T03:00:00Z or 2027-01-01T04:00:00+0
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RestoreTarget {
     /// The last revision that the archiver had received at this time.
-    Time(DateTime<Utc>),
+    Time(Timestamp),
     /// This revision, which is at least 1.
     Revision(i64),
     /// The last revision in the store.
@@ -40,14 +42,10 @@ pub enum TargetError {
 
 impl RestoreTarget {
     pub(crate) fn time(text: &str) -> Result<Self, TargetError> {
-        if let Ok(time) = DateTime::parse_from_rfc3339(text) {
-            return Ok(Self::Time(time.to_utc()));
-        }
-        let local = text.replace([' ', 't'], "T");
-        let has_form = |form: &&str| NaiveDateTime::parse_from_str(&local, form).is_ok();
-        match ["%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"].iter().any(has_form) {
-            true => Err(TargetError::NoZone(text.to_owned())),
-            false => Err(TargetError::NoTime(text.to_owned())),
+        match time::parse(text) {
+            Some(time) => Ok(Self::Time(time)),
+            None if time::lacks_zone(text) => Err(TargetError::NoZone(text.to_owned())),
+            None => Err(TargetError::NoTime(text.to_owned())),
         }
     }
 
@@ -89,7 +87,7 @@ impl FromStr for RestoreTarget {
 impl fmt::Display for RestoreTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Time(time) => f.write_str(&time.to_rfc3339_opts(SecondsFormat::AutoSi, true)),
+            Self::Time(time) => f.write_str(&time::format(*time)),
             Self::Revision(revision) => write!(f, "{revision}"),
             Self::End => f.write_str("end"),
         }

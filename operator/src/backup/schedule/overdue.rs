@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use chrono::{DateTime, TimeDelta, Utc};
 use croner::Cron;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -10,6 +9,8 @@ use kube::ResourceExt;
 use kube::runtime::controller::Action;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use muster_api::names::OPERATOR_MANAGER;
+use muster_api::values::cron::CronTime;
+use muster_api::values::time;
 
 use crate::backup::job::observe::JobView;
 use crate::backup::report::schedules::LATE;
@@ -76,15 +77,15 @@ fn stands_since(cron_job: &ObjectMeta) -> Option<Timestamp> {
 /// does not matter. None for a schedule that only Kubernetes can read.
 fn longest_pause(schedule: &str, since: Timestamp) -> Option<i64> {
     let schedule: Cron = schedule.parse().ok()?;
-    let since = DateTime::<Utc>::from_timestamp(since.as_second(), 0)?;
+    let since = time::whole_seconds(since);
     // It takes seconds to find out that the 30th of February never comes.
-    schedule.find_next_occurrence(&since, false).ok()?;
+    schedule.find_next_occurrence(&CronTime(since), false).ok()?;
     let hours = (0..8 * 24).chain((8..62).map(|day| day * 24));
     let pauses = hours.filter_map(|hour| {
-        let moment = since + TimeDelta::hours(hour);
+        let moment = CronTime(since.checked_add(SignedDuration::from_hours(hour)).ok()?);
         let next = schedule.find_next_occurrence(&moment, false).ok()?;
         let last = schedule.find_previous_occurrence(&moment, true).ok()?;
-        Some((next - last).num_seconds())
+        Some(next.0.duration_since(last.0).as_secs())
     });
     pauses.max()
 }

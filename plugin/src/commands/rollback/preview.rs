@@ -23,7 +23,7 @@ impl From<RestoreTarget> for Goal {
     fn from(target: RestoreTarget) -> Self {
         let mut goal = Self::default();
         match target {
-            RestoreTarget::Time(_) => goal.time = target.to_string().parse().ok(),
+            RestoreTarget::Time(time) => goal.time = Some(time),
             RestoreTarget::Revision(revision) => goal.revision = Some(revision),
             RestoreTarget::End => {}
         }

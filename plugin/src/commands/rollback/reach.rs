@@ -17,7 +17,7 @@ pub(super) fn find(
     target: RestoreTarget,
     scope: Scope<'_>,
 ) -> Result<(Option<String>, Goal), String> {
-    match catalog.find(target, scope, std::time::SystemTime::now().into()) {
+    match catalog.find(target, scope, Timestamp::now()) {
         Ok(Found::Range(timeline, range)) => Ok((Some(timeline.id.clone()), goal(catalog, timeline, range, target))),
         Ok(Found::Snapshot(_)) => Ok((None, Goal::from(target))),
         Err(refusal) => Err(refusal.message),

@@ -4,13 +4,14 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use chrono::{DateTime, SecondsFormat, Utc};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::values::id::HexId;
 use crate::values::restore_target::RestoreTarget;
+use crate::values::time;
 
 /// Annotation of an EtcdCluster: an [`Order`]. It is not in the birth record, because etcd pods can write that.
 pub const ROLLBACK: &str = "etcd.etcd.io/rollback";
@@ -39,7 +40,7 @@ pub struct Order {
     /// A Secret that replaces the store's, for example one that also has the age identity.
     pub secret: Option<String>,
     /// When the order was given.
-    pub ordered: DateTime<Utc>,
+    pub ordered: Timestamp,
 }
 
 /// The data that a rollback restores.
@@ -85,8 +86,7 @@ impl fmt::Display for Order {
             Source::Backup(name) => write!(f, ",backup={name}")?,
         }
         self.secret.iter().try_for_each(|name| write!(f, ",secret={name}"))?;
-        let ordered = self.ordered.to_rfc3339_opts(SecondsFormat::AutoSi, true);
-        write!(f, ",ordered={ordered}")
+        write!(f, ",ordered={}", time::format(self.ordered))
     }
 }
 
@@ -115,14 +115,13 @@ fn read(text: &str) -> Result<Order, String> {
         _ => return Err("it must have exactly one of to and backup".to_owned()),
     };
     let cluster = cluster.ok_or("cluster is missing; set it to status.clusterID")?;
-    let ordered = ordered.and_then(|time| DateTime::parse_from_rfc3339(time).ok());
     Ok(Order {
         cluster: cluster.parse().map_err(|error| format!("cluster: {error}"))?,
         source,
         secret: secret.map(|secret| name("secret", secret)).transpose()?,
         ordered: ordered
-            .ok_or("ordered must be the present time, with its zone")?
-            .to_utc(),
+            .and_then(time::parse)
+            .ok_or("ordered must be the present time, with its zone")?,
     })
 }
 

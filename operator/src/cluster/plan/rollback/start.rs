@@ -7,6 +7,7 @@ use muster_api::birth::rollback::Request;
 use muster_api::catalog::Lineage;
 use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
 use muster_api::rollback::{Order, Source, TIME_TO_START};
+use muster_api::values::time;
 
 use super::{RollbackPlan, Scene, Sources};
 use crate::backup::job::rollback::{self as rollback_job, RollbackData, RollbackJob};
@@ -18,7 +19,7 @@ const LIFETIME: i64 = 3600;
 impl Scene<'_> {
     /// The plan for an order that has no Job yet.
     pub(super) fn start(&self, order: &Order, sources: &Sources) -> RollbackPlan {
-        let ordered = Timestamp::from_second(order.ordered.timestamp()).unwrap_or(Timestamp::MIN);
+        let ordered = time::whole_seconds(order.ordered);
         if self.now.duration_since(ordered).unsigned_abs() > TIME_TO_START {
             let cause = format!(
                 "The order is dated {ordered}, more than {} min from the operator's clock. Order the rollback again \
