@@ -1,4 +1,5 @@
-//! The gate before every act that can cost data: which copies of a cluster's data exist, and which would outlive the act.
+//! The safety check before every action that can lose data: which copies of a cluster's data exist, and which would
+//! remain.
 //!
 //! ```text
 //!   Facts ─▶ Copies::permit(Act) ─┬─▶ Permits   what the operator's and the plugin's destructive requests take
@@ -77,7 +78,7 @@ pub struct PvcFacts {
     pub terminating: bool,
 }
 
-/// An act that can cost data.
+/// An action that can lose data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Act {
     /// Evict or delete this seat's pod.
@@ -95,7 +96,7 @@ pub enum Act {
     },
 }
 
-/// The permission to end one pod or to delete one PVC.
+/// The permission to evict or delete one pod, or to delete one PVC.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Permit<K> {
     name: String,
@@ -137,7 +138,7 @@ impl SizePermit {
 /// The requests that an act may send. An object that does not exist has no permit.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Permits {
-    /// The pod to end.
+    /// The pod to evict or delete.
     pub pod: Option<Permit<Pod>>,
     /// The PVC to delete.
     pub pvc: Option<Permit<PersistentVolumeClaim>>,

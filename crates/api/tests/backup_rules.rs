@@ -7,7 +7,7 @@ use muster_api::backup::EtcdBackup;
 use muster_api::backup::schedule::EtcdBackupSchedule;
 use serde_json::{Value, json};
 
-/// The API server's complaints about a new or a changed object.
+/// The API server's validation errors for a new or a changed object.
 fn said<K: CustomResourceExt>(name: &str, spec: &Value, before: Option<&Value>) -> Vec<String> {
     let schema = serde_json::to_value(K::crd()).expect("a definition is JSON");
     let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
@@ -22,7 +22,7 @@ fn backup(store: Value) -> Value {
     json!({ "clusterName": "db", "store": store })
 }
 
-/// Checks that a rule refuses the object, with that sentence alone.
+/// Checks that a rule rejects the object, and that this is the only error.
 fn is_refused<K: CustomResourceExt>(spec: &Value, before: Option<&Value>, sentence: &str) {
     let said = said::<K>("b", spec, before);
     assert!(said.len() == 1 && said[0].contains(sentence), "{spec}: {said:?}");
@@ -64,7 +64,7 @@ fn the_spec_of_a_backup_does_not_change_and_that_of_a_schedule_does() {
 }
 
 #[test]
-fn names_that_jobs_cannot_carry_are_refused() {
+fn names_that_are_invalid_for_jobs_are_refused() {
     let spec = backup(json!({ "url": "s3://a" }));
     assert_eq!(said::<EtcdBackup>(&"b".repeat(63), &spec, None), [""; 0]);
     for name in ["b.c", "b-", &"b".repeat(64)] {
@@ -75,7 +75,7 @@ fn names_that_jobs_cannot_carry_are_refused() {
 }
 
 #[test]
-fn a_cluster_is_restored_from_one_snapshot_for_ever() {
+fn a_restore_names_one_snapshot_which_is_immutable() {
     let cluster =
         |restore: Value| json!({ "size": 3, "version": "3.6.16", "storage": {}, "bootstrap": { "restore": restore } });
     let store = json!({ "url": "s3://b" });
@@ -108,7 +108,7 @@ fn a_cluster_is_restored_from_one_snapshot_for_ever() {
 }
 
 #[test]
-fn a_restore_has_one_target_in_a_continuous_backup_for_ever() {
+fn a_restore_names_one_target_which_is_immutable() {
     let cluster = |mut restore: Value| {
         restore["store"] = json!({ "url": "s3://b" });
         json!({ "size": 3, "version": "3.6.16", "storage": {}, "bootstrap": { "restore": restore } })

@@ -6,7 +6,7 @@ use muster_api::EtcdCluster;
 use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
 use serde_json::{Value, json};
 
-/// The API server's complaints about a new or a changed object.
+/// The API server's validation errors for a new or a changed object.
 fn said<K: CustomResourceExt>(object: &Value, before: Option<&Value>) -> Vec<String> {
     let schema = serde_json::to_value(K::crd()).expect("a definition is JSON");
     let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];

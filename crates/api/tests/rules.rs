@@ -1,11 +1,11 @@
-//! The rules of the definition, evaluated as the API server does.
+//! The rules of the EtcdCluster CRD, evaluated as the API server does.
 
 use kube::CustomResourceExt;
 use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
 use serde_json::{Value, json};
 
-/// The API server's complaints about a new or a changed object.
+/// The API server's validation errors for a new or a changed object.
 fn said(name: &str, spec: Value, before: Option<Value>) -> Vec<String> {
     // Defaults are filled in before rules are checked.
     let object = |spec: &Value| {
@@ -74,7 +74,7 @@ fn an_http_port_that_etcd_cannot_use_is_refused() {
 }
 
 #[test]
-fn what_can_never_work_is_refused_with_a_sentence() {
+fn an_invalid_spec_is_refused_with_a_message() {
     for (spec, sentence) in [
         (json!({ "size": 10 }), "spec.size must be between 0 and 9"),
         (json!({ "size": -1 }), "spec.size must be between 0 and 9"),
@@ -119,7 +119,7 @@ fn what_can_never_work_is_refused_with_a_sentence() {
 }
 
 #[test]
-fn names_that_pods_and_services_cannot_carry_are_refused() {
+fn names_that_are_invalid_for_pods_and_services_are_refused() {
     for name in ["1db", "d.b", &"d".repeat(53)] {
         assert_eq!(said(name, json!({ "size": 1 }), None).len(), 1, "{name}");
     }
@@ -141,7 +141,7 @@ fn storage_keeps_its_kind() {
 }
 
 #[test]
-fn tls_is_switched_by_way_of_accepting_both() {
+fn switching_tls_needs_a_step_that_accepts_both() {
     let off = json!({ "size": 3, "tls": { "mode": "Disabled" } });
     let (on, both) = (tls(json!({})), tls(json!({ "plaintextClients": "Accepted" })));
     let issued = json!({ "size": 3, "tls": { "mode": "CertManager", "issuerRef": { "name": "ca" } } });
@@ -173,8 +173,7 @@ fn authentication_needs_tls_for_all_clients() {
     assert!(new(json!({ "size": 3, "auth": { "enabled": true } })).is_empty());
 }
 
-/// The owned flags are told apart by a regular expression there, and by a list
-/// here.
+/// The CRD recognizes the agent's flags by a regular expression, and the operator by a list.
 #[test]
 fn both_checks_of_etcd_options_agree() {
     for option in [

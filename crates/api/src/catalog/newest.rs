@@ -82,7 +82,7 @@ impl Catalog {
     }
 }
 
-/// Where the times are too close to tell, the revisions do.
+/// Whether the snapshot is later than the timeline's end. If the times are too close to compare, the revisions decide.
 fn is_after(snapshot: &Trace<'_>, timeline: &Trace<'_>) -> bool {
     match snapshot.cluster_id == timeline.cluster_id && snapshot.time.duration_since(timeline.time).abs() <= SLACK {
         true => snapshot.revision > timeline.revision,

@@ -27,7 +27,7 @@ pub enum Found<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Refusal {
-    /// The cause in one word.
+    /// The machine-readable cause.
     pub reason: Reason,
     /// The cause, and what can be restored instead.
     pub message: String,

@@ -1,4 +1,4 @@
-//! Users and roles of etcd: the wish in an EtcdCluster's spec, and what agents say of it.
+//! etcd authentication: the setting in an EtcdCluster's spec, and the state that agents report.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -31,7 +31,7 @@ pub struct AuthStatus {
 }
 
 impl AuthStatus {
-    /// True if authentication is as it was asked for, and nothing is left to be done.
+    /// True if authentication is in the requested state, and no step is pending.
     #[must_use]
     pub fn is_settled(&self, wanted: bool) -> bool {
         self.enabled == wanted && self.message.is_empty()

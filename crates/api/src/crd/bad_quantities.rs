@@ -1,4 +1,4 @@
-//! Finds the quantities of a spec that cannot work, or are probably not what their author meant.
+//! Finds the quantities in a spec that cannot work, or are probably typos.
 //!
 //! The CRDs refuse most of them. This also covers objects that were stored under an older CRD, and what a CEL rule
 //! cannot afford to check.

@@ -1,8 +1,7 @@
 //! The `EtcdCluster` resource.
 //!
-//! The API server checks its rules (`rules.rs`), so that a spec which can never
-//! work is refused with a sentence before it is stored. The comments on fields
-//! are the texts of `kubectl explain`.
+//! The API server checks the rules in `rules.rs`, so it rejects a spec that can never work before storing it. The
+//! comments on fields are the texts of `kubectl explain`.
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
@@ -389,7 +388,7 @@ pub enum Retention {
 }
 
 impl Retention {
-    /// The policy's name, as specs and the status have it.
+    /// The policy's name in the spec and the status.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {

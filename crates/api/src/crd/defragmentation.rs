@@ -35,13 +35,13 @@ pub enum DefragmentationMode {
 }
 
 impl Defragmentation {
-    /// The settings that leave it to people.
+    /// The settings under which agents never defragment.
     pub const MANUAL: Self = Self {
         mode: DefragmentationMode::Manual,
         window: None,
     };
 
-    /// The text by which agents learn of the settings; none of the usual ones.
+    /// The value of the annotation [`DEFRAGMENTATION`]; `None` for the default settings.
     #[must_use]
     pub fn text(&self) -> Option<String> {
         match (self.mode, &self.window) {
@@ -58,7 +58,7 @@ impl Defragmentation {
         Self::of_text(set.annotations().get(DEFRAGMENTATION).map(String::as_str))
     }
 
-    /// Reads that text. With one that only a later release knows, it is left to people.
+    /// Parses [`Self::text`]. A value from a later release counts as [`Self::MANUAL`].
     #[must_use]
     pub fn of_text(text: Option<&str>) -> Self {
         let Some(text) = text else { return Self::default() };

@@ -1,4 +1,4 @@
-//! Where clients connect, as an EtcdCluster's status has it.
+//! `status.endpoints`: where clients connect.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! The port of etcd's HTTP API, and the sources that may reach a cluster's pods, as an EtcdCluster's spec has them.
+//! `spec.network`: the port of etcd's HTTP API, and the sources that may reach a cluster's pods.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -52,7 +52,7 @@ pub struct Network {
     pub metrics_from: Vec<NetworkPolicyPeer>,
 }
 
-/// The ports that `httpPort` may have, in words.
+/// Describes the valid values of `httpPort`, for error messages.
 #[must_use]
 pub fn usable_http_ports() -> String {
     let [(lowest, highest), (first, last)] = [HTTP_PORTS, OWN_PORTS].map(RangeInclusive::into_inner);

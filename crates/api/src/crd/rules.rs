@@ -1,5 +1,4 @@
-//! The rules that the API server checks an `EtcdCluster` against, each with
-//! the sentence that it answers.
+//! CEL validation rules of an `EtcdCluster`, with their error messages.
 
 use kube::core::{Message, Rule};
 
@@ -39,7 +38,7 @@ pub(crate) fn name() -> Rule {
     )
 }
 
-/// A switch at once would cut off either those clients that have moved, or those that have not.
+/// A switch in one step would disconnect either the clients that have migrated, or those that have not.
 pub(crate) fn tls_in_steps() -> Rule {
     let off = |of: &str| format!("(has({of}.tls) && {of}.tls.mode == 'Disabled')");
     let strict = |of: &str| {
@@ -54,7 +53,7 @@ pub(crate) fn tls_in_steps() -> Rule {
     )
 }
 
-/// etcd knows agents by their certificates.
+/// Authentication requires TLS, because etcd identifies agents by their certificates.
 pub(crate) fn auth_over_tls() -> Rule {
     let plain =
         "(self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted'))";
@@ -64,7 +63,7 @@ pub(crate) fn auth_over_tls() -> Rule {
     )
 }
 
-/// An issuer for those who have their certificates from one, and for nobody else.
+/// An issuer is required in mode CertManager, and forbidden otherwise.
 pub(crate) fn issuer() -> Rule {
     rule(
         "(self.mode == 'CertManager') == has(self.issuerRef)",
@@ -72,7 +71,7 @@ pub(crate) fn issuer() -> Rule {
     )
 }
 
-/// Secrets for those who keep their certificates themselves, and for nobody else.
+/// Secret names are required in mode Secrets, and forbidden otherwise.
 pub(crate) fn secrets() -> Rule {
     rule(
         "(self.mode == 'Secrets') == has(self.secretNames)",
@@ -106,7 +105,7 @@ pub(crate) fn certificate_addresses() -> Rule {
     )
 }
 
-/// Without a policy nobody would keep others out.
+/// Only a NetworkPolicy enforces the sources.
 pub(crate) fn sources() -> Rule {
     rule(
         "!(has(self.policy) && self.policy == 'Disabled' && (has(self.clientsFrom) || has(self.metricsFrom)))",
@@ -114,7 +113,7 @@ pub(crate) fn sources() -> Rule {
     )
 }
 
-/// Kubernetes makes no NetworkPolicy of anything else.
+/// Kubernetes rejects a NetworkPolicy with any other kind of source.
 pub(crate) fn a_source() -> Rule {
     let all = |field: &str| {
         format!(
@@ -135,7 +134,7 @@ pub(crate) fn one_image() -> Rule {
     )
 }
 
-/// A Service has ports of nodes only with these types.
+/// Only Services of type NodePort or LoadBalancer have node ports.
 pub(crate) fn node_port() -> Rule {
     rule(
         "!has(self.nodePort) || (has(self.type) && self.type != 'ClusterIP')",
@@ -143,7 +142,7 @@ pub(crate) fn node_port() -> Rule {
     )
 }
 
-/// Kubernetes takes a Secret without a name for none, and pulls without credentials.
+/// Kubernetes ignores a pull Secret without a name, and pulls without credentials.
 pub(crate) fn pull_secret_names() -> Rule {
     rule(
         "self.all(secret, size(secret.name) > 0)",
@@ -167,7 +166,7 @@ pub(crate) fn version_form() -> Rule {
     )
 }
 
-/// The range of versions; silent about texts that are no version at all.
+/// The range of supported versions. Leaves malformed ones to [`version_form`].
 pub(crate) fn version_range() -> Rule {
     rule(
         format!("!self.matches('{VERSION_FORM}') || self.matches('{VERSION_SUPPORTED}')"),
@@ -187,7 +186,7 @@ pub(crate) fn option_form() -> Rule {
     )
 }
 
-/// The flags that belong to the agent.
+/// Rejects the flags that the agent manages.
 pub(crate) fn option_owner() -> Rule {
     rule(
         format!("!self.exists(option, option.matches('{}'))", allowed::owned_pattern()),
@@ -195,7 +194,7 @@ pub(crate) fn option_owner() -> Rule {
     )
 }
 
-/// Ephemeral storage has no claim.
+/// Ephemeral storage has no PVC.
 pub(crate) fn ephemeral_without_claim() -> Rule {
     rule(
         "!has(self.ephemeral) || !(has(self.size) || has(self.storageClassName))",
@@ -219,7 +218,7 @@ pub(crate) fn same_volume_metadata() -> Rule {
     )
 }
 
-/// The volumes that the pods have anyway.
+/// Rejects the names of the volumes that Muster adds.
 pub(crate) fn volume_names() -> Rule {
     rule(
         format!("self.all(volume, !(volume.name in {OWN_VOLUMES:?}))"),
@@ -230,7 +229,7 @@ pub(crate) fn volume_names() -> Rule {
     )
 }
 
-/// The agent's container has fields of its own.
+/// The agent's container is configured in `spec.agent`.
 pub(crate) fn agent_container() -> Rule {
     rule(
         "self.all(container, container.name != 'agent')",
@@ -258,7 +257,7 @@ pub(crate) fn etcd_container() -> Rule {
     )
 }
 
-/// A rule with its sentence.
+/// A rule with its error message.
 pub(crate) fn rule(rule: impl Into<String>, message: impl Into<String>) -> Rule {
     Rule {
         message: Some(Message::Message(message.into())),

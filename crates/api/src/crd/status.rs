@@ -1,6 +1,5 @@
-//! The status of an `EtcdCluster`. Three kinds of writers share it, each with
-//! its own fields and its own field manager: the operator, the agent beside
-//! etcd's leader (membership), and every agent (its own seat).
+//! The status of an `EtcdCluster`. Three kinds of writers share it, each with its own fields and field manager: the
+//! operator, the leader's agent (membership), and every agent (its own seat).
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -294,7 +293,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_of_a_later_release_are_read_and_cost_nothing_else() {
+    fn unknown_values_and_fields_do_not_affect_the_rest_of_the_status() {
         let member = serde_json::json!({
             "id": "00000000000000aa", "peerURL": "http://db-0", "role": "Voter", "started": true,
         });
@@ -319,7 +318,7 @@ mod tests {
             ("/seats/0/quorum", "Shaky".into(), |status| {
                 status.seats[0].quorum = Quorum::Unknown
             }),
-            // A word that this release's table of reasons does not have stays as it is, for people to read.
+            // An unknown reason is kept, so that users can read it.
             ("/seats/0/reason", "Restoring".into(), |status| {
                 status.seats[0].reason = "Restoring".into()
             }),

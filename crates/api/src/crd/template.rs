@@ -1,5 +1,5 @@
-//! The parts of an `EtcdCluster` that Kubernetes' own objects are made with, in Kubernetes' own form: what people set
-//! here is added to what Muster builds.
+//! The parts of an `EtcdCluster`'s spec that customize Kubernetes objects, in those objects' own format. They are
+//! merged into what Muster builds.
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use std::collections::BTreeMap;
@@ -187,7 +187,7 @@ macro_rules! words {
         pub enum $name { $( $(#[$of])* $word, )+ }
 
         impl $name {
-            /// The word, as Kubernetes writes it.
+            /// The value's name in the Kubernetes API.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self { $( Self::$word => stringify!($word), )+ }

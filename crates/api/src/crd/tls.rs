@@ -1,4 +1,4 @@
-//! TLS between clients, members and agents, as an EtcdCluster's spec has it.
+//! `spec.tls`: TLS between clients, members and agents.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -14,11 +14,11 @@ use crate::digest;
 use crate::protocol::transport::Transport;
 use crate::values::duration::{self, DAY, HOUR, MINUTE};
 
-/// The life of a certificate whose spec names none.
+/// The default validity period of a certificate.
 const DEFAULT_DURATION: Duration = Duration::from_secs(90 * DAY);
-/// The shortest life: renewing takes the kubelet a minute or two to bring to the pods.
+/// The shortest validity period. The kubelet needs a minute or two to deliver a renewed certificate to the pods.
 const SHORTEST: Duration = Duration::from_secs(10 * MINUTE);
-/// The longest life, which is that of the certificate authority.
+/// The longest validity period, which is that of the CA.
 const LONGEST: Duration = Duration::from_secs(3650 * DAY);
 
 /// TLS for client, peer and agent connections.
@@ -183,13 +183,13 @@ pub struct SecretNames {
 /// A value of `spec.tls` that cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TlsError {
-    /// The life of a certificate is not of the right form, or out of range.
+    /// The validity period is malformed or out of range.
     #[error("spec.tls.certificateDuration {0:?} must be between 10m and 3650d, for example 90d, 2160h or 30m")]
     Duration(String),
     /// An address cannot be read.
     #[error("spec.tls.ipAddresses entry {0:?} must be a valid IP address")]
     Address(String),
-    /// cert-manager makes no certificate for such a short time.
+    /// The validity period is below cert-manager's minimum.
     #[error("spec.tls.certificateDuration {0:?} is too short for cert-manager: it must be 1h or longer")]
     Brief(String),
     /// The field that belongs to the mode is missing.
@@ -201,7 +201,7 @@ pub enum TlsError {
 }
 
 impl Tls {
-    /// The ways in which the cluster's pods are to be reached.
+    /// Whether the pods serve plaintext, TLS or both.
     #[must_use]
     pub fn transport(&self) -> Transport {
         match (self.mode, self.plaintext_clients) {
@@ -211,10 +211,10 @@ impl Tls {
         }
     }
 
-    /// The life of a certificate.
+    /// The validity period of the certificates.
     ///
     /// # Errors
-    /// The text is not of the right form, or out of range.
+    /// The duration is malformed or out of range.
     pub fn duration(&self) -> Result<Duration, TlsError> {
         let Some(text) = &self.certificate_duration else {
             return Ok(DEFAULT_DURATION);
@@ -228,7 +228,7 @@ impl Tls {
         Ok(duration)
     }
 
-    /// The further addresses.
+    /// The additional IP addresses of the server certificate.
     ///
     /// # Errors
     /// One of them is no IP address.
@@ -238,7 +238,7 @@ impl Tls {
     }
 }
 
-/// The digest of a text with the authorities that members trust. Pods that were started with others have another one.
+/// The digest of the CA bundle that members trust. It identifies the pods that were started with another bundle.
 #[must_use]
 pub fn trust_digest(authorities: &[u8]) -> String {
     digest(authorities)
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn cert_manager_makes_none_for_minutes() {
+    fn cert_manager_needs_at_least_one_hour() {
         let lasting = |text: &str| {
             let tls = Tls {
                 mode: TlsMode::CertManager,

@@ -161,8 +161,8 @@ pub struct UserStatus {
     pub message: String,
 }
 
-/// What the operator wrote into a user's Secret. It marks the Secret as a user's, and tells the operator's entries,
-/// labels and annotations from those of others.
+/// A record of what the operator wrote into a user's Secret. It marks the Secret as a user's, and distinguishes the
+/// operator's entries, labels and annotations from those of other writers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SecretRecord {
     /// The user's name.

@@ -1,4 +1,4 @@
-//! Maintenance windows: times that begin by a cron schedule, and last for a while.
+//! Maintenance windows: periods that start on a cron schedule.
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
 use std::fmt;
@@ -12,7 +12,7 @@ use crate::crd::rules;
 use crate::values::cron::CronTime;
 use crate::values::duration::{self, DAY, MINUTE};
 
-/// Seconds of the shortest window, in which each of nine members can have its turn, and of the longest.
+/// The shortest and the longest window, in seconds. The shortest gives each of 9 members time for its turn.
 const SHORTEST: u64 = 10 * MINUTE;
 const LONGEST: u64 = 3 * DAY;
 /// Days within which a window has to open: four years have every date.
@@ -31,15 +31,15 @@ pub struct MaintenanceWindow {
     pub duration: String,
 }
 
-/// A window that cannot be used. The sentence begins with the name of the field.
+/// An invalid window. The message begins with the name of the field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WindowError {
-    /// The schedule is not one of cron.
+    /// The schedule is not a cron expression.
     #[error(
         "schedule {0:?} must be a cron expression with five fields (minute, hour, day, month, weekday), for example \"0 2 * * SAT\""
     )]
     Schedule(String),
-    /// The schedule names no day that there is.
+    /// The schedule matches no existing date.
     #[error("schedule {0:?} never matches a date: correct the day or the month")]
     Never(String),
     /// The duration is out of range.
@@ -103,7 +103,7 @@ impl fmt::Display for MaintenanceWindow {
     }
 }
 
-/// True if the schedule has this second, counted since 1970.
+/// True if the schedule matches this Unix time.
 fn is_time(cron: &Cron, second: u64) -> bool {
     let time = Timestamp::from_second(second.cast_signed());
     time.is_ok_and(|time| cron.is_time_matching(&CronTime(time)).unwrap_or(false))
@@ -153,7 +153,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_schedule_ends_the_program_that_reads_it(
+        fn no_schedule_causes_a_panic(
             field in "([0-9]{1,2}|65535|[-*/,#?+LW]|SAT|é){1,5}",
             place in 0..5_usize,
         ) {

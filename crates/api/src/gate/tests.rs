@@ -1,4 +1,4 @@
-//! Plays seeded histories of mistakes and acts against a model that knows where the data really is.
+//! Runs seeded sequences of user errors and permitted actions against a model that knows where the data really is.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};

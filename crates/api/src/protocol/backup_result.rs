@@ -1,6 +1,6 @@
-//! The last words of a pod that makes or restores a backup: what it leaves as its termination message, for the operator.
+//! The termination message in which a backup or restore pod reports its result to the operator.
 //!
-//! Such a pod has no right to write anything to the API server, and the kubelet passes on 4,096 bytes for it.
+//! Such a pod has no permission to write to the API server. The kubelet publishes up to 4,096 bytes of the message.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,18 +8,18 @@ use crate::protocol::restore_point::RestorePoint;
 use crate::protocol::snapshot_source::SnapshotSource;
 use crate::values::id::HexId;
 
-/// Bytes that the kubelet passes on (`MaxContainerTerminationMessageLength`).
+/// The kubelet's limit for a termination message, in bytes (`MaxContainerTerminationMessageLength`).
 pub const LONGEST_RESULT: usize = 4096;
 
 /// The outcome of a run of `muster-backup`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum BackupResult {
-    /// A snapshot is in the store, whole.
+    /// A complete snapshot is in the store.
     Saved(SavedSnapshot),
-    /// The agent of the founding seat has the snapshot, whole.
+    /// The founder's agent has received the complete snapshot.
     HandedIn(SavedSnapshot),
-    /// The agent of the founding seat has a snapshot that another tool wrote.
+    /// The founder's agent has received a snapshot that another tool wrote.
     Imported(SnapshotSource),
     /// This is the snapshot that `--latest-of` stands for.
     Resolved(SavedSnapshot),
@@ -27,7 +27,7 @@ pub enum BackupResult {
     ResolvedPoint(RestorePoint),
     /// The agent has a snapshot that was built for it, with `--until` or `--users-from`. It got this description too.
     Replayed(SnapshotSource),
-    /// Nothing that looks whole was left behind.
+    /// The run failed, and left nothing behind that looks like a complete snapshot.
     Failed(BackupFailure),
 }
 
@@ -39,7 +39,7 @@ pub struct SavedSnapshot {
     pub key: String,
     /// Time at which it was taken, in the format of RFC 3339.
     pub taken_at: String,
-    /// etcd's revision in it. A restored cluster goes on from a later one.
+    /// The etcd revision of the snapshot. A restored cluster starts at a higher one.
     pub revision: i64,
     /// The ID of the etcd cluster that it was taken from.
     #[serde(rename = "clusterID")]
@@ -58,7 +58,7 @@ pub struct SavedSnapshot {
     /// True if etcd started from it, and its data matched the source member's.
     #[serde(default)]
     pub verified: bool,
-    /// True if there was no quorum that could tell whether it has all writes.
+    /// True if no quorum confirmed that the snapshot has all writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
     /// The schedule that it belongs to; retention counts within it.
@@ -89,19 +89,19 @@ impl From<&SavedSnapshot> for SnapshotSource {
     }
 }
 
-/// The cause for which a run of `muster-backup` has failed.
+/// Why a run of `muster-backup` failed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupFailure {
-    /// The cause in one word: a [`Reason`](crate::Reason) of backups.
+    /// A [`Reason`](crate::Reason) of backups.
     pub reason: String,
-    /// The cause in one sentence, with what to do.
+    /// The cause, and the action to take.
     pub message: String,
 }
 
 impl BackupResult {
-    /// The text of a termination message, short enough for the kubelet: a list of what was pruned is cut, and then the
-    /// sentence of a failure.
+    /// The termination message. To fit the kubelet's limit, the list of pruned snapshots or the error message is
+    /// truncated.
     #[must_use]
     pub fn to_message(&self) -> String {
         let mut result = self.clone();
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_result_survives_its_way_and_no_other_text_is_one() {
+    fn a_result_round_trips_and_other_text_is_rejected() {
         for result in [saved(0), saved(3)] {
             assert_eq!(BackupResult::from_message(&result.to_message()), Some(result));
         }
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_never_longer_than_the_kubelet_passes_on() {
+    fn a_message_never_exceeds_the_kubelets_limit() {
         let failed = |message: String| {
             BackupResult::Failed(BackupFailure {
                 reason: "StoreRefuses".to_owned(),

@@ -14,7 +14,7 @@ pub const OPERATOR_MANAGER: &str = "muster-operator";
 pub const LEADER_MANAGER: &str = "muster-leader";
 /// The field manager with which the leader's agent publishes the state of authentication.
 pub const AUTH_MANAGER: &str = "muster-auth";
-/// Field manager of the answer to an order to replace a member, whichever agent gives it.
+/// The field manager with which any agent publishes the answer to a replacement order.
 pub const REPLACEMENT_MANAGER: &str = "muster-replacement";
 /// The field manager with which the leader's agent publishes the state of the declared users.
 pub const USERS_REPORT_MANAGER: &str = "muster-auth-users";
@@ -31,25 +31,25 @@ pub const PEER_PORT: u16 = 2380;
 pub const METRICS_PORT: u16 = 2381;
 /// The agent's HTTP port.
 pub const AGENT_PORT: u16 = 2382;
-/// Port on which etcd's container says whether Services may send it clients.
+/// The port of the etcd container's readiness probe, which decides whether Services send it clients.
 pub const READINESS_PORT: u16 = 2383;
 /// Port on which agents report to each other, over mutual TLS. A cluster without TLS has none.
 pub const REPORT_PORT: u16 = 2384;
 /// Second port for other members, over TLS, so that a running cluster can be switched; see [`Transport`](crate::protocol::transport).
 pub const TRANSIT_PORT: u16 = 2385;
 
-/// Port on which the agent of a founding seat takes the snapshot that the cluster is to be formed from, over mutual TLS if the
-/// cluster uses it. Nothing listens there at any other time.
+/// The port on which the founder's agent receives the snapshot to bootstrap from, over mutual TLS if the cluster uses
+/// TLS. It is closed at all other times.
 pub const SNAPSHOT_PORT: u16 = 2386;
 /// The archiver's plaintext HTTP port, for probes, metrics and the catalog.
 pub const ARCHIVER_PORT: u16 = 2387;
 
-/// The label that names an object's cluster. Everything is selected and looked for by this label alone, since those of
-/// `app.kubernetes.io` are on pods of other applications, too.
+/// The label that names an object's cluster. All selectors use only this label, because pods of other applications also
+/// have those of `app.kubernetes.io`.
 pub const CLUSTER_LABEL: &str = "etcd.etcd.io/cluster";
 
-/// Label of the Jobs that back a cluster up or restore one, and of their pods: the cluster's name. Those pods do not have
-/// [`CLUSTER_LABEL`], by which Services and policies know the members.
+/// Label of backup and restore Jobs and their pods: the cluster's name. Those pods do not have [`CLUSTER_LABEL`], by
+/// which Services and policies select the members.
 pub const BACKUP_OF: &str = "etcd.etcd.io/backup-of";
 /// Label of the EtcdBackups and Jobs of a schedule: its name.
 pub const BACKUP_SCHEDULE: &str = "etcd.etcd.io/backup-schedule";
@@ -60,11 +60,11 @@ pub const STORE_CLAIM: &str = "etcd.etcd.io/store-claim";
 /// Label of an EtcdBackup that a user created from a schedule's template. It has [`BACKUP_SCHEDULE`] only so that the
 /// schedule's selector finds it: the schedule neither reports nor prunes it.
 pub const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";
-/// Label of EtcdBackups that have ended, and of their Jobs: the phase. The operator does not watch them any more.
+/// Label of finished EtcdBackups and their Jobs: the phase. The operator no longer watches them.
 pub const BACKUP_ENDED: &str = "etcd.etcd.io/backup-ended";
 /// Annotation of an EtcdBackup that has finished: a copy of its status, as JSON.
 pub const BACKUP_RESULT: &str = "etcd.etcd.io/backup-result";
-/// Annotation of a schedule's Jobs: the spec of the EtcdBackup that each of them is.
+/// Annotation of a schedule's Jobs: the spec of the EtcdBackup to create for each.
 pub const BACKUP_SPEC: &str = "etcd.etcd.io/backup-spec";
 /// Annotation of a backup's Job: the failed attempts whose pods a sidecar kept running, so that the Job did not count them.
 pub const BACKUP_ATTEMPTS: &str = "etcd.etcd.io/backup-attempts";
@@ -89,16 +89,16 @@ pub const TLS_VOLUME: &str = "muster-tls";
 /// Names of the volumes that Muster adds to pods.
 pub const OWN_VOLUMES: [&str; 4] = [CLAIM_TEMPLATE, "run", TLS_VOLUME, "token"];
 
-/// A certificate of a cluster with TLS, by the one who shows it. All seats share each of them: a seat can be added
-/// without anybody who signs.
+/// A certificate of a cluster with TLS, named after its holder. All seats share each certificate, so adding a seat
+/// needs no signer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certificate {
     /// etcd, to its clients.
     Server,
     /// etcd, to members that connect to it; and agents, to other agents.
     Peer,
-    /// Agents, to etcd; and etcd, to members that it connects to. It names no host: etcd would look each name up in DNS
-    /// at every connection.
+    /// Agents, to etcd; and etcd, to members that it connects to. It has no DNS names, because etcd would resolve each
+    /// of them for every connection.
     Agent,
     /// The users' clients, to etcd.
     Client,
@@ -122,26 +122,25 @@ impl Certificate {
     }
 }
 
-/// The template name of the volume claim that holds a seat's data.
+/// The name of the PVC template for a seat's data.
 pub const CLAIM_TEMPLATE: &str = "data";
 
-/// Annotation of a volume claim: the ID of the etcd cluster that used it last.
+/// Annotation of a PVC: the ID of the etcd cluster that used it last.
 pub const CLAIM_CLUSTER: &str = "etcd.etcd.io/cluster-id";
 
-/// Annotation of a volume claim: a size that its volume is known to have.
+/// Annotation of a PVC: a size that its volume is known to have.
 pub const CLAIM_SIZE: &str = "etcd.etcd.io/volume-size";
 
 /// Annotation of a PVC: the last pod that was scheduled with it, as `REVISION@NODE`.
 pub const CLAIM_POD: &str = "etcd.etcd.io/last-pod";
 
-/// Annotation of a hibernating EtcdCluster: the size that it had before, for who wakes it.
+/// Annotation of a hibernated EtcdCluster: its previous size, to which it is woken.
 pub const SIZE_BEFORE: &str = "etcd.etcd.io/size-before";
 
-/// Annotation of an EtcdCluster: a wish for another certificate authority, in any words. It is granted once for each
-/// value, for example the date.
+/// Annotation of an EtcdCluster: requests a CA rotation. Each new value, for example the date, starts one rotation.
 pub const RENEW_AUTHORITY: &str = "etcd.etcd.io/renew-ca";
 
-/// Annotation of an EtcdCluster: the etcd version to which it is upgraded without a backup before.
+/// Annotation of an EtcdCluster: the etcd version to which it may be upgraded without a prior backup.
 pub const UPGRADE_WITHOUT_BACKUP: &str = "etcd.etcd.io/upgrade-without-backup";
 
 /// The longest cluster name whose pods and labels are valid: the label
@@ -182,7 +181,7 @@ impl Names {
         &self.cluster
     }
 
-    /// The NetworkPolicy. Its name is not one that people give theirs for the same pods.
+    /// The NetworkPolicy. The suffix avoids a clash with a user's own policy for the same pods.
     pub fn network_policy(&self) -> String {
         format!("{}-members", self.cluster)
     }
@@ -202,19 +201,19 @@ impl Names {
         format!("{}-agent", self.cluster)
     }
 
-    /// The common name in the certificates of members and agents, by which members know each other. It names this
-    /// cluster alone, in the 64 letters that a common name may have.
+    /// The common name in the certificates of members and agents, by which members authenticate each other. It is
+    /// unique to this cluster, and fits the limit of 64 characters.
     pub fn member_common_name(&self, namespace: &str) -> String {
         let place = format!("{namespace}/{}", self.cluster);
         format!("muster-member-{}", digest(place.as_bytes()))
     }
 
-    /// The name of the client Service, which every certificate of a server has.
+    /// The DNS name of the client Service, which is in every server certificate.
     pub fn server_name(&self, namespace: &str) -> String {
         format!("{}.{namespace}.svc", self.client_service())
     }
 
-    /// The Secret with the cluster's certificate authority. No pod mounts it.
+    /// The Secret with the cluster's CA. No pod mounts it.
     pub fn authority(&self) -> String {
         format!("{}-ca", self.cluster)
     }
@@ -245,7 +244,7 @@ impl Names {
         format!("{}-{}-issued", self.cluster, certificate.folder())
     }
 
-    /// The Job that brings the founding seat the snapshot to form the cluster from.
+    /// The Job that sends the founder the snapshot to bootstrap from.
     pub fn restore_job(&self) -> String {
         format!("{}-restore", self.cluster)
     }
@@ -255,7 +254,7 @@ impl Names {
         format!("{}-{seat}", self.cluster)
     }
 
-    /// The volume claim of a seat.
+    /// The PVC of a seat.
     pub fn claim(&self, seat: u32) -> String {
         format!("{CLAIM_TEMPLATE}-{}-{seat}", self.cluster)
     }
@@ -275,7 +274,7 @@ impl Names {
         seat_suffix(pod, &self.cluster)
     }
 
-    /// The seat of a volume claim of this cluster.
+    /// The seat of a PVC of this cluster.
     pub fn seat_of_claim(&self, claim: &str) -> Option<u32> {
         self.seat_of_pod(claim.strip_prefix(CLAIM_TEMPLATE)?.strip_prefix('-')?)
     }
@@ -301,8 +300,8 @@ impl Names {
         selector_text(&self.selector())
     }
 
-    /// The labels of every object of this cluster. Those of `app.kubernetes.io` are for people. `instance` is not
-    /// among them: Argo CD may delete objects by it, and charts select the pods of a release by it.
+    /// The labels of every object of this cluster. Those of `app.kubernetes.io` are only informational. `instance` is
+    /// left out, because Argo CD may delete objects by it, and charts select the pods of a release by it.
     pub fn labels(&self) -> BTreeMap<String, String> {
         let mut labels = self.selector();
         labels.insert("app.kubernetes.io/name".to_owned(), "etcd".to_owned());
@@ -372,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_name_names_its_seat() {
+    fn a_pvc_name_names_its_seat() {
         let names = Names::new("db");
         assert_eq!(names.claim(4), "data-db-4");
         assert_eq!(names.seat_of_claim("data-db-4"), Some(4));
@@ -418,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn no_label_of_others_selects_or_prunes_an_object() {
+    fn the_selector_uses_only_own_labels_and_instance_is_never_set() {
         let names = Names::new("db");
         let own = |label: &String| label.starts_with(&format!("{GROUP}/"));
         assert!(names.selector().keys().all(own));

@@ -28,7 +28,7 @@ pub struct RestorePoint {
 }
 
 impl RestorePoint {
-    /// What names this point and no other.
+    /// The timeline and the revision, which identify this point.
     #[must_use]
     pub fn pinned(&self) -> PinnedPoint {
         PinnedPoint {
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pinned_point_survives_as_text_and_a_key_is_none() {
+    fn a_pinned_point_round_trips_and_a_snapshot_key_is_rejected() {
         let point: PinnedPoint = "88312@a-1".parse().unwrap();
         assert_eq!(point.to_string(), "88312@a-1");
         assert_eq!(point.flags(), ["--until=88312", "--timeline=a-1"]);

@@ -1,4 +1,4 @@
-//! The source of a cluster's first data: what the sender of a snapshot reports, and what the founding agent records.
+//! The source of a cluster's initial data, as the sender of a snapshot reports it and the founder's agent records it.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -9,9 +9,10 @@ use crate::values::id::HexId;
 
 /// An agent's view of its own seat.
 ///
-/// Other agents decide by whose report it is, by `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`, `cut_off`,
-/// `learner_places`, `beyond_3_5`, `derives_token_key`,
-/// `downgrades`, `uptime_seconds` and `settled_voters`. They compare `data_hashes`. Everything else is for people, and a report of another release counts without it.
+/// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
+/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds` and `settled_voters`,
+/// and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
+/// without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -29,7 +30,7 @@ pub struct StatusReport {
     pub pod_uid: String,
     /// The UUID of the seat's volume.
     pub volume: String,
-    /// True if the volume holds etcd's log, or has claimed to found the cluster.
+    /// True if the volume holds a WAL, or has claimed the bootstrap.
     pub has_data: bool,
     /// The ID of the seat's member.
     #[serde(rename = "memberID")]
@@ -40,10 +41,10 @@ pub struct StatusReport {
     /// Phase of the seat.
     #[serde(default)]
     pub phase: SeatPhase,
-    /// Reason for the phase in one word: a [`Reason`](crate::Reason) of seats.
+    /// Machine-readable reason for the phase: a [`Reason`](crate::Reason) of seats.
     #[serde(default)]
     pub reason: String,
-    /// Reason for the phase in one sentence.
+    /// Human-readable message that explains the phase.
     #[serde(default)]
     pub why: String,
     /// Time at which the phase began, in the format of RFC 3339.
@@ -70,10 +71,11 @@ pub struct StatusReport {
     /// later one.
     #[serde(default)]
     pub log_version: Option<String>,
-    /// Bytes of snapshot and log files on the volume until etcd says that the member votes, then 0.
+    /// Bytes of snapshot and WAL files on the volume. 0 once etcd reports the member as a voter.
     #[serde(default)]
     pub snapshot_bytes: u64,
-    /// Number of learners that were added for the seat since it voted last: each gets twice the patience of the one before.
+    /// Number of learners that were added for the seat since it was last a voter. Each gets twice the timeout of the
+    /// previous one.
     #[serde(default)]
     pub join_attempts: u32,
     /// Revision of the data on a volume that is to be adopted; none for any other volume.
@@ -85,7 +87,7 @@ pub struct StatusReport {
     /// True if the API server has not answered the agent lately.
     #[serde(default)]
     pub cut_off: bool,
-    /// Places for learners that the seat's etcd has; 0 if that is not known yet.
+    /// Number of learners that the seat's etcd allows; 0 if that is not known yet.
     #[serde(default = "one")]
     pub learner_places: u32,
     /// True if the cluster's version keeps members of etcd 3.5 out.
@@ -94,19 +96,20 @@ pub struct StatusReport {
     /// True if the agent can give etcd a token key that depends on the cluster ID.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub derives_token_key: bool,
-    /// True if the cluster is to go back to an earlier version of etcd.
+    /// True if a downgrade of etcd is requested.
     #[serde(default)]
     pub downgrades: bool,
     /// Seconds since the agent started, which stand for the pod's age; absent with an agent of an earlier release.
     #[serde(default)]
     pub uptime_seconds: Option<u64>,
-    /// The voters that the seat's etcd shows, if nobody can be about to evict one of them as a learner; else none.
+    /// The voters in the local member list, if no agent can be about to evict one of them as a learner; otherwise
+    /// empty.
     #[serde(default)]
     pub settled_voters: Vec<HexId>,
-    /// The agent's work on databases that are mostly free, or the reason why that waits, in one sentence; empty if there is none.
+    /// A message about the defragmentation that is running or waiting; empty if there is none.
     #[serde(default)]
     pub defragmentation: String,
-    /// The hashes of the member's data that etcd made last, newest last.
+    /// The latest hashes of the member's data, oldest first.
     #[serde(default)]
     pub data_hashes: Vec<DataHash>,
 }
@@ -176,18 +179,18 @@ pub enum Quorum {
     Unknown,
 }
 
-/// etcd's hash of everything that a member keeps, made while it forgot old revisions: the same on every member.
+/// The hash of a member's keyspace that etcd computes during a compaction. It is the same on every member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataHash {
-    /// The revision up to which old ones were forgotten.
+    /// The revision of the compaction.
     pub revision: i64,
-    /// The one of the time before; -1 if there was none.
+    /// The revision of the previous compaction; -1 if there was none.
     pub since: i64,
     /// The hash.
     pub hash: u32,
 }
 
-/// The places with an agent of an earlier release.
+/// The default of `learner_places`, for an agent of an earlier release.
 fn one() -> u32 {
     1
 }
@@ -197,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_phase_is_shown_as_the_status_has_it() {
+    fn a_phase_is_displayed_as_it_is_serialized() {
         for phase in [
             SeatPhase::Waiting,
             SeatPhase::Founding,
@@ -275,7 +278,7 @@ mod tests {
         assert_eq!(namespace, None);
     }
 
-    /// A report with no more than it must have: whose it is, and whether the volume holds data.
+    /// A report with only the required fields: the sender's identity, and whether the volume holds data.
     fn least() -> serde_json::Value {
         serde_json::json!({
             "cluster": "db", "seat": 1, "pod": "db-1", "podUID": "u", "volume": "v", "hasData": true,
@@ -308,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_report_that_does_not_say_whose_it_is_or_whether_there_is_data_counts_for_nothing() {
+    fn a_report_without_identity_or_has_data_is_rejected() {
         for key in ["cluster", "seat", "podUID", "hasData"] {
             let mut report = least();
             report.as_object_mut().unwrap().remove(key);
@@ -317,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_report_says_one_thing_or_counts_for_nothing() {
+    fn a_damaged_report_round_trips_or_is_rejected() {
         muster_test_corpus::feed("report", |text| {
             if let Ok(report) = serde_json::from_slice::<StatusReport>(text) {
                 let again = serde_json::to_vec(&report).unwrap();

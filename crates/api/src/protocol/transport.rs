@@ -1,13 +1,13 @@
-//! The ways in which members, agents and clients reach a member: in plain text, over TLS, or both.
+//! How members, agents and clients connect to a member: in plaintext, over TLS, or both.
 //!
-//! A cluster that runs is switched from one to the other in steps, in each of which every two members can talk:
+//! A running cluster is switched in steps, so that any two members can always connect:
 //!
 //! ```text
 //!   Plain ◀──▶ Both ◀──▶ Tls
 //! ```
 //!
-//! A member is reached at the URL that the member list has for it. It is changed while the member runs, and must be one
-//! that the pods before and after a step listen at. So each two neighbours have a listener in common.
+//! A member is reached at its peer URL in the member list. That URL is updated while the member runs, and the pods
+//! before and after a step must both listen on it. So adjacent steps have a listener in common.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use crate::protocol::names::{Names, PEER_PORT, TRANSIT_PORT};
 
-/// The ways in which a cluster's pods are reached.
+/// The protocols that a cluster's pods serve.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub enum Transport {
     /// In plain text.
@@ -28,12 +28,12 @@ pub enum Transport {
     Tls,
 }
 
-/// A place at which a member listens for the other members.
+/// A scheme and port on which a member listens for its peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PeerListener {
     /// The usual port, in plain text.
     Plain,
-    /// A port of its own for TLS, since the usual one may still be taken.
+    /// A separate port for TLS, because the usual one may still serve plaintext.
     Transit,
     /// The usual port, over TLS.
     Tls,
@@ -45,7 +45,7 @@ pub enum PeerListener {
 pub struct UnknownListener(String);
 
 impl Transport {
-    /// The places at which pods of this kind listen for members.
+    /// The peer listeners of pods with this transport.
     #[must_use]
     pub fn listeners(self) -> &'static [PeerListener] {
         match self {
@@ -55,7 +55,7 @@ impl Transport {
         }
     }
 
-    /// The place at which members are reached while nothing is to change.
+    /// The listener in the peer URLs while no switch is in progress.
     #[must_use]
     pub fn at_rest(self) -> PeerListener {
         match self {
@@ -65,8 +65,8 @@ impl Transport {
         }
     }
 
-    /// The place at which members are to be reached before their pods are replaced by those of `next`; none if that needs a
-    /// step in between.
+    /// The listener that the peer URLs must use before the pods are replaced by those of `next`; `None` if that needs
+    /// an intermediate step.
     #[must_use]
     pub fn on_the_way_to(self, next: Self) -> Option<PeerListener> {
         if self == next {
@@ -76,7 +76,7 @@ impl Transport {
         shared.find(|listener| next.listeners().contains(listener))
     }
 
-    /// The schemes in which pods of this kind serve clients. The first is the one that they make known.
+    /// The schemes on which such pods serve clients. They advertise the first.
     #[must_use]
     pub fn client_schemes(self) -> &'static [&'static str] {
         match self {
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_is_known_by_its_url_and_by_its_text() {
+    fn a_listener_is_parsed_from_its_url_and_from_its_text() {
         for listener in PeerListener::ALL {
             let url = format!("{}://db-0.db-peer:{}", listener.scheme(), listener.port());
             assert_eq!(PeerListener::of_url(&url), Some(listener));

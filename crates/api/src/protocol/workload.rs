@@ -14,17 +14,17 @@ use crate::values::version::MinorVersion;
 /// Annotation: the operator is shrinking the cluster; see [`Shrink`].
 pub const SHRINK: &str = "etcd.etcd.io/shrink";
 
-/// Annotation: the StatefulSet's generation for which [`SHRINK`] was written. Each change of the replicas makes another
-/// generation, so that a shrink which was left behind never counts again, not even when the replicas are what they
-/// were. Without this annotation, a shrink of an earlier release counts for its replicas alone.
+/// Annotation: the StatefulSet's generation for which [`SHRINK`] was written. Every change of the replicas increments
+/// the generation, so a stale shrink never applies again, even if the replicas return to their old value. A shrink from
+/// an earlier release lacks this annotation, and applies whenever the replicas match.
 pub const SHRINK_GENERATION: &str = "etcd.etcd.io/shrink-generation";
 
-/// Annotation: the operator's question for a member list that is newer than the question. The answer is the same text
-/// in the status, `membersConfirmed`, beside the members of such a list.
+/// Annotation: the token of the operator's request for a fresh member list. An agent reads the list after seeing the
+/// token, and publishes both, the token in `status.membersConfirmed`.
 pub const CONFIRM_MEMBERS: &str = "etcd.etcd.io/confirm-members";
 
-/// Annotation: the replicas value that the operator last wrote. A StatefulSet
-/// with another value was scaled by somebody else.
+/// Annotation: the replicas that the operator last wrote. Any other value means that the StatefulSet was scaled
+/// directly.
 pub const APPLIED_REPLICAS: &str = "etcd.etcd.io/applied-replicas";
 
 /// Annotation: the EtcdCluster's size when the replicas were written.
@@ -40,30 +40,30 @@ pub const VERSION: &str = "etcd.etcd.io/version";
 /// one in its place. StatefulSets of earlier releases lack it.
 pub const AGENT_IMAGE: &str = "etcd.etcd.io/agent-image";
 
-/// Annotation: the digest of the pod template that the operator wrote, behind the value of [`POD_PLAN`] that it was
-/// written with. A template with another digest was changed by somebody else.
+/// Annotation: the value of [`POD_PLAN`], followed by the digest of the pod template that the operator wrote with it.
+/// Another digest means that a different writer has changed the template.
 pub const POD_TEMPLATE: &str = "etcd.etcd.io/pod-template";
 
 /// Annotation of a pod template: the time of the last `kubectl rollout restart`.
 pub const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 
-/// Annotation: the fingerprint of the objects beside the StatefulSet, as the operator has written them and in the versions
-/// that they had then. An operator that starts finds by it what somebody has changed meanwhile.
+/// Annotation: the fingerprint of the cluster's other objects and their versions, as the operator last wrote them.
+/// After a restart, the operator uses it to detect changes made in the meantime.
 pub const DEPENDENTS: &str = "etcd.etcd.io/dependents";
 
-/// Annotation: the state of the cluster's certificates, and when the operator looks at them again.
+/// Annotation: the state of the cluster's certificates, and the time of the operator's next check.
 pub const CERTIFICATES: &str = "etcd.etcd.io/certificates";
 
-/// Annotation: the listener at which other members are to reach each member from now on, where that is not the usual one of
-/// its pod. A running cluster is switched between plain text and TLS so; see [`Transport`](crate::protocol::transport).
+/// Annotation: the listener that the peer URLs must use, if it is not the pods' usual one. This switches a running
+/// cluster between plaintext and TLS; see [`Transport`](crate::protocol::transport).
 pub const PEER_LISTENER: &str = "etcd.etcd.io/peer-listener";
 
-/// Annotation: `true` if etcd is to ask clients for their users, `false` if it is not to, `tell` if agents are to say which it
-/// is. Without it they leave that as it is.
+/// Annotation: `true` or `false` to enable or disable etcd authentication, or `tell` to have agents only report its
+/// state. Without the annotation, agents leave authentication unchanged.
 pub const AUTH: &str = "etcd.etcd.io/auth";
 
-/// Annotation: the minor version, such as `3.6`, that etcd is to go back to from the next one. Agents have it make its data
-/// readable for that first.
+/// Annotation: the minor version, such as `3.6`, to downgrade to from the next higher one. Agents first have etcd
+/// convert its data for that version.
 pub const DOWNGRADE: &str = "etcd.etcd.io/downgrade";
 
 /// Annotation: the time at which the operator asked for the backup that a minor upgrade waits for.
@@ -72,11 +72,11 @@ pub const BACKUP_ASKED: &str = "etcd.etcd.io/backup-asked";
 /// Annotation: `true` if members of the etcd cluster that belong to no seat are to be removed, once all seats vote.
 pub const RETIRE: &str = "etcd.etcd.io/retire";
 
-/// Annotation: the EtcdCluster's settings for defragmentation, if they are not the usual ones.
+/// Annotation: the EtcdCluster's defragmentation settings, unless they are the defaults.
 pub const DEFRAGMENTATION: &str = "etcd.etcd.io/defragmentation";
 
-/// Annotation: the IDs of the etcd clusters whose place this one has taken, with commas between them. The birth record has them,
-/// and they outlive it here: members of those clusters may come back at any time, and must not serve beside this one.
+/// Annotation: the IDs, separated by commas, of the etcd clusters that this one has replaced. This copy outlives the
+/// birth record, because members of those clusters may return at any time, and must not serve beside this one.
 pub const PREDECESSORS: &str = "etcd.etcd.io/predecessors";
 
 /// Annotation: the pods whose data differs from that of most members. A change makes the operator update the cluster's
@@ -108,11 +108,9 @@ pub const ANNOTATIONS: &[&str] = &[
     DIFFERING,
 ];
 
-/// The operator's intention to shrink from one number of seats to a smaller
-/// one, written `5->3`. The seats above the target leave while their pods
-/// still live. It counts only as long as the StatefulSet's replicas are
-/// `from` and have not changed since ([`SHRINK_GENERATION`]): one that was left
-/// behind never stands in the way of anybody who scales the StatefulSet.
+/// A scale-down that the operator announces, written `5->3`. The seats above the target leave while their pods still
+/// run. It applies only while the StatefulSet's replicas are `from` and have not changed since ([`SHRINK_GENERATION`]),
+/// so a stale one never interferes with scaling the StatefulSet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shrink {
     from: u32,
@@ -125,8 +123,7 @@ pub struct Shrink {
 pub struct InvalidShrink(String);
 
 impl Shrink {
-    /// A shrink between two sizes, if it is one. Nothing shrinks to zero:
-    /// pods without replicas hibernate, and no member leaves.
+    /// A shrink, if `to` is less than `from` and at least 1. Scaling to zero is hibernation, in which no member leaves.
     pub fn new(from: u32, to: u32) -> Option<Self> {
         (to >= 1 && to < from).then_some(Self { from, to })
     }
@@ -162,22 +159,22 @@ impl FromStr for Shrink {
     }
 }
 
-/// The operator's wish for etcd's authentication, as agents read it from the StatefulSet.
+/// The requested state of etcd authentication, as agents read it from the StatefulSet.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum AuthWish {
-    /// It stays as it is. Agents say something only if it locks them out.
+    /// Leave it unchanged. Agents report it only if it locks them out.
     #[default]
     Nothing,
-    /// It stays as it is, and agents say how that is.
+    /// Leave it unchanged, and report its state.
     Tell,
-    /// Off.
+    /// Disable it.
     Off,
-    /// On.
+    /// Enable it.
     On,
 }
 
 impl AuthWish {
-    /// The annotation's text; none without a wish.
+    /// The value of [`AUTH`]; `None` if the annotation is to be absent.
     #[must_use]
     pub fn text(self) -> Option<&'static str> {
         match self {
@@ -188,7 +185,7 @@ impl AuthWish {
         }
     }
 
-    /// The wish that an annotation's text stands for; one that a later release may know is none.
+    /// Parses the value of [`AUTH`]. A value from a later release counts as [`Self::Nothing`].
     #[must_use]
     pub fn of_text(text: Option<&str>) -> Self {
         let all = [Self::Tell, Self::Off, Self::On];
@@ -197,7 +194,7 @@ impl AuthWish {
     }
 }
 
-/// A StatefulSet, or the part of one that is read here: an agent, which is to be small, decodes no more.
+/// A StatefulSet, or the part of one that this module reads. The agent decodes only that part, to stay small.
 pub trait Replicated: Resource {
     /// The replicas in the spec, if it names them.
     fn replicas(&self) -> Option<i32>;
@@ -232,17 +229,17 @@ pub fn wanted_seats(set: &impl Replicated) -> u32 {
     shrink(set).map_or_else(|| replicas(set), Shrink::to)
 }
 
-/// The listener at which other members are to reach each member, if the operator names one.
+/// The listener that the peer URLs must use, if the operator names one; see [`PEER_LISTENER`].
 pub fn peer_listener(set: &impl Replicated) -> Option<PeerListener> {
     set.annotations().get(PEER_LISTENER)?.parse().ok()
 }
 
-/// The operator's wish for etcd's authentication; see [`AUTH`].
+/// The requested state of etcd authentication; see [`AUTH`].
 pub fn auth(set: &impl Replicated) -> AuthWish {
     AuthWish::of_text(set.annotations().get(AUTH).map(String::as_str))
 }
 
-/// The minor version that etcd is to go back to, if there is one; see [`DOWNGRADE`].
+/// The minor version to downgrade to, if any; see [`DOWNGRADE`].
 pub fn downgrade(set: &impl Replicated) -> Option<MinorVersion> {
     set.annotations().get(DOWNGRADE)?.parse().ok()
 }
@@ -252,20 +249,20 @@ pub fn retires(set: &impl Replicated) -> bool {
     set.annotations().get(RETIRE).is_some_and(|text| text == "true")
 }
 
-/// The end of the certificate that ends first; none of a cluster without TLS. It is the fifth word of [`CERTIFICATES`],
-/// whose other words are the operator's own. Before there is a certificate, the operator notes the year 1970.
+/// The earliest expiry of a certificate; `None` without TLS. It is the fifth field of [`CERTIFICATES`], whose other
+/// fields are private to the operator. Until there is a certificate, the operator writes the Unix epoch.
 pub fn certificates_end(set: &StatefulSet) -> Option<Timestamp> {
     let end = set.annotations().get(CERTIFICATES)?.split(' ').nth(4)?.parse().ok()?;
     (end > Timestamp::UNIX_EPOCH).then_some(end)
 }
 
-/// The question for a newer member list, if the operator has asked; see [`CONFIRM_MEMBERS`].
+/// The token of the operator's request for a fresh member list, if any; see [`CONFIRM_MEMBERS`].
 pub fn question(set: &impl Replicated) -> Option<&str> {
     set.annotations().get(CONFIRM_MEMBERS).map(String::as_str)
 }
 
-/// The question that the operator asks when no pod above the replicas is left. It is another one after each change of
-/// the replicas, and for each StatefulSet.
+/// The token with which the operator requests a member list once no pod above the replicas is left. It differs for each
+/// StatefulSet, and after each change of the replicas.
 pub fn question_for(set: &StatefulSet) -> Option<String> {
     let (uid, generation) = (set.metadata.uid.as_ref()?, set.metadata.generation?);
     Some(format!("{uid}/{generation}"))
@@ -283,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_shrink_is_not_a_shrink() {
+    fn a_malformed_or_non_decreasing_shrink_is_rejected() {
         for text in [
             "", "5", "->", "5->", "3->5", "3->3", "3->0", "-1->0", "+5->3", "5 -> 3", "05->3", "5->3->1",
         ] {
@@ -300,7 +297,7 @@ mod tests {
         serde_json::from_value(set).unwrap()
     }
 
-    /// A StatefulSet of that generation with a shrink from 5 to 3 that was written for another one, or this.
+    /// A StatefulSet at `generation`, with a shrink from 5 to 3 for the generation `written_for`.
     fn announced(replicas: i32, generation: Option<i64>, written_for: &str) -> StatefulSet {
         let mut set = set(replicas, Some("5->3"));
         set.metadata.generation = generation;
@@ -317,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shrink_left_behind_does_not_count() {
+    fn a_stale_shrink_is_ignored() {
         for replicas in [0, 1, 3, 4, 6, 7] {
             assert_eq!(wanted_seats(&set(replicas, Some("5->3"))), replicas as u32);
             assert_eq!(wanted_seats(&announced(replicas, Some(8), "8")), replicas as u32);
@@ -325,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_shrink_left_behind_does_not_count_when_replicas_are_again_what_they_were() {
+    fn a_stale_shrink_is_ignored_when_the_replicas_return_to_their_old_value() {
         // Two changes of the replicas later: 5, 7, 5.
         assert_eq!(wanted_seats(&announced(5, Some(10), "8")), 5);
         assert_eq!(wanted_seats(&announced(5, Some(8), "nonsense")), 5);
@@ -333,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_is_another_one_after_each_change_of_the_replicas() {
+    fn the_confirmation_token_changes_with_the_replicas() {
         let set = |uid: &str, generation: i64| {
             let mut set = set(5, None);
             set.metadata.uid = Some(uid.into());
@@ -377,13 +374,13 @@ mod tests {
             let annotations = set.metadata.annotations.as_mut().unwrap();
             annotations.insert(key.into(), value.into());
             assert_eq!(wanted_seats(&set), wanted, "{key}: {value}");
-            // A question is answered in its own words, whatever they are.
+            // A token is passed on verbatim, whatever its format.
             let asked = (key == CONFIRM_MEMBERS).then_some(value);
             assert_eq!(question(&set), asked, "{key}: {value}");
         }
     }
 
-    /// Whoever may write annotations cannot have a cluster grow, or leave it without a member.
+    /// Permission to write annotations must not be enough to grow a cluster, or to remove all of its members.
     #[test]
     fn no_annotation_wants_more_seats_than_replicas_or_none() {
         muster_test_corpus::feed("annotations", |text| {

@@ -2,8 +2,8 @@
 
 use sha1::{Digest, Sha1};
 
-/// Sixteen hexadecimal digits that are others for other bytes: the beginning of their SHA-1. They tell texts apart that
-/// nobody forges, and are the same in every release.
+/// The first 16 hexadecimal digits of the SHA-1 of `bytes`. The result is the same in every release. It detects
+/// changes, but does not resist forgery.
 #[must_use]
 pub fn digest(bytes: &[u8]) -> String {
     let digest = Sha1::digest(bytes);

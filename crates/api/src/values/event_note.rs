@@ -3,7 +3,7 @@
 /// Bytes of a note. The API server refuses more than 1024 (Kubernetes `pkg/apis/core/validation/events.go`).
 const LONGEST: usize = 1_000;
 
-/// `text` as the note of an Event: cut, between two letters, where the API server would refuse it.
+/// Truncates `text` at a character boundary, so that the API server accepts it as the note of an Event.
 #[must_use]
 pub fn event_note(text: &str) -> String {
     let ends = text.char_indices().map(|(at, letter)| at + letter.len_utf8());
@@ -16,7 +16,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_note_is_counted_in_bytes_and_cut_between_two_letters() {
+    fn a_note_is_truncated_by_bytes_at_a_character_boundary() {
         let long = format!("x{}", "é".repeat(800));
         let note = event_note(&long);
         assert_eq!(note.len(), 999);

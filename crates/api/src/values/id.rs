@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_an_id_is_refused() {
+    fn a_malformed_id_is_refused() {
         for text in ["", "0x1", "+1", "-1", " 1", "g", "00000000000000001"] {
             assert!(text.parse::<HexId>().is_err(), "{text:?}");
         }

@@ -35,7 +35,7 @@ pub fn quantity(text: &str) -> Option<f64> {
     }
 }
 
-/// The quantity in bytes that people mean by a text such as `8GB`, `8 gi` or `512m`.
+/// The quantity in bytes that the user probably meant by a text such as `8GB`, `8 gi` or `512m`.
 pub(crate) fn meant_bytes(text: &str) -> Option<String> {
     let (number, unit) = split(text);
     let unit = unit.trim().to_ascii_uppercase();

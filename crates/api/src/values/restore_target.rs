@@ -20,10 +20,10 @@ pub enum RestoreTarget {
     End,
 }
 
-/// The cause for which a text or the field `until` is no [`RestoreTarget`].
+/// Why a text, or the field `until`, is not a valid [`RestoreTarget`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TargetError {
-    /// A date and time without a zone, which readers in different places would take for different moments.
+    /// A date and time without a zone, which would be ambiguous.
     #[error("the time {0:?} has no time zone: add Z for UTC, or an offset, for example {EXAMPLES}")]
     NoZone(String),
     /// Not a time, where only a time is allowed.
@@ -56,7 +56,7 @@ impl RestoreTarget {
         }
     }
 
-    /// The target within a sentence: `2027-01-01T03:00:00Z`, `revision 88312` or `the end of the backup archive`.
+    /// Describes the target for a message: `2027-01-01T03:00:00Z`, `revision 88312` or `the end of the backup archive`.
     #[must_use]
     pub fn describe(&self) -> String {
         match self {

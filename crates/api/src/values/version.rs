@@ -47,7 +47,7 @@ pub enum VersionError {
     /// The version is outside the supported range.
     #[error("etcd {0} is not supported: use a version that is at least {MINIMUM} and lower than {LIMIT}")]
     Unsupported(Version),
-    /// The step goes back to an earlier minor version, for which the data is not ready.
+    /// The step is a downgrade to a minor version for which the data has not been converted.
     #[error(
         "cannot downgrade etcd from {from} to {to}: downgrade one minor version at a time, from 3.6 or later, with all members running"
     )]
@@ -79,7 +79,8 @@ pub enum VersionError {
 
 impl Version {
     /// The release in an image's tag, if it has one. A suffix names a build of that release, as in `3.6.4-0` or
-    /// `v3.5.21-arm64`, unless it marks a pre-release. Some number their images themselves, by the year for instance.
+    /// `v3.5.21-arm64`, unless it marks a pre-release. Some vendors number their images differently, for example by
+    /// year.
     pub fn of_image(image: &str) -> Option<Self> {
         let name = image.split('@').next()?.rsplit('/').next()?;
         let (_, tag) = name.split_once(':')?;
@@ -133,21 +134,21 @@ impl Version {
         }
     }
 
-    /// True if etcd can go back from `from` to this version once it has made its data readable for that, which it can since
+    /// True if etcd can be downgraded from `from` to this version after converting its data, which it supports since
     /// 3.6.
     #[must_use]
     pub fn is_one_minor_before(self, from: Self) -> bool {
         from.minor_version().previous() == Some(self.minor_version()) && from.minor >= 6
     }
 
-    /// The minor version that it is of.
+    /// The minor version of this release.
     #[must_use]
     pub fn minor_version(self) -> MinorVersion {
         MinorVersion(self.major, self.minor)
     }
 
-    /// A known defect of this version, in one sentence: one around learners, or a watch that shows what its user may not
-    /// read (GHSA-xg4h-6gfc-h4m8).
+    /// A message about the known defects of this version: bugs that affect learners, or a watch that returns keys which
+    /// its user may not read (GHSA-xg4h-6gfc-h4m8).
     pub fn advisory(self) -> Option<String> {
         let (learners, watches) = match (self.major, self.minor) {
             (3, 5) => (Self::new(3, 5, 31), Self::new(3, 5, 33)),
@@ -167,8 +168,8 @@ impl Version {
     }
 }
 
-/// The reason for which an etcd of this version, in its own words, is better not defragmented, if there is one: earlier ones damage
-/// the database if a snapshot of the leader arrives meanwhile.
+/// Why a member that reports this version should not be defragmented, if so. Early releases corrupt the database if a
+/// snapshot from the leader arrives during defragmentation.
 #[must_use]
 pub fn defragmentation_defect(version: &str) -> Option<String> {
     let first = match version.parse::<Version>() {
@@ -184,7 +185,7 @@ const PRE_RELEASES: [&str; 7] = ["alpha", "beta", "rc", "pre", "preview", "snaps
 
 /// Older releases can leave membership behind that 3.6 refuses to start with.
 const FIRST_THAT_UPGRADES_TO_3_6: Version = Version::new(3, 5, 26);
-/// etcd's own guide wants it.
+/// etcd's upgrade guide requires it.
 const FIRST_THAT_UPGRADES_TO_3_7: Version = Version::new(3, 6, 11);
 
 impl fmt::Display for Version {
@@ -214,14 +215,14 @@ impl FromStr for Version {
 }
 
 impl MinorVersion {
-    /// The minor version of an etcd by its own words, which may end in anything.
+    /// The minor version in the version that etcd reports, which may have any suffix.
     #[must_use]
     pub fn of(version: &str) -> Option<Self> {
         let mut numbers = version.split('.').map(|number| number.parse().ok());
         Some(Self(numbers.next()??, numbers.next()??))
     }
 
-    /// The one before it, if it is of the same major version.
+    /// The previous minor version of the same major version.
     #[must_use]
     pub fn previous(self) -> Option<Self> {
         Some(Self(self.0, self.1.checked_sub(1)?))
@@ -252,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn early_releases_are_better_not_defragmented() {
+    fn early_releases_have_the_defragmentation_defect() {
         for sound in ["3.5.23", "3.5.35", "3.6.5", "3.7.0"] {
             assert_eq!(defragmentation_defect(sound), None, "{sound}");
         }
@@ -262,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_is_read_with_and_without_its_letter() {
+    fn a_version_is_read_with_and_without_a_leading_v() {
         assert_eq!(v("3.5.21"), Version::new(3, 5, 21));
         assert_eq!(v("v3.5.21"), v("3.5.21"));
         for text in ["", "3", "3.5", "3.5.21.1", "3.5.x", "vv3.5.21", "3.5.+1", "3.5.21-rc.0"] {
@@ -369,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn etcd_goes_back_one_minor_version_since_3_6() {
+    fn etcd_can_be_downgraded_by_one_minor_version_since_3_6() {
         assert!(v("3.6.16").is_one_minor_before(v("3.7.3")));
         assert!(v("3.5.35").is_one_minor_before(v("3.6.0")));
         for (to, from) in [

@@ -1,4 +1,4 @@
-//! The settings of the Jobs that back a cluster up or restore one.
+//! Settings of backup and restore Jobs.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -17,7 +17,7 @@ use crate::protocol::names::GROUP;
 
 /// Labels that Muster or the Job controller sets, beside those with Muster's own prefix.
 const OWN_LABELS: &str = "batch[.]kubernetes[.]io/.*|job-name|controller-uid|app[.]kubernetes[.]io/(name|managed-by)";
-/// Variables that name a file to read, a program to run, or a place to which credentials are sent.
+/// Variables that name a file to read, a program to run, or an address to which credentials are sent.
 const OWN_VARIABLES: &str = "(AWS|AZURE|GOOGLE|GCE|IDENTITY|MSI|LD)_.*|SERVICE_ACCOUNT|HOME|PATH|POD_NAMESPACE";
 
 /// Settings of a backup or restore Job.
@@ -121,7 +121,7 @@ pub struct JobVariable {
     pub value: String,
 }
 
-/// Services and the operator know their objects by these labels.
+/// Services and the operator select their objects by these labels.
 fn label_names() -> Rule {
     rule(
         format!("self.all(name, !name.startsWith('{GROUP}/') && !name.matches('^({OWN_LABELS})$'))"),

@@ -1,5 +1,5 @@
-//! The `EtcdBackup` resource: one snapshot of an etcd cluster in a store. Beside it are the schedule that makes many of
-//! them ([`schedule`]), the store ([`store`]), and the way back into a new cluster ([`restore`]).
+//! The `EtcdBackup` resource: one snapshot of an etcd cluster in a store. The submodules define recurring backups
+//! ([`schedule`]), the store ([`store`]), and the restore into a new cluster ([`restore`]).
 //!
 //! The comments on fields are the texts of `kubectl explain`.
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
@@ -132,7 +132,7 @@ pub enum BackupPhase {
 }
 
 impl BackupPhase {
-    /// The phase, as the status has it.
+    /// The phase's name in the status.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -143,7 +143,7 @@ impl BackupPhase {
         }
     }
 
-    /// True if nothing changes any more.
+    /// True if the backup has completed or failed.
     #[must_use]
     pub fn is_final(self) -> bool {
         matches!(self, Self::Completed | Self::Failed)

@@ -1,4 +1,4 @@
-//! The origin of a new cluster's data, as an EtcdCluster's spec has it.
+//! `spec.bootstrap`: the source of a new cluster's data.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -95,7 +95,7 @@ pub struct Restore {
 }
 
 impl Bootstrap {
-    /// The snapshot that the cluster is to be formed from, as people call it.
+    /// A human-readable name of the snapshot to restore.
     #[must_use]
     pub fn snapshot(&self) -> Option<String> {
         self.restore.as_ref().map(Restore::name)
@@ -198,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_field_takes_only_its_own_form() {
+    fn until_needs_exactly_one_valid_field() {
         let target = |json| serde_json::from_str::<Until>(json).unwrap().target();
         assert_eq!(target(r#"{"revision":7,"end":false}"#), Ok(RestoreTarget::Revision(7)));
         assert_eq!(target(r#"{"time":"7"}"#), Err(TargetError::NoTime("7".into())));

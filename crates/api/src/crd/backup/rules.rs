@@ -1,4 +1,4 @@
-//! The rules that the API server checks backups, schedules and restores against, each with the sentence that it answers.
+//! CEL validation rules of backups, schedules and restores, with their error messages.
 
 use kube::core::Rule;
 
@@ -10,13 +10,13 @@ pub(crate) const RECIPIENT: &str = "^age1[0-9a-z]+$";
 pub(crate) const STORE_URL: &str = "^(s3|gs|az)://[^/?#\\s]+(/[^?#\\s]*)?$";
 /// A cluster with its namespace.
 pub(crate) const CLUSTER_PLACE: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
-/// Settings that name no file and no place to which credentials are sent: who may create an EtcdBackup is not to read other
-/// Secrets by it. (AWS signs requests, and sends no secret to the endpoint. A proxy gets only a tunnel for HTTPS, and no request
-/// to a metadata service.)
+/// Settings that name no file and no address to which credentials are sent, because permission to create an EtcdBackup
+/// must not give access to other Secrets. (AWS signs requests, and sends no secret to the endpoint. A proxy gets only a
+/// tunnel for HTTPS, and no request to a metadata service.)
 const SETTING: &str = "^(AWS_(REGION|DEFAULT_REGION|ENDPOINT|ENDPOINT_URL|VIRTUAL_HOSTED_STYLE_REQUEST|ALLOW_HTTP|CHECKSUM_ALGORITHM|CONDITIONAL_PUT|UNSIGNED_PAYLOAD|REQUEST_PAYER|DISABLE_TAGGING|DISABLE_BULK_DELETE|PROXY_URL|PROXY_EXCLUDES|S3_EXPRESS|SERVER_SIDE_ENCRYPTION|SSE_KMS_KEY_ID|SSE_BUCKET_KEY_ENABLED)|AZURE_STORAGE_ACCOUNT_NAME|(HTTPS?|NO)_PROXY|(https?|no)_proxy)$";
 /// Longest name of a Job whose pods get it as a label.
 const LONGEST_JOB: usize = 63;
-/// Longest name of a CronJob, which adds eleven letters for each Job.
+/// Longest name of a CronJob, which appends 11 characters to name each Job.
 const LONGEST_CRON_JOB: usize = 52;
 /// The fields of a restore that choose its snapshot: all but `job`, which may have to be corrected for the Job to run.
 const SNAPSHOT_FIELDS: [&str; 8] = [
@@ -55,7 +55,7 @@ fn name(kind: &str, longest: usize) -> Rule {
     )
 }
 
-/// A backup is of one moment.
+/// A backup is taken once, so its spec is immutable.
 pub(crate) fn same_backup() -> Rule {
     rule(
         "self.spec == oldSelf.spec",
@@ -63,7 +63,7 @@ pub(crate) fn same_backup() -> Rule {
     )
 }
 
-/// Nobody could know which of two is meant.
+/// A URL together with a PVC would be ambiguous.
 pub(crate) fn one_store() -> Rule {
     rule(
         "has(self.url) != has(self.claimName)",
@@ -87,8 +87,8 @@ pub(crate) fn one_snapshot() -> Rule {
     )
 }
 
-/// A cluster is bootstrapped once. Afterwards the field may be removed; and a cluster that refuses its volumes, and has never
-/// served, may be told to adopt them.
+/// A cluster is bootstrapped once, and the field may be removed afterwards. A cluster that rejects its volumes and has
+/// never served may be changed to adopt them.
 pub(crate) fn same_bootstrap() -> Rule {
     let has =
         |object: &str, field: &str| format!("(has({object}.spec.bootstrap) && has({object}.spec.bootstrap.{field}))");
@@ -139,7 +139,7 @@ pub(crate) fn until_of_cluster() -> Rule {
     )
 }
 
-/// Data comes from one place.
+/// A cluster has at most one source of initial data.
 pub(crate) fn one_origin() -> Rule {
     rule(
         "!has(self.bootstrap) || [has(self.bootstrap.restore), has(self.bootstrap.join), has(self.bootstrap.volumes)].filter(named, named).size() <= 1",

@@ -1,4 +1,4 @@
-//! The `EtcdBackupSchedule` resource: backups of an etcd cluster, again and again. Kubernetes' own CronJob does the timing.
+//! The `EtcdBackupSchedule` resource: recurring backups of an etcd cluster, started by a CronJob.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 

@@ -1,4 +1,4 @@
-//! The place where snapshots are kept, as backups, schedules and restores name it.
+//! The snapshot store, as backups, schedules and restores specify it.
 
 #![allow(unreachable_pub, reason = "KubeSchema repeats the types in a private scope")]
 
@@ -72,7 +72,7 @@ pub struct BackupRetention {
 }
 
 impl BackupStore {
-    /// The store as people call it.
+    /// A human-readable name of the store.
     #[must_use]
     pub fn name(&self) -> String {
         match (&self.url, &self.claim_name) {

@@ -1,9 +1,8 @@
-//! The birth record: proof that a cluster was formed, and of the seat that founded it.
+//! The birth record: proof that a cluster was bootstrapped, and by which seat.
 //!
-//! It is the data of a ConfigMap. A claim is final: once a record is claimed,
-//! only the volume that it names may ever start a new etcd cluster. A volume on
-//! which etcd never had a log can give the claim back, and the seat's next
-//! volume takes it over: token and cluster ID stay.
+//! It is the data of a ConfigMap. A bootstrap claim is final: once the record is claimed, only the volume that it names
+//! may ever start a new etcd cluster. A volume on which etcd never had a WAL can release the claim. The seat's next
+//! volume then takes it over, with the same token and cluster ID.
 //!
 //! ```text
 //!   Unclaimed ── compare-and-swap by the lowest seat ──▶ Claimed ──▶ Formed
@@ -27,9 +26,9 @@ pub mod key {
     pub const PHASE: &str = "phase";
     /// The UID of the EtcdCluster; empty for a plain manifest.
     pub const OWNER: &str = "owner";
-    /// `true` if no older volume claim existed when the record was made.
+    /// `true` if the cluster had no PVC when the record was created.
     pub const NO_OLDER_VOLUMES: &str = "noOlderVolumes";
-    /// The initial cluster token of the founding.
+    /// The initial cluster token of the bootstrap.
     pub const TOKEN: &str = "token";
     /// The seat that claimed.
     pub const SEAT: &str = "seat";
@@ -37,17 +36,17 @@ pub mod key {
     pub const VOLUME: &str = "volume";
     /// The ID of the cluster.
     pub const CLUSTER_ID: &str = "clusterID";
-    /// The ID of a cluster that a person gave up.
+    /// The ID of a cluster that an administrator abandoned.
     pub const ABANDONED: &str = "abandoned";
-    /// The namespace for which a record without a founder was written: one that was copied elsewhere names another.
+    /// The namespace for which a record without a founder was written. It reveals a copy in another namespace.
     pub const NAMESPACE: &str = "namespace";
     /// The etcd version that wrote the data last; absent without an operator.
     pub const VERSION: &str = "version";
-    /// `true` if members reach each other over TLS, `both` if some may and some may not: it is in their peer URLs, and so in
-    /// the data.
+    /// `true` if members connect to each other over TLS, `both` if only some may. The scheme is part of the peer URLs,
+    /// and so of the data.
     pub const TLS: &str = "tls";
 
-    /// The snapshot that the cluster is to be formed from, as people call it; absent if it begins empty.
+    /// A human-readable name of the snapshot to bootstrap from; absent if the cluster starts empty.
     pub const SNAPSHOT: &str = "snapshot";
 
     /// The snapshot that the EtcdCluster's spec names. If the cluster is abandoned, the next one starts from it.
@@ -60,17 +59,16 @@ pub mod key {
     pub const INHERITED: &str = "inherited";
     /// The namespace in which the operator saw the record first. A record in another one is a copy.
     pub const HOME: &str = "home";
-    /// The outage in which a person has ordered to go on from one seat's data: `status.seats[].outage` of that seat.
+    /// An administrator's request to recover from one seat's data: that seat's `status.seats[].outage`.
     pub const RECOVER: &str = "recover";
-    /// The IDs of the clusters with whose data this one and those before it began, after such orders: the last one before it is
-    /// the last.
+    /// The IDs of the clusters that recoveries have replaced, oldest first.
     pub const PREDECESSORS: &str = "predecessors";
-    /// `true` from the moment at which the data of a claimed successor is made: until then the cluster before it may come back.
+    /// `true` once the data of a claimed successor has been created. Until then, its predecessor may resume.
     pub const BEGUN: &str = "begun";
 
-    /// `true` if the cluster is to begin with the data of volumes that came from elsewhere.
+    /// `true` if the cluster bootstraps from another cluster's volumes.
     pub const ADOPTS: &str = "adopts";
-    /// Client URLs, with commas between them, of an etcd cluster that runs elsewhere and that this one is to join.
+    /// The client URLs, separated by commas, of an external etcd cluster to join.
     pub const JOINS: &str = "joins";
 
     /// The highest revision that a writer of the record knew of. It outlives every cluster that the record names.
@@ -78,7 +76,7 @@ pub mod key {
     /// `Short` or `Long`: the scale of the next first revision. If absent, the cluster's past decides.
     pub const REVISION_SCALE: &str = "revisionScale";
 
-    /// The value of [`VOLUME`] while no volume has the claim: its last one gave it back.
+    /// The value of [`VOLUME`] after the claiming volume has released the claim.
     pub const NO_VOLUME: &str = "none";
 
     /// The keys that are fields of a record. Others, such as those that only the operator reads, are kept as they are.
@@ -105,48 +103,47 @@ pub mod key {
     ];
 }
 
-/// The record of a cluster's founding.
+/// The record of a cluster's bootstrap.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BirthRecord {
     /// UID of the EtcdCluster; empty for a plain manifest.
     pub owner: String,
-    /// The record's creator attests that no volume claim of this cluster
-    /// existed when it made the record.
+    /// The record's creator attests that the cluster had no PVC when the record was created.
     pub no_older_volumes: bool,
-    /// A cluster that a person gave up.
+    /// A cluster that an administrator abandoned.
     pub abandoned: Option<HexId>,
-    /// The namespace for which the record was written again; a founder's URL says it otherwise.
+    /// The namespace for which a lost record was rewritten. Otherwise the founder's URL shows the namespace.
     pub namespace: Option<String>,
-    /// The etcd version that wrote the data last. Text: agents pass it on and judge nothing by it.
+    /// The etcd version that wrote the data last. Agents preserve the text, and decide nothing by it.
     pub version: Option<String>,
-    /// The ways in which the members of the data may reach each other.
+    /// Whether the peer URLs in the data are plaintext, TLS or both.
     pub transport: Transport,
-    /// The snapshot that the cluster is to be formed from, as people call it: its founder waits until somebody hands it in.
+    /// A human-readable name of the snapshot to bootstrap from. The founder waits until it is uploaded.
     pub snapshot: Option<String>,
     /// The snapshot that the EtcdCluster's spec names.
     pub restore: Option<String>,
     /// The data that the formed cluster started from.
     pub restored_from: Option<SnapshotSource>,
-    /// The outage in which a person has ordered to go on from one seat's data.
+    /// The outage for which an administrator has requested a recovery from one seat's data.
     pub recover: Option<String>,
-    /// The clusters that went on as this one, after such orders; the last one is the one whose data it began with.
+    /// The clusters that recoveries have replaced, oldest first. This cluster started from the data of the last one.
     pub predecessors: Vec<HexId>,
-    /// True once the data of a claimed successor is made: the cluster before it does not come back.
+    /// True once the data of a claimed successor has been created. Its predecessor then never resumes.
     pub begun: bool,
-    /// Client URLs of an etcd cluster that runs elsewhere and that this one is to join; none if it is one of its own.
+    /// The client URLs of an external etcd cluster to join; empty for an independent cluster.
     pub joins: Vec<String>,
-    /// True if the cluster is to begin with the data of volumes that came from elsewhere.
+    /// True if the cluster bootstraps from another cluster's volumes.
     pub adopts: bool,
-    /// Progress of the founding.
+    /// Progress of the bootstrap.
     pub phase: Founding,
     /// Keys that another release wrote and this one does not know; they are kept.
     pub unknown: BTreeMap<String, String>,
 }
 
-/// Progress of a cluster's founding.
+/// Progress of a cluster's bootstrap.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Founding {
-    /// Nobody has claimed to found.
+    /// No volume has claimed the bootstrap.
     Unclaimed,
     /// A volume has claimed, and may still be starting.
     Claimed(Claim),
@@ -154,14 +151,14 @@ pub enum Founding {
     Formed(Formed),
 }
 
-/// The seat and the volume that found, or founded, the cluster.
+/// The bootstrap claim: the seat and the volume that start, or started, the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claim {
     /// The initial cluster token.
     pub token: String,
     /// The seat that claimed.
     pub seat: u32,
-    /// The UUID of the volume that has the claim; none if its last one gave it back.
+    /// The UUID of the volume that holds the claim; `None` after it has released the claim.
     pub volume: Option<String>,
     /// The ID the cluster has, or will have.
     pub cluster_id: HexId,
@@ -204,7 +201,7 @@ pub enum BirthError {
 }
 
 impl BirthRecord {
-    /// A record of a cluster that nobody has founded.
+    /// The record of a cluster that has not been bootstrapped.
     pub fn unclaimed(owner: impl Into<String>, no_older_volumes: bool) -> Self {
         Self {
             owner: owner.into(),
@@ -247,7 +244,7 @@ impl BirthRecord {
         }
     }
 
-    /// The founding claim, if it is known.
+    /// The bootstrap claim, if it is known.
     pub fn claim(&self) -> Option<&Claim> {
         match &self.phase {
             Founding::Unclaimed => None,
@@ -256,14 +253,14 @@ impl BirthRecord {
         }
     }
 
-    /// True if a person has given up the cluster that the record names.
+    /// True if an administrator has abandoned the cluster that the record names.
     pub fn is_given_up(&self) -> bool {
         self.abandoned.is_some() && self.abandoned == self.cluster_id()
     }
 
-    /// The record in effect: a cluster that a person gave up leaves it
-    /// unclaimed, and then nobody attests that older volumes are absent. The next cluster starts from the snapshot in the spec,
-    /// or from one that was still awaited; never from the data of the abandoned one.
+    /// The record in effect. If its cluster was abandoned, it counts as unclaimed, and no longer attests that there are
+    /// no older volumes. The next cluster starts from the snapshot in the spec, or from one that was still awaited;
+    /// never from the data of the abandoned cluster.
     pub fn effective(&self) -> Self {
         if self.is_given_up() {
             let awaited = matches!(self.phase, Founding::Claimed(_)) && self.predecessors.is_empty();
@@ -385,7 +382,7 @@ fn transport(text: Option<&str>) -> Transport {
     known.into_iter().find(named).unwrap_or_default()
 }
 
-/// The value of [`key::PHASE`] while nobody has claimed to found.
+/// The value of [`key::PHASE`] before any volume has claimed the bootstrap.
 pub const UNCLAIMED: &str = "unclaimed";
 const CLAIMED: &str = "claimed";
 const FORMED: &str = "formed";

@@ -1,4 +1,4 @@
-//! What the birth record says about revisions. Earlier releases keep these keys without knowing them.
+//! The birth record's keys about revisions. Earlier releases preserve them as unknown keys.
 
 use super::{BirthError, BirthRecord, key};
 use crate::protocol::snapshot_source::SnapshotSource;

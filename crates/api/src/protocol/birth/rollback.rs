@@ -19,7 +19,7 @@
 //!
 //! Before `Begun`, removing or replacing the request cancels the rollback, and so does its expiry. Any agent then writes
 //! `Failed` over `Switching`, as it does if the switch takes too long, and all members resume with their data. A request that
-//! has a progress is never tried again. **Only agents write [`PROGRESS`], and nobody removes it**: a stopped member resumes on it.
+//! has a progress is never tried again. **Only agents write [`PROGRESS`], and it is never removed**: a stopped member resumes on it.
 //!
 //! Neither key is a field of [`BirthRecord`], so every release keeps them as they are.
 

@@ -118,7 +118,7 @@ fn an_unclaimed_record_that_names_an_abandoned_cluster_keeps_its_attestation() {
 }
 
 #[test]
-fn a_damaged_record_says_what_is_wrong() {
+fn a_damaged_record_is_rejected_with_the_cause() {
     let unknown = BirthRecord::from_data(&data(&[("phase", "born")]));
     assert_eq!(unknown, Err(BirthError::UnknownPhase("born".into())));
     let missing = BirthRecord::from_data(&data(&[("phase", "formed")]));
@@ -150,7 +150,7 @@ const VALUES: [&str; 11] = [
     "99999999999",
 ];
 
-/// The data of a ConfigMap that anybody may have written, with the record's own keys and values among it.
+/// Arbitrary ConfigMap data, mixed with the record's own keys and values.
 fn anything() -> impl Strategy<Value = BTreeMap<String, String>> {
     let key = prop_oneof![4 => proptest::sample::select(key::KNOWN).prop_map(str::to_owned), 1 => ".{0,4}"];
     let value = prop_oneof![4 => proptest::sample::select(&VALUES).prop_map(str::to_owned), 1 => ".{0,8}"];
@@ -169,13 +169,13 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 4096, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_is_read_from_a_record_stays_in_it(data in anything()) {
+    fn any_readable_record_round_trips(data in anything()) {
         stays(&data)?;
     }
 }
 
 #[test]
-fn whatever_is_read_from_a_damaged_record_stays_in_it() {
+fn a_damaged_but_readable_record_round_trips() {
     muster_test_corpus::feed("birth-record", |data| stays(&muster_test_corpus::entries(data)));
 }
 

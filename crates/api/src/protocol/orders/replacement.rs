@@ -97,7 +97,7 @@ pub enum State {
     /// A fenced list, read after the order, had neither the member nor another one of its seat. Only this state allows
     /// the deletion of the PVC.
     Removed,
-    /// A state that a later release knows.
+    /// A state from a later release.
     #[serde(other)]
     Unknown,
 }
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_that_cannot_be_read_in_full_is_none() {
+    fn an_incomplete_or_non_canonical_order_is_rejected() {
         for (from, to) in [
             (TEXT, ""),
             ("seat=1", "seat=01"),

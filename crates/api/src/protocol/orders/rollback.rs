@@ -63,7 +63,7 @@ pub enum Source {
 pub struct InvalidOrder(String);
 
 impl fmt::Display for Source {
-    /// The source within a sentence.
+    /// Describes the source, for use in a message.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Point { target, timeline } => {
@@ -134,7 +134,7 @@ fn name(key: &str, value: &str) -> Result<String, String> {
     }
 }
 
-/// The text of a cluster's order, if it has the annotation. One that is too long is cut, and remains invalid.
+/// The text of a cluster's order, if it has the annotation. A text that is too long is truncated, and remains invalid.
 #[must_use]
 pub fn ordered(cluster: &ObjectMeta) -> Option<&str> {
     let text = cluster.annotations.as_ref()?.get(ROLLBACK)?;
@@ -171,7 +171,7 @@ pub enum RollbackPhase {
     Failed,
     /// The annotation was removed or changed before the switch, and the data is unchanged.
     Cancelled,
-    /// A phase that a later release knows.
+    /// A phase from a later release.
     #[serde(other)]
     Unknown,
 }

@@ -1,10 +1,10 @@
-//! etcd flags: those that a user may set, and those that belong to the agent.
+//! The checks of `spec.etcdOptions` that need no table of flags: the syntax, duplicates, and the flags that the agent
+//! manages.
 
 use crate::values::version::Version;
 
-/// Flags that the agent decides, or that would take from it what it needs to
-/// know: identity, membership, addresses, certificates, and its view of etcd's
-/// log. A trailing `*` stands for any ending.
+/// Flags that the agent sets, or whose defaults it relies on: identity, membership, addresses, certificates, and etcd's
+/// log output. A trailing `*` matches any suffix.
 pub const OWNED: &[&str] = &[
     "name",
     "data-dir",
@@ -41,7 +41,7 @@ pub enum OptionError {
     /// The flag belongs to the agent.
     #[error("etcd option --{0} is managed by Muster: remove it from spec.etcdOptions")]
     Owned(String),
-    /// The version has no such flag any more, and would not start.
+    /// The flag was removed from this version, which would not start with it.
     #[error(
         "etcd {1} has no option --{0}: the experimental- flags were removed in 3.7; in spec.etcdOptions, use --feature-gates or the flag without that prefix"
     )]
@@ -72,7 +72,7 @@ pub fn check(options: &[String]) -> Result<(), OptionError> {
 /// Refuses the same, and options that `version` does not have.
 ///
 /// # Errors
-/// Those of [`check`], or an option went with an earlier version.
+/// Those of [`check`], or `version` no longer has an option.
 pub fn check_for(version: Version, options: &[String]) -> Result<(), OptionError> {
     check(options)?;
     let has_experimental = (version.major, version.minor) < (3, 7);
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flag_that_went_with_3_7_is_refused_there() {
+    fn a_flag_that_3_7_removed_is_refused_for_3_7() {
         let options = ["--experimental-initial-corrupt-check=true".to_owned()];
         assert_eq!(check_for(Version::new(3, 6, 16), &options), Ok(()));
         let refused = check_for(Version::new(3, 7, 3), &options).unwrap_err();

@@ -25,8 +25,8 @@ pub const TXN_OPS: EtcdLimit = EtcdLimit {
 };
 
 impl EtcdLimit {
-    /// The limit of an etcd with these flags. A negative quota is none. Neither is a value that etcd cannot parse: it
-    /// does not start, and says why.
+    /// The limit of an etcd with these flags. A negative quota means no limit. So does a value that etcd cannot parse,
+    /// because etcd then exits with its own error message.
     #[must_use]
     pub fn of(self, options: &[String]) -> u64 {
         let mut values = options.iter().rev();

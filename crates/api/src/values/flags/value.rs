@@ -97,7 +97,7 @@ impl Kind {
         }
     }
 
-    /// The value that people mean by one with a unit that etcd does not know.
+    /// The value that the user probably meant by one with a unit that etcd does not know.
     pub(super) fn meant(self, value: &str) -> Option<String> {
         let whole = |number: f64| (number >= 1.0).then(|| format!("{number:.0}"));
         match self {
