@@ -2,6 +2,8 @@
 
 use std::io;
 
+use muster_bolt::BoltError;
+
 use crate::Checkpoint;
 
 /// Why no snapshot was made.
@@ -45,6 +47,16 @@ pub enum ReplayError {
 impl ReplayError {
     pub(crate) fn corrupt(cause: impl Into<String>) -> Self {
         Self::Corrupt(cause.into())
+    }
+}
+
+impl From<BoltError> for ReplayError {
+    fn from(error: BoltError) -> Self {
+        match error {
+            BoltError::Corrupt(cause) => Self::Corrupt(cause),
+            BoltError::Read(error) => Self::Scratch(error),
+            BoltError::Write(error) => Self::Write(error),
+        }
     }
 }
 

@@ -3,9 +3,9 @@
 use std::fs::File;
 use std::io::{self, BufWriter, IntoInnerError, Read as _, Write};
 
+use muster_bolt::{Buckets, Database, Layout, Pages, Tree};
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 
-use crate::bolt::{Buckets, Database, Layout, Pages, Tree};
 use crate::error::{ReplayError, Result};
 use crate::ledger::{Entry, Ledger};
 use crate::record::{KEY_BUCKET, key_length};
@@ -134,7 +134,7 @@ impl Content {
 fn put(tree: &mut Tree<'_, '_>, bytes: &[u8], entry: Entry) -> Result<()> {
     let parts = bytes.split_at_checked(key_length(entry.is_tombstone));
     let (key, value) = parts.ok_or_else(changed)?;
-    tree.put(key, value)
+    Ok(tree.put(key, value)?)
 }
 
 fn changed() -> ReplayError {

@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use muster_bolt::Bucket;
 use prost::Message as _;
 
-use crate::bolt::Bucket;
 use crate::error::{ReplayError, Result};
 use crate::ledger::Ledger;
 use crate::set::BitSet;

@@ -12,7 +12,6 @@
 //! The base is read twice and the spool once. Memory holds at most 40 bytes for each live key, one bit for each record, and
 //! the small buckets, such as leases and users. The scratch directory holds the revisions, and 32 bytes for each record.
 
-mod bolt;
 mod error;
 mod folded;
 mod hash;

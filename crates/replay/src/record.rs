@@ -3,7 +3,8 @@
 //! A record's key is the revision (8 bytes, big endian), `_`, the event's index in the revision (8 bytes), and `t` for a
 //! deletion, which etcd calls a tombstone. Its value is the event's `KeyValue`.
 
-use crate::bolt::Bucket;
+use muster_bolt::Bucket;
+
 use crate::error::{ReplayError, Result};
 
 pub(crate) const KEY_BUCKET: &[u8] = b"key";

@@ -5,9 +5,9 @@ use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
+use muster_bolt::{Buckets, Database};
 use prost::Message as _;
 
-use crate::bolt::{Buckets, Database};
 use crate::error::{ReplayError, Result};
 use crate::folded::{Content, Folded};
 use crate::index::Index;
@@ -51,7 +51,7 @@ impl Replay {
         let meta = meta.ok_or_else(|| ReplayError::corrupt("it lacks etcd's bucket key or meta"))?;
         let compacted = record::compacted(meta)?;
         let mut index = Index::new(scratch)?;
-        base.scan(KEY_BUCKET, |bytes, key_length| {
+        base.scan::<ReplayError>(KEY_BUCKET, |bytes, key_length| {
             let record = Record::parse(bytes, key_length)?;
             let pair = KeyValue::decode(record.value()).map_err(|_| {
                 ReplayError::Corrupt(format!("a record of revision {} cannot be decoded", record.revision))

@@ -5,6 +5,7 @@ mod model;
 use std::fs;
 use std::io;
 
+use muster_bolt::{Bucket, Buckets, Database};
 use prost::Message as _;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -12,18 +13,12 @@ use ring::digest::{SHA256, digest};
 use tempfile::NamedTempFile;
 
 use self::model::Model;
-use crate::bolt::{Bucket, Buckets, Database, Layout, Pages};
 use crate::leases::Lease;
 use crate::record::encode_revision;
 use crate::{Checkpoint, Event, Folded, Replay, ReplayError, Verification};
 
-/// A bbolt file with these buckets.
-pub(crate) fn database(buckets: &Buckets, page_size: u32) -> Vec<u8> {
-    let unknown = Layout::unknown(page_size);
-    let layout = Pages::write_database(&mut io::sink(), unknown, buckets, b"", |_| Ok(())).unwrap();
-    let mut bytes = Vec::new();
-    Pages::write_database(&mut bytes, layout, buckets, b"", |_| Ok(())).unwrap();
-    bytes
+fn database(buckets: &Buckets, page_size: u32) -> Vec<u8> {
+    muster_bolt::to_bytes(buckets, page_size).unwrap()
 }
 
 fn file(bytes: &[u8]) -> NamedTempFile {

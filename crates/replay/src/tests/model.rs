@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use muster_bolt::{Bucket, Buckets};
 use prost::Message as _;
 
-use crate::bolt::{Bucket, Buckets};
 use crate::record::encode_revision;
 use crate::{Checkpoint, Event};
 

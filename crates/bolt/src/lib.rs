@@ -15,9 +15,10 @@ mod tests;
 mod write;
 
 use std::collections::BTreeMap;
+use std::io;
 
-pub(crate) use self::read::Database;
-pub(crate) use self::write::{Layout, Pages, Tree};
+pub use self::read::Database;
+pub use self::write::{Layout, Pages, Tree, to_bytes};
 
 const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
@@ -32,35 +33,63 @@ const META: u16 = 4;
 /// The flag of a leaf element whose value is a bucket.
 const BUCKET: u32 = 1;
 
+/// Why a database cannot be read or written.
+#[derive(Debug, thiserror::Error)]
+pub enum BoltError {
+    /// The file is not an intact database.
+    #[error("the database is corrupt: {0}")]
+    Corrupt(String),
+    /// The file cannot be read.
+    #[error("cannot read the database: {0}")]
+    Read(#[from] io::Error),
+    /// The output failed.
+    #[error("cannot write the database: {0}")]
+    Write(io::Error),
+}
+
+impl BoltError {
+    fn corrupt(cause: &str) -> Self {
+        Self::Corrupt(cause.to_owned())
+    }
+}
+
+type Result<T, E = BoltError> = std::result::Result<T, E>;
+
 /// A bucket that is held in memory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Bucket {
-    pub(crate) sequence: u64,
-    pub(crate) items: BTreeMap<Vec<u8>, Item>,
+pub struct Bucket {
+    /// The counter behind bbolt's `NextSequence`.
+    pub sequence: u64,
+    /// The content, by key.
+    pub items: BTreeMap<Vec<u8>, Item>,
 }
 
 /// What a key of a bucket stands for.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Item {
+pub enum Item {
+    /// A plain value.
     Value(Vec<u8>),
+    /// A nested bucket.
     Bucket(Bucket),
 }
 
 impl Bucket {
-    pub(crate) fn value(&self, key: &[u8]) -> Option<&[u8]> {
+    /// The value of a key, unless the key is absent or names a bucket.
+    pub fn value(&self, key: &[u8]) -> Option<&[u8]> {
         match self.items.get(key)? {
             Item::Value(value) => Some(value),
             Item::Bucket(_) => None,
         }
     }
 
-    pub(crate) fn put(&mut self, key: &[u8], value: Vec<u8>) {
+    /// Sets the value of a key.
+    pub fn put(&mut self, key: &[u8], value: Vec<u8>) {
         self.items.insert(key.to_vec(), Item::Value(value));
     }
 }
 
 /// The top-level buckets of a database, by name.
-pub(crate) type Buckets = BTreeMap<Vec<u8>, Bucket>;
+pub type Buckets = BTreeMap<Vec<u8>, Bucket>;
 
 /// The checksum of a meta page: FNV-1a.
 fn checksum(bytes: &[u8]) -> u64 {

@@ -7,10 +7,12 @@ use rand::{RngExt as _, SeedableRng as _};
 use tempfile::NamedTempFile;
 
 use super::*;
-use crate::ReplayError;
-use crate::tests::database;
 
-fn read(bytes: &[u8]) -> Result<Buckets, ReplayError> {
+fn database(buckets: &Buckets, page_size: u32) -> Vec<u8> {
+    to_bytes(buckets, page_size).unwrap()
+}
+
+fn read(bytes: &[u8]) -> Result<Buckets, BoltError> {
     let file = NamedTempFile::new().unwrap();
     fs::write(&file, bytes).unwrap();
     Database::open(file.path())?.buckets(|_| true)
@@ -109,7 +111,7 @@ fn damage_to_any_byte_gives_buckets_or_the_error_corrupt() {
             bytes[at] ^= change;
             match read(&bytes) {
                 Ok(_) => {}
-                Err(ReplayError::Corrupt(_)) => refused += 1,
+                Err(BoltError::Corrupt(_)) => refused += 1,
                 Err(error) => panic!("byte {at}: {error}"),
             }
             bytes[at] ^= change;

@@ -5,15 +5,14 @@
 
 use std::io::{self, Write};
 
-use super::{BRANCH, BUCKET, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META, VERSION, checksum};
-use crate::error::{ReplayError, Result};
+use crate::{BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META, Result, VERSION, checksum};
 
 /// The freelist's page if there is none, as etcd writes it. bbolt then finds the free pages itself.
 const NO_FREELIST: u64 = u64::MAX;
 
 /// What the meta pages say.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Layout {
+pub struct Layout {
     page_size: u32,
     root: u64,
     pages: u64,
@@ -21,7 +20,7 @@ pub(crate) struct Layout {
 
 impl Layout {
     /// The layout to begin the first pass with.
-    pub(crate) fn unknown(page_size: u32) -> Self {
+    pub fn unknown(page_size: u32) -> Self {
         Self {
             page_size,
             root: 0,
@@ -30,13 +29,23 @@ impl Layout {
     }
 
     /// Bytes of the database.
-    pub(crate) fn size(self) -> u64 {
+    pub fn size(self) -> u64 {
         self.pages * u64::from(self.page_size)
     }
 }
 
+/// The content of a file with these buckets, for a database that fits in memory.
+pub fn to_bytes(buckets: &Buckets, page_size: u32) -> Result<Vec<u8>> {
+    let write =
+        |output: &mut dyn Write, layout| Pages::write_database::<BoltError>(output, layout, buckets, b"", |_| Ok(()));
+    let layout = write(&mut io::sink(), Layout::unknown(page_size))?;
+    let mut bytes = Vec::new();
+    write(&mut bytes, layout)?;
+    Ok(bytes)
+}
+
 /// The pages of a database that is being written.
-pub(crate) struct Pages<'a> {
+pub struct Pages<'a> {
     output: &'a mut dyn Write,
     page_size: usize,
     /// The ID of the next page.
@@ -46,13 +55,13 @@ pub(crate) struct Pages<'a> {
 
 impl<'a> Pages<'a> {
     /// Writes a database of `buckets`, and returns its true layout. `fill` gives the records of the bucket `streamed`.
-    pub(crate) fn write_database(
+    pub fn write_database<E: From<BoltError>>(
         output: &'a mut dyn Write,
         layout: Layout,
         buckets: &Buckets,
         streamed: &[u8],
-        mut fill: impl FnMut(&mut Tree<'_, 'a>) -> Result<()>,
-    ) -> Result<Layout> {
+        mut fill: impl FnMut(&mut Tree<'_, 'a>) -> Result<(), E>,
+    ) -> Result<Layout, E> {
         let mut pages = Self {
             output,
             page_size: layout.page_size as usize,
@@ -103,7 +112,7 @@ impl<'a> Pages<'a> {
             &self.zeros[..pages * self.page_size - length],
         ];
         for part in parts {
-            self.output.write_all(part).map_err(ReplayError::Write)?;
+            self.output.write_all(part).map_err(BoltError::Write)?;
         }
         self.next += pages as u64;
         Ok(id)
@@ -111,7 +120,7 @@ impl<'a> Pages<'a> {
 }
 
 /// The B+ tree of a bucket that is being written.
-pub(crate) struct Tree<'p, 'a> {
+pub struct Tree<'p, 'a> {
     pages: &'p mut Pages<'a>,
     /// The unfinished page of each level, beginning with the leaves.
     levels: Vec<Node>,
@@ -126,7 +135,7 @@ impl<'p, 'a> Tree<'p, 'a> {
     }
 
     /// Appends a record. Keys must ascend.
-    pub(crate) fn put(&mut self, key: &[u8], value: &[u8]) -> Result<()> {
+    pub fn put(&mut self, key: &[u8], value: &[u8]) -> Result<()> {
         self.add(0, key, value, Kind::Value)
     }
 
@@ -257,5 +266,5 @@ impl Node {
 }
 
 fn narrow<T: TryFrom<usize>>(number: usize) -> Result<T> {
-    T::try_from(number).map_err(|_| ReplayError::Write(io::Error::other("a record is too large for bbolt")))
+    T::try_from(number).map_err(|_| BoltError::Write(io::Error::other("a record is too large for bbolt")))
 }

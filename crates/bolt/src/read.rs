@@ -8,9 +8,9 @@ use std::path::Path;
 
 use rustix::fs::{Advice, fadvise};
 
-use super::{BRANCH, BUCKET, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META_LENGTH, VERSION, checksum};
-use crate::error::{ReplayError, Result};
-use crate::set::BitSet;
+use crate::{
+    BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META_LENGTH, Result, VERSION, checksum,
+};
 
 /// The most levels of pages and nested buckets, which bounds the stack.
 const MAX_DEPTH: usize = 64;
@@ -23,7 +23,7 @@ const SEQUENTIAL: usize = 16;
 
 /// An open bbolt file.
 #[derive(Debug)]
-pub(crate) struct Database {
+pub struct Database {
     file: File,
     meta: Meta,
 }
@@ -62,7 +62,8 @@ impl Meta {
 }
 
 impl Database {
-    pub(crate) fn open(path: &Path) -> Result<Self> {
+    /// Opens a file and reads its meta pages.
+    pub fn open(path: &Path) -> Result<Self> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
         let first = Meta::read(&file, length, 0)?;
@@ -74,17 +75,18 @@ impl Database {
             }
         }
         let meta = second.into_iter().chain(first).max_by_key(|meta| meta.transaction);
-        let meta = meta.ok_or_else(|| ReplayError::corrupt("it has no valid bbolt meta page"))?;
+        let meta = meta.ok_or_else(|| BoltError::corrupt("it has no valid bbolt meta page"))?;
         if meta.pages > length / u64::from(meta.page_size) {
             let pages = meta.pages;
-            return Err(ReplayError::Corrupt(format!(
+            return Err(BoltError::Corrupt(format!(
                 "its {length} bytes are too few for {pages} pages"
             )));
         }
         Ok(Self { file, meta })
     }
 
-    pub(crate) fn page_size(&self) -> u32 {
+    /// Bytes of a page.
+    pub fn page_size(&self) -> u32 {
         self.meta.page_size
     }
 
@@ -108,11 +110,11 @@ impl Database {
     }
 
     /// Loads the top-level buckets. Those that are not `wanted` are left empty.
-    pub(crate) fn buckets(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Buckets> {
+    pub fn buckets(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Buckets> {
         let mut buckets = Buckets::new();
         Walk::new(self).bucket(&self.meta.root, &mut |walk, element| {
             if !element.is_bucket {
-                return Err(ReplayError::corrupt("it has a value outside of any bucket"));
+                return Err(BoltError::corrupt("it has a value outside of any bucket"));
             }
             let bucket = if wanted(element.key()) {
                 walk.load(element.value())?
@@ -130,14 +132,18 @@ impl Database {
 
     /// Visits the top-level bucket `name` in the order of its keys. `visit` gets each key followed by its value, and the
     /// length of the key.
-    pub(crate) fn scan(&self, name: &[u8], mut visit: impl FnMut(&[u8], usize) -> Result<()>) -> Result<()> {
+    pub fn scan<E: From<BoltError>>(
+        &self,
+        name: &[u8],
+        mut visit: impl FnMut(&[u8], usize) -> Result<(), E>,
+    ) -> Result<(), E> {
         Walk::new(self).bucket(&self.meta.root, &mut |walk, bucket| {
             if bucket.key() != name {
                 return Ok(());
             }
             walk.bucket(bucket.value(), &mut |_, element| {
                 if element.is_bucket {
-                    return Err(ReplayError::corrupt("it has a bucket among its records"));
+                    return Err(BoltError::corrupt("it has a bucket among its records").into());
                 }
                 visit(element.bytes, element.key_length)
             })
@@ -164,12 +170,12 @@ impl<'a> Element<'a> {
     }
 }
 
-type Visitor<'v, 'd> = &'v mut dyn FnMut(&mut Walk<'d>, Element<'_>) -> Result<()>;
+type Visitor<'v, 'd, E> = &'v mut dyn FnMut(&mut Walk<'d>, Element<'_>) -> Result<(), E>;
 
 /// One traversal of a database.
 struct Walk<'d> {
     database: &'d Database,
-    visited: BitSet,
+    visited: Vec<bool>,
     depth: usize,
 }
 
@@ -177,7 +183,7 @@ impl<'d> Walk<'d> {
     fn new(database: &'d Database) -> Self {
         Self {
             database,
-            visited: BitSet::default(),
+            visited: vec![false; database.meta.pages as usize],
             depth: 0,
         }
     }
@@ -187,7 +193,7 @@ impl<'d> Walk<'d> {
             sequence: u64_at(header, 8)?,
             ..Bucket::default()
         };
-        self.bucket(header, &mut |walk, element| {
+        self.bucket::<BoltError>(header, &mut |walk, element| {
             let item = if element.is_bucket {
                 Item::Bucket(walk.load(element.value())?)
             } else {
@@ -200,7 +206,7 @@ impl<'d> Walk<'d> {
     }
 
     /// Visits the elements of the bucket whose value is `header`.
-    fn bucket(&mut self, header: &[u8], visit: Visitor<'_, 'd>) -> Result<()> {
+    fn bucket<E: From<BoltError>>(&mut self, header: &[u8], visit: Visitor<'_, 'd, E>) -> Result<(), E> {
         let mut page = Vec::new();
         let root = match u64_at(header, 0)? {
             0 => header.get(HEADER..).ok_or_else(out_of_bounds)?,
@@ -210,9 +216,14 @@ impl<'d> Walk<'d> {
     }
 
     /// Visits the elements in and below `page`. `last` is the key that was visited last.
-    fn page(&mut self, page: &[u8], last: &mut Vec<u8>, visit: Visitor<'_, 'd>) -> Result<()> {
+    fn page<E: From<BoltError>>(
+        &mut self,
+        page: &[u8],
+        last: &mut Vec<u8>,
+        visit: Visitor<'_, 'd, E>,
+    ) -> Result<(), E> {
         if self.depth == MAX_DEPTH {
-            return Err(ReplayError::corrupt("its pages are nested too deeply"));
+            return Err(BoltError::corrupt("its pages are nested too deeply").into());
         }
         self.depth += 1;
         let count = usize::from(u16::from_le_bytes(array(page, 10)?));
@@ -232,13 +243,13 @@ impl<'d> Walk<'d> {
                 for at in elements {
                     let element = element(page, at, &mut used)?;
                     if element.key() <= last.as_slice() {
-                        return Err(ReplayError::corrupt("the keys of a bucket are out of order"));
+                        return Err(BoltError::corrupt("the keys of a bucket are out of order").into());
                     }
                     element.key().clone_into(last);
                     visit(self, element)?;
                 }
             }
-            _ => return Err(ReplayError::corrupt("a page is neither a branch nor a leaf")),
+            _ => return Err(BoltError::corrupt("a page is neither a branch nor a leaf").into()),
         }
         self.depth -= 1;
         Ok(())
@@ -253,7 +264,7 @@ impl<'d> Walk<'d> {
         buffer.resize(size, 0);
         file.read_exact_at(buffer, offset)?;
         if u64_at(buffer, 0)? != id {
-            return Err(ReplayError::Corrupt(format!("page {id} has another ID")));
+            return Err(BoltError::Corrupt(format!("page {id} has another ID")));
         }
         let overflow = u32_at(buffer, 12)?;
         (1..=overflow).try_for_each(|page| self.claim(id + u64::from(page)))?;
@@ -263,12 +274,12 @@ impl<'d> Walk<'d> {
     }
 
     fn claim(&mut self, id: u64) -> Result<()> {
-        match u32::try_from(id) {
-            Ok(page) if (2..self.database.meta.pages).contains(&id) && !self.visited.contains(page) => {
-                self.visited.insert(page);
+        match usize::try_from(id).ok().and_then(|id| self.visited.get_mut(id)) {
+            Some(visited) if id >= 2 && !*visited => {
+                *visited = true;
                 Ok(())
             }
-            _ => Err(ReplayError::Corrupt(format!("page {id} is out of range or used twice"))),
+            _ => Err(BoltError::Corrupt(format!("page {id} is out of range or used twice"))),
         }
     }
 }
@@ -287,8 +298,8 @@ fn element<'a>(page: &'a [u8], at: usize, used: &mut usize) -> Result<Element<'a
     })
 }
 
-fn out_of_bounds() -> ReplayError {
-    ReplayError::corrupt("an element is out of bounds")
+fn out_of_bounds() -> BoltError {
+    BoltError::corrupt("an element is out of bounds")
 }
 
 fn array<const N: usize>(bytes: &[u8], at: usize) -> Result<[u8; N]> {
