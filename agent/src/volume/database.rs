@@ -1,32 +1,12 @@
 //! Facts about a database, read from the file itself: the oldest etcd that can read it, its size, and its revision.
 //!
 //! etcd 3.5 does not know that there are later formats, and its `etcdutl` takes them without a word. Since 3.6 the bucket `meta`
-//! has the key `storageVersion` (etcd `server/storage/schema`). This finds single keys in a file of bbolt:
-//!
-//! ```text
-//!   pages 0 and 1   meta: the size of pages, the root, the transaction; the later one counts
-//!   branch page     elements: position and length of a key, the page that begins with it
-//!   leaf page       elements: flags, position and length of a key, length of the value behind it
-//!   a bucket        a value: its root page, or 0 and the page itself
-//! ```
+//! has the key `storageVersion` (etcd `server/storage/schema`).
 
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use muster_api::version::{MinorVersion, Version};
-
-/// The number with which a meta page begins.
-const MAGIC: u64 = 0xED0C_DAED;
-/// Bytes of the header of a page, of that of a bucket, and of an element.
-const HEADER: u64 = 16;
-/// Flags of a page.
-const BRANCH: u64 = 1;
-const LEAF: u64 = 2;
-/// Levels of a tree at most: the pages of a damaged file may form a circle.
-const DEPTH: usize = 8;
-/// Bytes that are read of a key or a value.
-const LONGEST: u64 = 64;
+use muster_bolt::Database;
 
 /// A database of a later etcd than the one that is to read it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -67,8 +47,8 @@ pub(crate) struct OverQuota {
 /// # Errors
 /// It is not.
 pub(crate) fn check_quota(file: &Path, quota: u64) -> Result<(), OverQuota> {
-    match BoltFile::open(file).and_then(|file| file.size()) {
-        Some(size) if size >= quota => Err(OverQuota { size, quota }),
+    match Database::open(file).map(|database| database.size()) {
+        Ok(size) if size >= quota => Err(OverQuota { size, quota }),
         _ => Ok(()),
     }
 }
@@ -84,12 +64,11 @@ pub(crate) struct LastRevisions {
 
 /// Reads the last revisions of the database in `file`; none if it is no database.
 pub(crate) fn revisions(file: &Path) -> Option<LastRevisions> {
-    let file = BoltFile::open(file)?;
+    let database = Database::open(file).ok()?;
     // A revision begins with its main part, the highest byte first.
     let main = |bytes: Vec<u8>| bytes.first_chunk().copied().map(u64::from_be_bytes);
-    let last_key = file.last_key(file.bucket(b"key")?).and_then(main).unwrap_or(0);
-    let compacted = file.find(file.bucket(b"meta")?, b"finishedCompactRev");
-    let compacted = compacted.and_then(|(at, length)| file.bytes(at, length)).and_then(main);
+    let last_key = database.lookup(b"key")?.last_key().and_then(main).unwrap_or(0);
+    let compacted = database.lookup(b"meta")?.get(b"finishedCompactRev").and_then(main);
     Some(LastRevisions {
         last_key,
         current: last_key.max(compacted.unwrap_or(0)).max(1),
@@ -97,105 +76,8 @@ pub(crate) fn revisions(file: &Path) -> Option<LastRevisions> {
 }
 
 fn storage_version(file: &Path) -> Option<MinorVersion> {
-    let file = BoltFile::open(file)?;
-    let bucket = file.bucket(b"meta")?;
-    let (value, length) = file.find(bucket, b"storageVersion")?;
-    MinorVersion::of(str::from_utf8(&file.bytes(value, length)?).ok()?)
-}
-
-/// A file of bbolt. Places are offsets in bytes.
-struct BoltFile(File);
-
-impl BoltFile {
-    fn open(file: &Path) -> Option<Self> {
-        File::open(file).ok().map(Self)
-    }
-
-    /// The place of the meta page that counts.
-    fn meta(&self) -> Option<u64> {
-        let metas = [0, self.page(1)?].into_iter();
-        let metas = metas.filter(|page| self.number(page + HEADER, 4) == Some(MAGIC));
-        metas.max_by_key(|page| self.number(page + HEADER + 48, 8))
-    }
-
-    /// Bytes of the pages in use.
-    fn size(&self) -> Option<u64> {
-        let pages = self.number(self.meta()? + HEADER + 40, 8)?;
-        pages.checked_mul(self.number(HEADER + 8, 4)?)
-    }
-
-    /// The place of a top-level bucket.
-    fn bucket(&self, name: &[u8]) -> Option<u64> {
-        self.find(self.meta()? + HEADER + 16, name).map(|(at, _)| at)
-    }
-
-    /// The place of the root page of the bucket at this place.
-    fn root(&self, bucket: u64) -> Option<u64> {
-        match self.number(bucket, 8)? {
-            0 => Some(bucket + HEADER),
-            root => self.page(root),
-        }
-    }
-
-    /// The last key of the bucket at this place.
-    fn last_key(&self, bucket: u64) -> Option<Vec<u8>> {
-        let mut page = self.root(bucket)?;
-        for _ in 0..DEPTH {
-            let last = page + self.number(page + 10, 2).filter(|count| *count > 0)? * HEADER;
-            match self.number(page + 8, 2)? {
-                BRANCH => page = self.page(self.number(last + 8, 8)?)?,
-                LEAF => return self.key(last, 4).map(|(key, _)| key),
-                _ => break,
-            }
-        }
-        None
-    }
-
-    /// The place and the length of a key's value in the bucket at this place.
-    fn find(&self, bucket: u64, key: &[u8]) -> Option<(u64, u64)> {
-        let mut page = self.root(bucket)?;
-        for _ in 0..DEPTH {
-            let mut elements = (1..=self.number(page + 10, 2)?).map(move |index| page + index * HEADER);
-            match self.number(page + 8, 2)? {
-                BRANCH => {
-                    let before = |element: &u64| self.key(*element, 0).is_some_and(|(first, _)| *first <= *key);
-                    page = self.page(self.number(elements.take_while(before).last()? + 8, 8)?)?;
-                }
-                LEAF => {
-                    return elements.find_map(|element| {
-                        let (_, end) = self.key(element, 4).filter(|(found, _)| found == key)?;
-                        Some((end, self.number(element + 12, 4)?))
-                    });
-                }
-                _ => break,
-            }
-        }
-        None
-    }
-
-    /// The key of an element that has `flags` bytes before its position, and the place behind that key.
-    fn key(&self, element: u64, flags: u64) -> Option<(Vec<u8>, u64)> {
-        let at = element + self.number(element + flags, 4)?;
-        let length = self.number(element + flags + 4, 4)?;
-        Some((self.bytes(at, length)?, at + length))
-    }
-
-    /// The place of a page that the file has.
-    fn page(&self, id: u64) -> Option<u64> {
-        let at = id.checked_mul(self.number(HEADER + 8, 4)?)?;
-        self.number(at, 8).map(|_| at)
-    }
-
-    /// A number of `length` bytes, the lowest first.
-    fn number(&self, at: u64, length: u64) -> Option<u64> {
-        let bytes = self.bytes(at, length)?;
-        Some(bytes.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)))
-    }
-
-    fn bytes(&self, at: u64, length: u64) -> Option<Vec<u8>> {
-        let mut bytes = vec![0; length.min(LONGEST) as usize];
-        self.0.read_exact_at(&mut bytes, at).ok().map(|()| bytes)
-    }
+    let version = Database::open(file).ok()?.lookup(b"meta")?.get(b"storageVersion")?;
+    MinorVersion::of(str::from_utf8(&version).ok()?)
 }
 
 #[cfg(test)]
@@ -227,6 +109,24 @@ mod tests {
             _ = check_quota(file.path(), 1);
             Ok(())
         });
+    }
+
+    #[test]
+    fn a_meta_page_with_a_wrong_checksum_is_ignored() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for page in [0, 4096] {
+            let mut damaged = include_bytes!("../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db").to_vec();
+            // From the root bucket to the transaction: this page is now the newer one, and points outside of the file.
+            damaged[page + 32..page + 72].fill(0x7f);
+            std::fs::write(&file, damaged).unwrap();
+            assert_eq!(
+                revisions(file.path()).map(|last| last.current),
+                Some(2),
+                "offset {page}"
+            );
+            assert!(check_version(file.path(), "etcd:v3.6.0").is_err(), "offset {page}");
+            assert!(check_quota(file.path(), 4096).is_err(), "offset {page}");
+        }
     }
 
     #[test]

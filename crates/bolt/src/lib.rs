@@ -9,6 +9,9 @@
 //!   bucket   a value: root page (8), sequence (8), and the page itself if the root page is 0
 //! ```
 
+mod bytes;
+mod lookup;
+mod meta;
 mod read;
 #[cfg(test)]
 mod tests;
@@ -17,6 +20,8 @@ mod write;
 use std::collections::BTreeMap;
 use std::io;
 
+pub use self::lookup::Lookup;
+pub use self::meta::{has_magic, size_in_use};
 pub use self::read::Database;
 pub use self::write::{Layout, Pages, Tree, to_bytes};
 
@@ -24,8 +29,6 @@ const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
 /// Bytes of a page's header, of a bucket's, and of an element.
 const HEADER: usize = 16;
-/// Bytes of a meta page that its checksum covers, after the header.
-const META_LENGTH: usize = 56;
 /// Flags of a page.
 const BRANCH: u16 = 1;
 const LEAF: u16 = 2;

@@ -8,14 +8,13 @@ use std::path::Path;
 
 use rustix::fs::{Advice, fadvise};
 
-use crate::{
-    BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META_LENGTH, Result, VERSION, checksum,
-};
+use crate::bytes::{out_of_bounds, u16_at, u32_at, u64_at};
+use crate::lookup::Lookup;
+use crate::meta::Meta;
+use crate::{BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, Result};
 
 /// The most levels of pages and nested buckets, which bounds the stack.
 const MAX_DEPTH: usize = 64;
-/// The page sizes are the powers of two with these exponents.
-const PAGE_SIZES: std::ops::RangeInclusive<u32> = 9..=24;
 /// Bytes that are prefetched of a page whose overflow is not known yet.
 const PREFETCH: u64 = 8 << 10;
 /// The length from which a run of pages is left to the kernel's read-ahead, which is faster for it.
@@ -25,40 +24,9 @@ const SEQUENTIAL: usize = 16;
 #[derive(Debug)]
 pub struct Database {
     file: File,
+    /// Bytes of the file.
+    length: u64,
     meta: Meta,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Meta {
-    page_size: u32,
-    /// The header of the root bucket.
-    root: [u8; HEADER],
-    pages: u64,
-    transaction: u64,
-}
-
-impl Meta {
-    /// The valid meta page at `offset`, if there is one.
-    fn read(file: &File, length: u64, offset: u64) -> Result<Option<Self>> {
-        let mut page = [0; HEADER + META_LENGTH + 8];
-        if offset + page.len() as u64 > length {
-            return Ok(None);
-        }
-        file.read_exact_at(&mut page, offset)?;
-        let meta = &page[HEADER..];
-        let page_size = u32_at(meta, 8)?;
-        let is_valid = (u32_at(meta, 0)?, u32_at(meta, 4)?) == (MAGIC, VERSION)
-            && u64_at(meta, META_LENGTH)? == checksum(&meta[..META_LENGTH])
-            && page_size.is_power_of_two()
-            && PAGE_SIZES.contains(&page_size.ilog2())
-            && (offset == 0 || offset == u64::from(page_size));
-        Ok(is_valid.then_some(Self {
-            page_size,
-            root: array(meta, 16)?,
-            pages: u64_at(meta, 40)?,
-            transaction: u64_at(meta, 48)?,
-        }))
-    }
 }
 
 impl Database {
@@ -66,23 +34,19 @@ impl Database {
     pub fn open(path: &Path) -> Result<Self> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
-        let first = Meta::read(&file, length, 0)?;
-        let mut second = None;
-        // Without the first meta page, the page size is unknown.
-        for size in PAGE_SIZES.map(|exponent| 1 << exponent) {
-            if second.is_none() && first.is_none_or(|first| first.page_size == size) {
-                second = Meta::read(&file, length, size.into())?;
-            }
-        }
-        let meta = second.into_iter().chain(first).max_by_key(|meta| meta.transaction);
+        let meta = Meta::current(length, |page, offset| file.read_exact_at(page, offset))?;
         let meta = meta.ok_or_else(|| BoltError::corrupt("it has no valid bbolt meta page"))?;
-        if meta.pages > length / u64::from(meta.page_size) {
-            let pages = meta.pages;
-            return Err(BoltError::Corrupt(format!(
-                "its {length} bytes are too few for {pages} pages"
-            )));
-        }
-        Ok(Self { file, meta })
+        Ok(Self { file, length, meta })
+    }
+
+    /// Bytes of the pages in use, without the space that the file has preallocated.
+    pub fn size(&self) -> u64 {
+        self.meta.size()
+    }
+
+    /// Finds a top-level bucket for lookups of single keys. None if it is absent or unreadable.
+    pub fn lookup(&self, bucket: &[u8]) -> Option<Lookup<'_>> {
+        Lookup::root(&self.file, &self.meta)?.bucket(bucket)
     }
 
     /// Bytes of a page.
@@ -112,7 +76,7 @@ impl Database {
     /// Loads the top-level buckets. Those that are not `wanted` are left empty.
     pub fn buckets(&self, wanted: impl Fn(&[u8]) -> bool) -> Result<Buckets> {
         let mut buckets = Buckets::new();
-        Walk::new(self).bucket(&self.meta.root, &mut |walk, element| {
+        Walk::new(self)?.bucket(&self.meta.root, &mut |walk, element| {
             if !element.is_bucket {
                 return Err(BoltError::corrupt("it has a value outside of any bucket"));
             }
@@ -137,7 +101,7 @@ impl Database {
         name: &[u8],
         mut visit: impl FnMut(&[u8], usize) -> Result<(), E>,
     ) -> Result<(), E> {
-        Walk::new(self).bucket(&self.meta.root, &mut |walk, bucket| {
+        Walk::new(self)?.bucket(&self.meta.root, &mut |walk, bucket| {
             if bucket.key() != name {
                 return Ok(());
             }
@@ -180,12 +144,19 @@ struct Walk<'d> {
 }
 
 impl<'d> Walk<'d> {
-    fn new(database: &'d Database) -> Self {
-        Self {
-            database,
-            visited: vec![false; database.meta.pages as usize],
-            depth: 0,
+    /// Refuses a truncated file. The file's length then bounds every allocation.
+    fn new(database: &'d Database) -> Result<Self> {
+        let (length, pages) = (database.length, database.meta.pages);
+        if database.size() > length {
+            return Err(BoltError::Corrupt(format!(
+                "its {length} bytes are too few for {pages} pages"
+            )));
         }
+        Ok(Self {
+            database,
+            visited: vec![false; pages as usize],
+            depth: 0,
+        })
     }
 
     fn load(&mut self, header: &[u8]) -> Result<Bucket> {
@@ -226,9 +197,9 @@ impl<'d> Walk<'d> {
             return Err(BoltError::corrupt("its pages are nested too deeply").into());
         }
         self.depth += 1;
-        let count = usize::from(u16::from_le_bytes(array(page, 10)?));
+        let count = usize::from(u16_at(page, 10)?);
         let elements = (1..=count).map(|index| index * HEADER);
-        match u16::from_le_bytes(array(page, 8)?) {
+        match u16_at(page, 8)? {
             BRANCH if count > 0 => {
                 let children: Vec<_> = elements.map(|at| u64_at(page, at + 8)).collect::<Result<_>>()?;
                 self.database.prefetch(&children);
@@ -257,7 +228,7 @@ impl<'d> Walk<'d> {
 
     /// Reads a page with its overflow pages into `buffer`.
     fn read<'b>(&mut self, id: u64, buffer: &'b mut Vec<u8>) -> Result<&'b [u8]> {
-        let Database { file, meta } = self.database;
+        let Database { file, meta, .. } = self.database;
         let size = meta.page_size as usize;
         self.claim(id)?;
         let offset = id * u64::from(meta.page_size);
@@ -296,21 +267,4 @@ fn element<'a>(page: &'a [u8], at: usize, used: &mut usize) -> Result<Element<'a
         bytes: bytes.ok_or_else(out_of_bounds)?,
         key_length,
     })
-}
-
-fn out_of_bounds() -> BoltError {
-    BoltError::corrupt("an element is out of bounds")
-}
-
-fn array<const N: usize>(bytes: &[u8], at: usize) -> Result<[u8; N]> {
-    let array = bytes.get(at..).and_then(<[u8]>::first_chunk);
-    array.copied().ok_or_else(out_of_bounds)
-}
-
-fn u32_at(bytes: &[u8], at: usize) -> Result<u32> {
-    array(bytes, at).map(u32::from_le_bytes)
-}
-
-fn u64_at(bytes: &[u8], at: usize) -> Result<u64> {
-    array(bytes, at).map(u64::from_le_bytes)
 }

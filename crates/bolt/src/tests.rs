@@ -12,10 +12,14 @@ fn database(buckets: &Buckets, page_size: u32) -> Vec<u8> {
     to_bytes(buckets, page_size).unwrap()
 }
 
-fn read(bytes: &[u8]) -> Result<Buckets, BoltError> {
+fn open(bytes: &[u8]) -> Result<Database> {
     let file = NamedTempFile::new().unwrap();
     fs::write(&file, bytes).unwrap();
-    Database::open(file.path())?.buckets(|_| true)
+    Database::open(file.path())
+}
+
+fn read(bytes: &[u8]) -> Result<Buckets> {
+    open(bytes)?.buckets(|_| true)
 }
 
 fn random_bucket(random: &mut StdRng, depth: u32) -> Bucket {
@@ -62,6 +66,25 @@ fn what_is_written_is_read_at_any_page_size() {
 }
 
 #[test]
+fn a_lookup_finds_every_key_and_the_last_one_at_any_depth() {
+    for count in [0, 1, 30, 1000] {
+        let mut buckets = uniform(count, 100);
+        buckets.insert(b"a".to_vec(), Bucket::default());
+        let database = open(&database(&buckets, 512)).unwrap();
+        let bucket = database.lookup(b"b").unwrap();
+        for key in 0..=count {
+            assert_eq!(
+                bucket.get(&key.to_be_bytes()),
+                (key < count).then(|| vec![9; 64]),
+                "{key}"
+            );
+        }
+        assert_eq!(bucket.last_key().as_ref(), buckets[&b"b"[..]].items.keys().next_back());
+        assert!(database.lookup(b"c").is_none());
+    }
+}
+
+#[test]
 fn every_branch_has_two_children() {
     for count in 5..700 {
         let bytes = database(&uniform(count, 200), 512);
@@ -97,6 +120,7 @@ fn a_cycle_and_a_truncated_file_are_corrupt() {
     bytes.copy_within(branch..branch + 8, branch + 24);
     let error = read(&bytes).unwrap_err();
     assert!(error.to_string().contains("used twice"), "{error}");
+    assert_eq!(open(&bytes).unwrap().lookup(b"b").unwrap().get(&[0; 4]), None);
 }
 
 #[test]

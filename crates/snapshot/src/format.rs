@@ -2,8 +2,6 @@
 
 use std::io::{self, Read};
 
-use crate::database;
-
 /// Bytes that are needed to recognise a format: the header of a tar archive.
 pub(crate) const HEAD: u64 = 512;
 /// The largest window of a decoder is 2^27 bytes, which is that of zstd's highest level and twice that of `xz -9`.
@@ -34,7 +32,7 @@ impl Format {
     /// Recognises the format of a file that begins with `head`.
     pub(crate) fn of(head: &[u8]) -> Option<Self> {
         Some(match head {
-            _ if database::has_magic(head) => Self::Database,
+            _ if muster_bolt::has_magic(head) => Self::Database,
             // Before the others: a tar archive begins with a file name, which may look like anything.
             _ if head.get(257..262) == Some(b"ustar") => Self::Tar,
             [0x1f, 0x8b, ..] => Self::Compressed(Compression::Gzip),

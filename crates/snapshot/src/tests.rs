@@ -127,6 +127,17 @@ fn a_truncated_input_is_refused_even_with_skip_hash_check() {
 }
 
 #[test]
+fn a_meta_page_with_a_wrong_checksum_is_ignored() {
+    for page in [0, 4096] {
+        let mut damaged = database();
+        // The number of pages and the transaction: this page is now the newer one, and claims a huge database.
+        damaged[page + 56..page + 72].fill(0x7f);
+        let result = unpacked(&damaged, UnpackOptions::new(true));
+        assert!(result.is_ok(), "offset {page}: {:?}", result.err());
+    }
+}
+
+#[test]
 fn an_input_without_exactly_one_intact_database_is_refused_with_the_cause() {
     let mut changed = snapshot();
     changed[9000] ^= 1;
