@@ -19,6 +19,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use muster_api::HexId;
 use muster_api::names::READINESS_PORT;
 use rustix::process::Pid;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -80,7 +81,7 @@ pub(crate) async fn launch(config: LaunchConfig) -> io::Result<u8> {
     }
     let readiness = watch::Sender::default();
     tokio::spawn(probes::serve(readiness.clone(), READINESS_PORT));
-    run(config, LaunchId(rand::random()), signals, readiness).await
+    run(config, LaunchId(HexId(rand::random())), signals, readiness).await
 }
 
 /// The same as [`launch`], with the signals from a channel.

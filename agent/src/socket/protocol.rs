@@ -25,12 +25,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use muster_api::HexId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
-
-use crate::volume::hex;
 
 /// Path of the agent's socket.
 pub(crate) const SOCKET: &str = "/run/muster/agent.sock";
@@ -44,7 +43,7 @@ const LONGEST_LINE: usize = 1 << 20;
 /// One run of the launcher's process, by a random number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct LaunchId(#[serde(with = "hex")] pub(crate) u64);
+pub(crate) struct LaunchId(pub(crate) HexId);
 
 /// The lock on the volume, as the launcher sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -18,8 +18,10 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use muster_api::HexId;
+
 use super::identity::{PendingArchive, VolumeIdentity, write_atomically};
-use super::{Result, Volume, VolumeError, hex, sync_dir, uuid_v4};
+use super::{Result, Volume, VolumeError, sync_dir, uuid_v4};
 
 /// The reason of an archive whose member never voted.
 pub(crate) const LEARNER: &str = "learner";
@@ -340,7 +342,7 @@ fn slug(reason: &str) -> String {
 }
 
 fn line(archiving: &Archiving) -> String {
-    let id = |id: Option<u64>| id.map_or_else(|| "unknown".to_owned(), hex::format);
+    let id = |id: Option<u64>| id.map_or_else(|| "unknown".to_owned(), |id| HexId(id).to_string());
     format!(
         "{}: data of member {} of cluster {} was archived: {}",
         archiving.at,

@@ -10,7 +10,7 @@ use muster_api::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Result, VolumeError, hex, sync_dir};
+use super::{Result, VolumeError, sync_dir};
 
 /// The only key of the file while the volume is held, with the identity as its value. An agent that does not know rollbacks
 /// cannot read that, and so does not start etcd either.
@@ -101,10 +101,8 @@ pub(crate) struct Home {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct JoinRecord {
     /// The ID that the cluster gave the member.
-    #[serde(with = "hex")]
-    pub(crate) member_id: u64,
-    #[serde(with = "hex")]
-    pub(crate) cluster_id: u64,
+    pub(crate) member_id: HexId,
+    pub(crate) cluster_id: HexId,
 }
 
 /// The claim that a volume made on the birth record.
@@ -113,8 +111,7 @@ pub(crate) struct JoinRecord {
 pub(crate) struct FoundingClaim {
     pub(crate) token: String,
     /// The cluster ID that follows from it.
-    #[serde(with = "hex")]
-    pub(crate) cluster_id: u64,
+    pub(crate) cluster_id: HexId,
 }
 
 /// A member that was removed from its cluster, and so never runs again.
@@ -122,11 +119,9 @@ pub(crate) struct FoundingClaim {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Tombstone {
     /// The member that was removed.
-    #[serde(with = "hex")]
-    pub(crate) member_id: u64,
+    pub(crate) member_id: HexId,
     /// The cluster that removed it.
-    #[serde(with = "hex")]
-    pub(crate) cluster_id: u64,
+    pub(crate) cluster_id: HexId,
 }
 
 /// Image and settings of the last start that served.

@@ -23,7 +23,6 @@ pub(crate) mod archive;
 pub(crate) mod database;
 mod error;
 mod foreign;
-pub(crate) mod hex;
 pub(crate) mod identity;
 mod layout;
 pub(crate) mod lock;

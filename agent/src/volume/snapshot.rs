@@ -124,6 +124,8 @@ fn is_snapshot(path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use muster_api::HexId;
+
     use super::*;
     use crate::volume::{FoundingClaim, Home};
 
@@ -137,7 +139,7 @@ mod tests {
         let mut volume = Volume::open(root.path(), "c-2", &home, [1; 16]).unwrap();
         let claim = Some(FoundingClaim {
             token: "t".into(),
-            cluster_id: 2,
+            cluster_id: HexId(2),
         });
         let member = |identity: &mut super::super::VolumeIdentity| {
             identity.claim.clone_from(&claim);

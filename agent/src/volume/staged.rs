@@ -182,6 +182,8 @@ impl Volume {
 
 #[cfg(test)]
 mod tests {
+    use muster_api::HexId;
+
     use super::*;
     use crate::volume::{FoundingClaim, Home, MinFree};
 
@@ -270,7 +272,7 @@ mod tests {
             fs::create_dir_all(volume.staged_data("a").1.join("made")).unwrap();
             let claim = FoundingClaim {
                 token: claimed.into(),
-                cluster_id: 2,
+                cluster_id: HexId(2),
             };
             volume.update(|identity| identity.claim = Some(claim)).unwrap();
             let file = volume.snapshot(claimed, "a");

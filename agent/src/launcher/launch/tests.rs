@@ -46,7 +46,7 @@ impl Pod {
         };
         let (signals, received) = mpsc::unbounded_channel();
         let (sender, readiness) = watch::channel(Readiness::default());
-        let launcher = tokio::spawn(run(config, LaunchId(1), received, sender));
+        let launcher = tokio::spawn(run(config, LaunchId(HexId(1)), received, sender));
         Self {
             dir,
             signals,
@@ -351,7 +351,7 @@ async fn etcd_outlives_the_agent_and_the_next_one_hears_of_it() {
     let agent = pod.agent();
     let state = wait(&agent, |state| state.connected).await;
     assert_eq!(state.phase, running);
-    assert_eq!(state.launch_id, Some(LaunchId(1)));
+    assert_eq!(state.launch_id, Some(LaunchId(HexId(1))));
     agent.launcher.send_stop().unwrap();
     assert_eq!(pod.status().await, 0);
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::future::try_join_all;
+use muster_api::HexId;
 use muster_membership::{ClusterId, Identity, MemberId, Reading};
 use tokio::time::timeout;
 
@@ -46,8 +47,8 @@ impl Executor {
         let added = self.ctx.etcd.add_learner(&urls, cluster, &peer_url).await;
         let added = record_outcome(member, added)?;
         let join = JoinRecord {
-            member_id: added.0,
-            cluster_id: cluster.0,
+            member_id: HexId(added.0),
+            cluster_id: HexId(cluster.0),
         };
         member.update_volume(|id| {
             (id.join, id.learner) = (Some(join), true);

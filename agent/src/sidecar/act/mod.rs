@@ -239,13 +239,13 @@ impl Executor {
         self.ctx.birth.withdraw_recovery(&member.observed.me.volume).await?;
         // The claim by which this seat once founded the cluster that goes on stays.
         let own = member.observed.disk.wal.map(|wal| wal.cluster.0);
-        member.update_volume(|id| id.claim = id.claim.take().filter(|claim| Some(claim.cluster_id) == own))
+        member.update_volume(|id| id.claim = id.claim.take().filter(|claim| Some(claim.cluster_id.0) == own))
     }
 
     fn note_claim(&self, member: &mut LocalMember, token: &str, cluster: ClusterId) -> anyhow::Result<()> {
         let claim = FoundingClaim {
             token: token.to_owned(),
-            cluster_id: cluster.0,
+            cluster_id: HexId(cluster.0),
         };
         member.observed.birth = Reading::default();
         member.observed.token = self.ctx.new_token();

@@ -107,7 +107,7 @@ fn replace(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
         let record = member.observed.known_record()?;
         let claim = FoundingClaim {
             token: record.founder.as_ref()?.0.clone(),
-            cluster_id: record.cluster?.0,
+            cluster_id: HexId(record.cluster?.0),
         };
         Some((
             claim,

@@ -38,7 +38,7 @@ impl Executor {
             // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
             let claim = FoundingClaim {
                 token: token.clone(),
-                cluster_id: founding_cluster_id(&member.observed.me.peer_url, token).0,
+                cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
             };
             member.update_volume(|id| id.claim = Some(claim))?;
             set_unborn_aside(member)?;

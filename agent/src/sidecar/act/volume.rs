@@ -1,5 +1,6 @@
 //! Writes to the volume: updates of the identity file, and creating and deleting archives.
 
+use muster_api::HexId;
 use muster_membership::{ArchiveReason, Time};
 
 use super::Executor;
@@ -96,8 +97,8 @@ pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
     let wal = member.observed.disk.wal;
     member.update_volume(|id| {
         id.tombstone = wal.map(|w| Tombstone {
-            member_id: w.member.0,
-            cluster_id: w.cluster.0,
+            member_id: HexId(w.member.0),
+            cluster_id: HexId(w.cluster.0),
         });
     })
 }

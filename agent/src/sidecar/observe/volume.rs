@@ -92,8 +92,8 @@ fn foreign_revision(volume: &Volume) -> u64 {
 fn disk(volume: &Volume, peer_url: &str) -> Disk {
     let identity = volume.identity();
     let join = identity.join.map(|j| Identity {
-        member: MemberId(j.member_id),
-        cluster: ClusterId(j.cluster_id),
+        member: MemberId(j.member_id.0),
+        cluster: ClusterId(j.cluster_id.0),
     });
     let (wal, unreadable) = match volume.wal_metadata() {
         Ok(Some(found)) => match volume.is_unborn() {
@@ -113,7 +113,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         // A log whose head is damaged is for etcd to judge; the member that it belongs to is noted beside it.
         Err(error) => {
             let founded = identity.claim.as_ref().map(|claim| {
-                let cluster = ClusterId(claim.cluster_id);
+                let cluster = ClusterId(claim.cluster_id.0);
                 let founds = |url: &String| founding_cluster_id(url, &claim.token) == cluster;
                 let url = founding_urls(peer_url).into_iter().find(founds);
                 Identity {
@@ -135,15 +135,15 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         nameless: identity.home.is_none(),
         leftovers: wal.is_none() && volume.data_dir().join("member").exists(),
         tombstone: identity.tombstone.map(|t| Identity {
-            member: MemberId(t.member_id),
-            cluster: ClusterId(t.cluster_id),
+            member: MemberId(t.member_id.0),
+            cluster: ClusterId(t.cluster_id.0),
         }),
         former_name: identity.former_name.clone(),
         corrupt_before: identity.discarded_corrupt,
         foreign: identity.foreign,
         foreign_revision: foreign_revision(volume),
         of_another: false,
-        claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id)),
+        claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id.0)),
         snapshot: None,
         unreadable: unreadable.or(archiving),
         rollback: rollback_notes(volume),

@@ -327,7 +327,7 @@ fn has_claimed(member: &LocalMember) -> bool {
         .volume
         .as_ref()
         .and_then(|volume| volume.identity().claim.as_ref());
-    claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id)) != given_up)
+    claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id.0)) != given_up)
         || member.observed.holds_abandoned_recovery()
 }
 

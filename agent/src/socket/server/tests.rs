@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::path::PathBuf;
 
+use muster_api::HexId;
 use tokio::io::AsyncWriteExt;
 
 use super::*;
@@ -18,7 +19,7 @@ impl FakeLauncher {
         let mut launcher = Self::connect(path).await;
         launcher
             .say(ToAgent::Hello {
-                launch_id: LaunchId(id),
+                launch_id: LaunchId(HexId(id)),
                 lock: Lock::Held,
                 state,
                 draining: false,
@@ -90,7 +91,10 @@ async fn a_start_is_followed_to_its_end() {
     let server = listen(&path).unwrap();
     let mut launcher = FakeLauncher::hello(&path, 5, Activity::Idle).await;
     let said = state(&server, |state| state.connected).await;
-    assert_eq!((said.launch_id, said.phase), (Some(LaunchId(5)), LauncherPhase::Idle));
+    assert_eq!(
+        (said.launch_id, said.phase),
+        (Some(LaunchId(HexId(5))), LauncherPhase::Idle)
+    );
 
     launcher.say(ToAgent::AskPlan { lock: Lock::Held }).await;
     state(&server, |state| state.phase == LauncherPhase::AwaitingPlan).await;
@@ -156,7 +160,7 @@ async fn a_new_launcher_takes_the_place_of_one_that_lingers() {
     let mut old = FakeLauncher::hello(&path, 5, Activity::Running { pid: 3, plan: 2 }).await;
     state(&server, |state| state.connected).await;
     let mut new = FakeLauncher::hello(&path, 6, Activity::Idle).await;
-    state(&server, |state| state.launch_id == Some(LaunchId(6))).await;
+    state(&server, |state| state.launch_id == Some(LaunchId(HexId(6)))).await;
 
     // What the old one says does not count any more, and its end is not the new one's.
     old.say(ToAgent::Started { pid: 4, plan: 4 }).await;
@@ -198,7 +202,7 @@ async fn nonsense_is_skipped_and_what_follows_is_heard() {
         .await
         .unwrap();
     let hello = ToAgent::Hello {
-        launch_id: LaunchId(1),
+        launch_id: LaunchId(HexId(1)),
         lock: Lock::Held,
         state: Activity::Idle,
         draining: false,

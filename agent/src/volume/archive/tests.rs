@@ -22,14 +22,14 @@ fn member(root: &Path) -> Volume {
     volume
         .update(|identity| {
             identity.join = Some(crate::volume::JoinRecord {
-                member_id: MEMBER,
-                cluster_id: 7,
+                member_id: HexId(MEMBER),
+                cluster_id: HexId(7),
             });
             identity.wal_seen = true;
             identity.join_attempts = 2;
             identity.tombstone = Some(crate::volume::Tombstone {
-                member_id: MEMBER,
-                cluster_id: 7,
+                member_id: HexId(MEMBER),
+                cluster_id: HexId(7),
             });
         })
         .unwrap();
@@ -245,7 +245,7 @@ fn a_founder_whose_log_was_cut_short_stays_who_it_is() {
         .update(|identity| {
             identity.claim = Some(crate::volume::FoundingClaim {
                 token: "t".to_owned(),
-                cluster_id: 7,
+                cluster_id: HexId(7),
             });
         })
         .unwrap();

@@ -119,16 +119,16 @@ fn everything_survives_on_the_disk_with_ids_that_json_tools_do_not_round() {
     volume
         .update(|identity| {
             identity.join = Some(JoinRecord {
-                member_id: u64::MAX,
-                cluster_id: 0xab,
+                member_id: HexId(u64::MAX),
+                cluster_id: HexId(0xab),
             });
             identity.claim = Some(FoundingClaim {
                 token: "t".to_owned(),
-                cluster_id: 1 << 63,
+                cluster_id: HexId(1 << 63),
             });
             identity.tombstone = Some(Tombstone {
-                member_id: 3,
-                cluster_id: 4,
+                member_id: HexId(3),
+                cluster_id: HexId(4),
             });
             identity.last_good = Some(LastGood {
                 image: "i".to_owned(),
@@ -178,8 +178,8 @@ fn what_a_newer_version_added_to_a_note_goes_with_the_note() {
     let mut expected = of_a_newer_version();
     fs::write(path(root.path()), expected.to_string()).unwrap();
     let another = JoinRecord {
-        member_id: 0xad,
-        cluster_id: 0xcc,
+        member_id: HexId(0xad),
+        cluster_id: HexId(0xcc),
     };
     open(root.path())
         .unwrap()

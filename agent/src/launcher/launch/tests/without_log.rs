@@ -24,7 +24,7 @@ async fn until_there_is_a_log_a_failed_start_asks_for_another_plan() {
             had_wal: false,
         };
         assert_eq!(state.last_exit, Some(exit));
-        assert_eq!(state.launch_id, Some(LaunchId(1)));
+        assert_eq!(state.launch_id, Some(LaunchId(HexId(1))));
     }
     assert!(!pod.launcher.is_finished());
 }
