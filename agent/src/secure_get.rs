@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use hyper::Response;
 use hyper::body::Bytes;
-use hyper::client::conn::http1::SendRequest;
 use tokio::net::TcpStream;
 
 use crate::certificates::Certificates;
-use crate::http_get::{HttpConnection, ask_for, begin};
+use crate::http_get::{HttpConnection, ask_for};
 
 /// The same as [`http_get`](crate::http_get::http_get), over TLS if the cluster uses it.
 ///
@@ -62,7 +61,7 @@ impl KeptConnections {
 
     /// Nobody else uses it meanwhile, and one without an answer is not kept.
     fn take(&self, host: &str) -> Option<HttpConnection> {
-        self.idle().remove(host).filter(SendRequest::is_ready)
+        self.idle().remove(host).filter(HttpConnection::is_ready)
     }
 
     fn keep(&self, host: &str, connection: HttpConnection) {
@@ -80,7 +79,7 @@ async fn connect(certificates: &Certificates, host: &str) -> anyhow::Result<Http
     let stream = TcpStream::connect(host).await?;
     // Else the request waits behind the end of the handshake for an acknowledgement that is delayed by 40 ms.
     stream.set_nodelay(true)?;
-    begin(certificates.connect(stream).await?).await
+    Ok(HttpConnection::open(certificates.connect(stream).await?).await?)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use etcd_client::{Certificate, Channel, Client, Identity, TlsOptions};
-use http_body_util::{BodyExt as _, Empty, Limited};
+use http_body_util::Empty;
 use hyper::Request;
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
@@ -14,6 +14,7 @@ use k8s_openapi::api::core::v1::{Pod, Secret};
 use muster_api::Names;
 use muster_api::names::{AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT};
 use muster_api::status_report::StatusReport;
+use muster_http::client::{Connection, RequestError};
 use muster_http::credentials::client_config_of;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
@@ -97,17 +98,11 @@ pub(crate) async fn get(
     limit: Duration,
 ) -> Result<Bytes> {
     let work = async {
-        let stream = TokioIo::new(connect(kubernetes, pod, port).await?);
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
-        // It ends with the answer.
-        tokio::spawn(connection);
+        let mut connection = Connection::open(connect(kubernetes, pod, port).await?).await?;
         let request = Request::get(path).header("host", pod).body(Empty::<Bytes>::new())?;
-        let answer = sender.send_request(request).await;
-        let answer = answer.with_context(|| format!("port {port} of {pod} is not responding"))?;
-        let status = answer.status();
-        let body = Limited::new(answer.into_body(), longest).collect().await;
-        let body = body.map_err(|error| anyhow!("cannot read the response from {pod}: {error}"))?;
-        let body = body.to_bytes();
+        let response = connection.request(request, longest).await;
+        let response = response.map_err(|error| request_error(error, pod, &format!("port {port} of {pod}")))?;
+        let (status, body) = (response.status(), response.into_body());
         if !status.is_success() {
             let text = String::from_utf8_lossy(&body);
             let cause = text.lines().next().map(|line| format!(": {line:.500}"));
@@ -191,6 +186,14 @@ async fn certificate_files(kubernetes: &ApiAccess, names: &Names) -> Result<[Vec
         file.with_context(|| format!("Secret {secret} has no key {key}"))
     };
     Ok([file("ca.crt")?, file("tls.crt")?, file("tls.key")?])
+}
+
+/// Explains a failed request to `pod`. `listener` names what should have responded.
+pub(crate) fn request_error(error: RequestError, pod: &str, listener: &str) -> anyhow::Error {
+    match error {
+        RequestError::NoResponse(error) => anyhow!(error).context(format!("{listener} is not responding")),
+        RequestError::Body(error) => anyhow!("cannot read the response from {pod}: {error}"),
+    }
 }
 
 fn innermost(error: &dyn std::error::Error) -> String {

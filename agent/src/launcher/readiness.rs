@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::http_get::{HttpConnection, ask_for, begin};
+use crate::http_get::{HttpConnection, ask_for};
 
 /// Interval at which an etcd that is not ready is asked.
 const ASK_SOON: Duration = Duration::from_millis(100);
@@ -121,7 +121,7 @@ pub(super) async fn says_ok(etcd: SocketAddr, path: &str, within: Duration, kept
 async fn ask_etcd(etcd: SocketAddr, path: &str, kept: &mut Option<HttpConnection>) -> anyhow::Result<bool> {
     let mut connection = match kept.take().filter(HttpConnection::is_ready) {
         Some(kept) => kept,
-        None => begin(TcpStream::connect(etcd).await?).await?,
+        None => HttpConnection::open(TcpStream::connect(etcd).await?).await?,
     };
     let answer = ask_for(&mut connection, etcd, path).await?;
     *kept = Some(connection);
@@ -190,7 +190,7 @@ mod tests {
         let ask_while = async |change: fn(&mut Readiness)| {
             let mut connection: HttpConnection = loop {
                 if let Ok(stream) = TcpStream::connect(address).await {
-                    break begin(stream).await.unwrap();
+                    break HttpConnection::open(stream).await.unwrap();
                 }
                 tokio::task::yield_now().await;
             };
@@ -232,7 +232,7 @@ mod tests {
         let gone = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let ending = TcpStream::connect(gone.local_addr().unwrap()).await.unwrap();
         drop(gone);
-        let mut ended = begin(ending).await.unwrap();
+        let mut ended = HttpConnection::open(ending).await.unwrap();
         _ = ask_for(&mut ended, etcd, "/readyz").await;
         kept = Some(ended);
         assert!(ask_etcd(etcd, "/readyz", &mut kept).await.unwrap());

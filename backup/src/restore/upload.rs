@@ -5,16 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Bytes;
-use hyper::client::conn::http1::SendRequest;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
-use hyper_util::rt::TokioIo;
 use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_http::client::Connection;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use url::Url;
@@ -46,7 +43,7 @@ pub(crate) struct FoundingSeat {
 
 /// A connection for one request.
 pub(crate) struct SeatConnection {
-    sender: SendRequest<Body>,
+    connection: Connection<Body>,
     host: String,
     path: String,
 }
@@ -92,26 +89,21 @@ impl FoundingSeat {
             let stream = TcpStream::connect((self.host.as_str(), self.port))
                 .await
                 .map_err(broken)?;
-            match &self.tls {
-                None => begin(stream).await,
-                Some((connector, name)) => begin(connector.connect(name.clone(), stream).await.map_err(broken)?).await,
-            }
+            let opened = match &self.tls {
+                None => Connection::open(stream).await,
+                Some((connector, name)) => {
+                    Connection::open(connector.connect(name.clone(), stream).await.map_err(broken)?).await
+                }
+            };
+            opened.map_err(broken)
         };
         let connected = tokio::time::timeout(CONNECT, work).await;
         Ok(SeatConnection {
-            sender: connected.map_err(|_| broken("connection timed out"))??,
+            connection: connected.map_err(|_| broken("connection timed out"))??,
             host: format!("{}:{}", self.host, self.port),
             path: self.path.clone(),
         })
     }
-}
-
-async fn begin(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Result<SendRequest<Body>, Broken> {
-    let (sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream))
-        .await
-        .map_err(broken)?;
-    tokio::spawn(connection);
-    Ok(sender)
 }
 
 impl SeatConnection {
@@ -135,17 +127,11 @@ impl SeatConnection {
         if let Some(length) = snapshot.and_then(|(snapshot, _)| snapshot.size()) {
             request = request.header(CONTENT_LENGTH, length);
         }
-        let answer = self
-            .sender
-            .send_request(request.body(body).map_err(broken)?)
-            .await
-            .map_err(broken)?;
-        let status = answer.status();
-        let words = Limited::new(answer.into_body(), LONGEST)
-            .collect()
-            .await
-            .map_err(broken)?
-            .to_bytes();
-        Ok((status, String::from_utf8_lossy(&words).trim().to_owned()))
+        let request = request.body(body).map_err(broken)?;
+        let response = self.connection.request(request, LONGEST).await.map_err(broken)?;
+        Ok((
+            response.status(),
+            String::from_utf8_lossy(response.body()).trim().to_owned(),
+        ))
     }
 }

@@ -1,9 +1,10 @@
-//! A small HTTP server for health, metrics and status, that strangers cannot use up.
+//! A small HTTP server for health, metrics and status, that strangers cannot use up. The programs' one client is in [`client`].
 //!
 //! Everybody who reaches the port may connect: the kubelet, Prometheus, other agents, and whoever else is in the
 //! network. So there is a bound for the number of connections and one for the life of each, and a connection that is
 //! not used gives way to a new one. The rest of the process keeps its file descriptors, and a probe gets its answer.
 
+pub mod client;
 pub mod credentials;
 
 use std::collections::VecDeque;

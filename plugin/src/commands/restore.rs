@@ -4,24 +4,24 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use http_body_util::channel::{Channel, Sender};
 use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt as _, Empty, Limited};
+use http_body_util::{BodyExt as _, Empty};
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
-use hyper_util::rt::TokioIo;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::names::SNAPSHOT_PORT;
 use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_api::{Names, Reason};
+use muster_http::client::Connection;
 use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 use tokio::runtime::Handle;
 
 use super::snapshot::progress::TransferProgress;
-use crate::forward::secured;
+use crate::forward::{request_error, secured};
 use crate::kubernetes::ApiAccess;
 use crate::objects::{cluster, pods};
 use crate::output::{print, tell};
@@ -174,22 +174,22 @@ async fn ask_seat(
     let names = Names::new(name);
     let pod = pods(kubernetes, &names).await?.remove(&0);
     let pod = pod.with_context(|| format!("pod {name}-0 does not exist"))?;
-    let stream = TokioIo::new(secured(kubernetes, &names, &pod, SNAPSHOT_PORT).await?);
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
-    // It ends with the answer.
-    tokio::spawn(connection);
+    let mut connection = Connection::open(secured(kubernetes, &names, &pod, SNAPSHOT_PORT).await?).await?;
     let mut request = Request::builder().method(method).uri("/snapshot").header(HOST, name);
     if let Some((size, source)) = snapshot {
         request = request
             .header(CONTENT_LENGTH, size)
             .header(SOURCE_HEADER, source.to_header());
     }
-    let answer = sender.send_request(request.body(body)?).await;
-    let answer = answer.with_context(|| format!("{name}-0 is not responding"))?;
-    let status = answer.status();
-    let words = Limited::new(answer.into_body(), LONGEST).collect().await;
-    let words = words.map_err(|error| anyhow!("cannot read the response from {name}-0: {error}"))?;
-    Ok((status, String::from_utf8_lossy(&words.to_bytes()).trim().to_owned()))
+    let (response, pod) = (
+        connection.request(request.body(body)?, LONGEST).await,
+        format!("{name}-0"),
+    );
+    let response = response.map_err(|error| request_error(error, &pod, &pod))?;
+    Ok((
+        response.status(),
+        String::from_utf8_lossy(response.body()).trim().to_owned(),
+    ))
 }
 
 #[cfg(test)]
