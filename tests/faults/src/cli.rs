@@ -10,7 +10,6 @@ use crate::cases::matrix::cases;
 use crate::cases::step::STEPS;
 use crate::cases::table::table;
 use crate::defragmentation::{self, shrink};
-use crate::rest::{self, watch};
 use crate::run::{Plan, run};
 
 /// Faults between every two steps: real agents and real etcd, no Kubernetes.
@@ -24,8 +23,6 @@ struct Options {
 enum Command {
     /// Plays cases, and prints the coverage table.
     Run(Plan),
-    /// Prints what agents and launchers of three members cost at rest.
-    Rest(rest::Plan),
     /// Leaves three members with databases that are mostly free, and waits until the agents have defragmented them.
     Defragmentation(defragmentation::Plan),
     /// Prints the steps, the faults, and the cases' names.
@@ -39,7 +36,6 @@ pub(crate) fn main() -> Result<ExitCode> {
     let Options { command } = Options::parse();
     match command {
         Command::Run(plan) => return run(plan),
-        Command::Rest(plan) => return watch(&plan),
         Command::Defragmentation(plan) => return shrink(&plan),
         Command::List => list(),
         Command::Table => print!("{}", table(&[])),

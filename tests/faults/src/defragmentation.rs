@@ -48,8 +48,8 @@ pub(crate) fn shrink(plan: &Plan) -> Result<ExitCode> {
     }
     let own = std::env::current_exe()?;
     let folder = own.parent().context("a program in a folder")?;
-    let programs = bring_programs(folder, &etcdctl(&plan.etcd)?, "all")?;
-    let kit = Rc::new(Kit::pack(&plan.etcd, true, certificates(false)?, vec![programs])?);
+    let programs = bring_programs(folder, &etcdctl(&plan.etcd)?)?;
+    let kit = Rc::new(Kit::pack(&plan.etcd, true, certificates(false)?, programs)?);
     apart::make_mount_points()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     tokio::task::LocalSet::new().block_on(&runtime, async {

@@ -3,7 +3,6 @@
 //! ```text
 //!   cli ── run ── cases/*       step x fault, and how one cell is played
 //!                   │
-//!          rest     │               or the cost of three members at rest
 //!  defragmentation  │               or databases that are mostly free
 //!                   ├── cluster/*    pods with their volumes, a client, a judge
 //!                   ├── fake_kubernetes/*   as much as an agent sees: API, names, kubelet
@@ -18,7 +17,6 @@ mod cli;
 mod cluster;
 mod defragmentation;
 mod fake_kubernetes;
-mod rest;
 mod run;
 mod stage;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
@@ -17,7 +17,6 @@ use crate::cases::table::table;
 use crate::cluster::Cluster;
 use crate::cluster::templates::Templates;
 use crate::fake_kubernetes::pod::{Programs, bring_programs};
-use crate::fake_kubernetes::probe;
 use crate::stage::apart::{self, Part};
 use crate::stage::tls::Tls;
 
@@ -59,14 +58,10 @@ pub(crate) fn run(plan: Plan) -> Result<ExitCode> {
     }
     let tls = certificates(plan.plain)?;
     let own = std::env::current_exe()?;
-    let programs = bring_programs(
-        own.parent().context("a program in a folder")?,
-        &etcdctl(names[0])?,
-        "all",
-    )?;
+    let programs = bring_programs(own.parent().context("a program in a folder")?, &etcdctl(names[0])?)?;
     let kits = names
         .iter()
-        .map(|name| Kit::pack(name, plan.keep, tls.clone(), vec![programs.clone()]))
+        .map(|name| Kit::pack(name, plan.keep, tls.clone(), programs.clone()))
         .collect::<Result<Vec<_>>>()?;
     apart::make_mount_points()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -192,11 +187,10 @@ pub(crate) struct Kit {
     pub(crate) name: String,
     /// True to keep the logs of every case.
     pub(crate) keep: bool,
-    /// The time between two readiness probes of a pod.
-    pub(crate) probe_period: Duration,
     /// The certificates of its clusters; none if they use plain text.
     pub(crate) tls: Option<Arc<Tls>>,
-    programs: Vec<Programs>,
+    /// The programs in its pods.
+    pub(crate) programs: Programs,
     etcds: Vec<PathBuf>,
     evidence: PathBuf,
 }
@@ -220,24 +214,18 @@ fn versions(name: &str) -> &[&str] {
 }
 
 impl Kit {
-    /// These programs, which seats take turns with, and etcd as `name` says.
-    pub(crate) fn pack(name: &str, keep: bool, tls: Option<Arc<Tls>>, programs: Vec<Programs>) -> Result<Self> {
+    /// These programs, and etcd as `name` says.
+    pub(crate) fn pack(name: &str, keep: bool, tls: Option<Arc<Tls>>, programs: Programs) -> Result<Self> {
         let names = known_versions(name)?;
         let etcds = names.iter().map(|name| bring_etcd(name)).collect::<Result<_>>()?;
         Ok(Self {
             name: name.to_owned(),
             programs,
             keep,
-            probe_period: probe::SHORT,
             tls,
             etcds,
             evidence: repository().join("out/faults"),
         })
-    }
-
-    /// The programs in the pods of a seat.
-    pub(crate) fn programs_of(&self, seat: u32) -> &Programs {
-        &self.programs[seat as usize % self.programs.len()]
     }
 
     /// The etcd of a seat; seats take turns with versions.

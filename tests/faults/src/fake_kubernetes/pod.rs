@@ -79,7 +79,7 @@ impl Pod {
         kit: &Kit,
         lines: &broadcast::Sender<Line>,
     ) -> Result<Rc<Self>> {
-        let programs = kit.programs_of(spec.seat);
+        let programs = &kit.programs;
         let tls = kit.tls.as_ref().filter(|_| spec.transport.has_tls());
         let name = format!("{CLUSTER}-{}", spec.seat);
         let uid = format!("uid-{}-{}", spec.seat, spec.nth);
@@ -127,7 +127,7 @@ impl Pod {
         );
         let ready = Rc::new(Cell::new(false));
         Ok(Rc::new(Self {
-            probe: probe::keep(address, kit.probe_period, ready.clone()),
+            probe: probe::keep(address, ready.clone()),
             ready,
             uid,
             address,
@@ -223,14 +223,14 @@ pub(crate) fn write_settings(folder: &Path, net: Net) -> Result<()> {
     Ok(())
 }
 
-/// Copies the programs of this folder inside, below `copy`, and `etcdctl` to where hooks look for it: beside etcd.
-pub(crate) fn bring_programs(folder: &Path, etcdctl: &Path, copy: &str) -> Result<Programs> {
-    let bring = |name: &str| apart::bring(&folder.join(name), &format!("{copy}/{name}"));
-    apart::bring(etcdctl, &format!("{copy}/etcdctl"))?;
-    apart::bring(&std::env::current_exe()?, &format!("{copy}/etcdutl"))?;
+/// Copies the programs of this folder inside, and `etcdctl` to where hooks look for it: beside etcd.
+pub(crate) fn bring_programs(folder: &Path, etcdctl: &Path) -> Result<Programs> {
+    let bring = |name: &str| apart::bring(&folder.join(name), &format!("all/{name}"));
+    apart::bring(etcdctl, "all/etcdctl")?;
+    apart::bring(&std::env::current_exe()?, "all/etcdutl")?;
     Ok(Programs {
         agent: bring("muster-agent").context("build it first: cargo build -p muster-agent")?,
         launcher: bring("muster-launcher").context("build it first: cargo build -p muster-agent")?,
-        door: apart::bring(&std::env::current_exe()?, &format!("{copy}/etcd"))?,
+        door: apart::bring(&std::env::current_exe()?, "all/etcd")?,
     })
 }

@@ -12,19 +12,17 @@ use tokio::net::TcpStream;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-/// The period of the kubelet.
-pub(crate) const USUAL: Duration = Duration::from_secs(1);
-/// A shorter one, so that cases need not wait for it.
-pub(crate) const SHORT: Duration = Duration::from_millis(200);
+/// Shorter than the kubelet's period of 1 s, so that cases need not wait for it.
+const PERIOD: Duration = Duration::from_millis(200);
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Asks the pod at `address` each `period`, until aborted, and notes in `ready` what it says.
-pub(crate) fn keep(address: Ipv4Addr, period: Duration, ready: Rc<Cell<bool>>) -> AbortHandle {
+/// Asks the pod at `address` each [`PERIOD`], until aborted, and notes in `ready` what it says.
+pub(crate) fn keep(address: Ipv4Addr, ready: Rc<Cell<bool>>) -> AbortHandle {
     let task = async move {
         loop {
             let answer = timeout(PATIENCE, ask(address)).await;
             ready.set(matches!(answer, Ok(Ok(()))));
-            tokio::time::sleep(period).await;
+            tokio::time::sleep(PERIOD).await;
         }
     };
     tokio::task::spawn_local(task).abort_handle()
