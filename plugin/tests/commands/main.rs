@@ -313,7 +313,10 @@ fn defrag(world: &World) -> Result<()> {
 
 /// Pauses a member with SIGSTOP during `work`, and resumes it even if `work` fails.
 fn while_stopped(world: &World, seat: usize, work: impl FnOnce() -> Result<()>) -> Result<()> {
-    let id = world.members[seat].id().and_then(|id| Pid::from_raw(id.cast_signed()));
+    let id = world
+        .members
+        .process_id(seat)
+        .and_then(|id| Pid::from_raw(id.cast_signed()));
     let id = id.context("the member has ended")?;
     kill_process(id, Signal::STOP)?;
     let done = work();

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use muster_test_support::api_server::{ApiServer, Settings, spawn};
+use muster_test_support::api_server::{ApiServer, Settings};
+use muster_test_support::authority::TestAuthority;
+use muster_test_support::local_etcd::LocalEtcd;
+use muster_test_support::process::spawn;
 use muster_test_support::wait::{secs, until};
-use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, SanType};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::process::Child;
@@ -23,7 +25,7 @@ pub(crate) struct World {
     api: ApiServer,
     /// The folders of Kubernetes and of etcd.
     pub(crate) programs: [PathBuf; 2],
-    pub(crate) members: Vec<Child>,
+    pub(crate) members: LocalEtcd,
     _kubelet: Child,
     pub(crate) folder: TempDir,
 }
@@ -47,8 +49,7 @@ impl World {
         std::env::set_current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))?;
         let folder_of_pods = tempfile::Builder::new().prefix("muster-plugin.").tempdir()?;
         let root = folder_of_pods.path();
-        certificates(root)?;
-        let members = (0..SIZE).map(|seat| member(root, &etcd, seat)).collect::<Result<_>>()?;
+        let members = members(root, &etcd).await?;
         let port = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
         // A test can shadow etcd's programs with its own.
         let path = std::env::join_paths([&root.join("programs"), &etcd])?;
@@ -149,27 +150,19 @@ impl World {
     }
 }
 
-/// Writes an authority, and one certificate that is good for all.
-fn certificates(root: &Path) -> Result<()> {
-    let mut authority = CertificateParams::default();
-    authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    let key = KeyPair::generate()?;
-    fs::write(root.join("ca.crt"), authority.self_signed(&key)?.pem())?;
-    let issuer = Issuer::new(authority, key);
-    let mut params = CertificateParams::new(vec!["db.apps.svc".to_owned()])?;
-    // Members that connect to others have the first address of loopback, and etcd compares it.
-    let addresses = (0..SIZE).map(address).chain(["127.0.0.1".to_owned()]);
-    let addresses = addresses.map(|address| Ok(SanType::IpAddress(address.parse()?)));
-    params.subject_alt_names.extend(addresses.collect::<Result<Vec<_>>>()?);
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
-    let key = KeyPair::generate()?;
-    fs::write(root.join("tls.crt"), params.signed_by(&key, &issuer)?.pem())?;
-    fs::write(root.join("tls.key"), key.serialize_pem())?;
-    Ok(())
+/// Starts the members, with one certificate for them and their clients.
+async fn members(root: &Path, etcd: &Path) -> Result<LocalEtcd> {
+    // Members connect to each other from 127.0.0.1, and etcd checks that address against the certificate.
+    let hosts = (0..SIZE).map(address).chain(["127.0.0.1".into(), "db.apps.svc".into()]);
+    TestAuthority::new()?.issue(root, "db", hosts.collect())?;
+    let pods = (0..SIZE).map(|seat| Ok((pod_folder(root, seat)?, address(seat))));
+    let builder = LocalEtcd::builder(etcd).pods(pods.collect::<Result<_>>()?).tls(root);
+    // etcd logs the variable.
+    builder.variable("ETCD_SECRET", SECRET).start().await
 }
 
-/// Starts a member, and writes what the kubelet knows of its pod.
-fn member(root: &Path, etcd: &Path, seat: usize) -> Result<Child> {
+/// Writes what the kubelet knows of a pod, and returns the folder.
+fn pod_folder(root: &Path, seat: usize) -> Result<PathBuf> {
     let pod = root.join(format!("pods/apps/db-{seat}"));
     fs::create_dir_all(&pod)?;
     fs::write(pod.join("address"), address(seat))?;
@@ -185,30 +178,7 @@ fn member(root: &Path, etcd: &Path, seat: usize) -> Result<Child> {
     let variables = variables.map(|(name, value)| format!("ETCDCTL_{name}={value}"));
     fs::write(pod.join("env"), variables.join("\n"))?;
     fs::write(pod.join("agent.log"), format!("an agent that quotes {SECRET}\n"))?;
-    let peer = |seat: usize| format!("https://{}:2380", address(seat));
-    let all: Vec<_> = (0..SIZE).map(|seat| format!("db-{seat}={}", peer(seat))).collect();
-    spawn(&etcd.join("etcd"), &pod.join("etcd.log"), |command| {
-        // etcd tells of it in its log.
-        command.env("ETCD_SECRET", SECRET);
-        command
-            .arg("--data-dir")
-            .arg(pod.join("data"))
-            .arg(format!("--name=db-{seat}"));
-        command.args(["--unsafe-no-fsync", "--client-cert-auth", "--peer-client-cert-auth"]);
-        command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
-        command.args([
-            "--listen-peer-urls",
-            &peer(seat),
-            "--initial-advertise-peer-urls",
-            &peer(seat),
-        ]);
-        command.args(["--initial-cluster", &all.join(",")]);
-        for who in ["", "peer-"] {
-            command.arg(format!("--{who}trusted-ca-file={authority}"));
-            command.arg(format!("--{who}cert-file={certificate}"));
-            command.arg(format!("--{who}key-file={key}"));
-        }
-    })
+    Ok(pod)
 }
 
 /// The certificates as the data of a Secret, in text.

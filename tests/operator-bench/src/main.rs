@@ -105,7 +105,7 @@ async fn measure(plan: &Plan) -> Result<()> {
     }
     make(plan, &server, &clusters, earlier.is_some()).await?;
     if let Some(file) = snapshot.filter(|_| earlier.is_none()) {
-        server.save(&plan.etcd, file).await?;
+        server.save(file).await?;
     }
     if plan.large > 0 {
         step(&format!("writing {} large ConfigMaps and pods", plan.large));

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use muster_test_support::api_server::{ApiServer, end, spawn};
+use muster_test_support::api_server::ApiServer;
+use muster_test_support::process::{end, spawn};
 use tokio::process::Child;
 
 /// The time without activity after which the operator counts as idle.

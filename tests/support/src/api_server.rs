@@ -3,13 +3,13 @@
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
+use crate::local_etcd::LocalEtcd;
+use crate::process::{end, last_lines, output, spawn};
 use crate::wait::{secs, until};
 
 /// The user with all rights.
@@ -32,10 +32,8 @@ pub struct Settings<'a> {
 #[derive(Debug)]
 pub struct ApiServer {
     folder: TempDir,
-    etcd: Child,
+    etcd: LocalEtcd,
     server: Child,
-    /// The URL of the etcd.
-    store: String,
 }
 
 impl ApiServer {
@@ -46,31 +44,15 @@ impl ApiServer {
     pub async fn start(kubernetes: &Path, etcd: &Path, settings: &Settings<'_>) -> Result<Self> {
         let folder = tempfile::Builder::new().prefix("muster-api-server.").tempdir()?;
         let path = |name: &str| folder.path().join(name);
-        let [client, peer, secure] = free_ports()?;
-        let store = format!("http://127.0.0.1:{client}");
-        let peers = format!("http://127.0.0.1:{peer}");
+        let mut store = LocalEtcd::builder(etcd).flags(["--log-level=warn", "--quota-backend-bytes=8589934592"]);
         if let Some(snapshot) = settings.snapshot {
-            let mut restore = Command::new(etcd.join("etcdutl"));
-            restore.args(["snapshot", "restore"]).arg(snapshot);
-            restore.arg("--data-dir").arg(path("etcd"));
-            restore.args(["--initial-advertise-peer-urls", &peers]);
-            restore.arg(format!("--initial-cluster=default={peers}"));
-            succeed(restore).await?;
+            store = store.snapshot(snapshot, &[]);
         }
-        let etcd = spawn(&etcd.join("etcd"), &path("etcd.log"), |command| {
-            command.arg("--data-dir").arg(path("etcd"));
-            command.args([
-                "--unsafe-no-fsync",
-                "--log-level=warn",
-                "--quota-backend-bytes=8589934592",
-            ]);
-            command.args(["--listen-client-urls", &store, "--advertise-client-urls", &store]);
-            command.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
-            command.arg(format!("--initial-cluster=default={peers}"));
-        })?;
+        let etcd = store.start().await?;
+        let secure = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
         write_credentials(folder.path(), secure, settings.user).await?;
         let server = spawn(&kubernetes.join("kube"), &path("api.log"), |command| {
-            command.arg("apiserver").arg(format!("--etcd-servers={store}"));
+            command.arg("apiserver").arg(format!("--etcd-servers={}", etcd.url(0)));
             command.arg(format!("--secure-port={secure}"));
             command.args(["--bind-address=127.0.0.1", "--endpoint-reconciler-type=none"]);
             command.args(["--service-cluster-ip-range=10.96.0.0/12", "--authorization-mode=RBAC"]);
@@ -90,12 +72,7 @@ impl ApiServer {
             }
             command.args(settings.flags);
         })?;
-        let started = Self {
-            folder,
-            etcd,
-            server,
-            store,
-        };
+        let started = Self { folder, etcd, server };
         started.install(&kubernetes.join("kubectl"), settings.manifests).await?;
         Ok(started)
     }
@@ -114,10 +91,10 @@ impl ApiServer {
     ///
     /// # Errors
     /// etcd does not give one, or the file cannot be written.
-    pub async fn save(&self, etcd: &Path, file: &Path) -> Result<()> {
-        let mut save = Command::new(etcd.join("etcdctl"));
-        save.args(["--endpoints", &self.store, "snapshot", "save"]).arg(file);
-        succeed(save).await
+    pub async fn save(&self, file: &Path) -> Result<()> {
+        // A snapshot of gigabytes outlasts the usual timeout.
+        let mut save = self.etcd.etcdctl("snapshot save --command-timeout=1h");
+        output(save.arg(file)).await.map(drop)
     }
 
     /// Ends both.
@@ -126,14 +103,14 @@ impl ApiServer {
     /// One of them has ended by itself.
     pub async fn stop(mut self) -> Result<()> {
         end(&mut self.server).await?;
-        end(&mut self.etcd).await
+        self.etcd.stop().await
     }
 
     async fn install(&self, kubectl: &Path, manifests: &[&str]) -> Result<()> {
         let kubectl = async |arguments: &[&str]| {
             let mut command = Command::new(kubectl);
             command.arg("--kubeconfig").arg(self.kubeconfig()).args(arguments);
-            succeed(command).await
+            output(&mut command).await.map(drop)
         };
         until("the API server to be ready", secs(120), async || {
             kubectl(&["get", "--raw", "/readyz"]).await
@@ -145,50 +122,6 @@ impl ApiServer {
         let established = ["wait", "--for=condition=Established", "crd/etcdclusters.etcd.etcd.io"];
         kubectl(&established).await
     }
-}
-
-/// Runs a command to its end; its error output becomes the error.
-async fn succeed(mut command: Command) -> Result<()> {
-    let output = command.kill_on_drop(true).output().await;
-    let output = output.with_context(|| format!("{command:?}"))?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{command:?}: {said}");
-    Ok(())
-}
-
-/// Ends a process that this program has started, and waits for it.
-///
-/// # Errors
-/// It has ended by itself.
-pub async fn end(child: &mut Child) -> Result<()> {
-    let id = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
-    kill_process(id.context("a process has ended by itself")?, Signal::TERM)?;
-    child.wait().await?;
-    Ok(())
-}
-
-/// Starts a program whose output goes to a file. It ends with this process.
-///
-/// # Errors
-/// There is no such program, or the file cannot be written.
-pub fn spawn(program: &Path, log: &Path, arguments: impl FnOnce(&mut Command)) -> Result<Child> {
-    let output = fs::File::create(log)?;
-    let mut command = Command::new(program);
-    arguments(&mut command);
-    command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
-    command.kill_on_drop(true);
-    command.spawn().with_context(|| program.display().to_string())
-}
-
-/// Three ports that nobody listens on.
-fn free_ports() -> Result<[u16; 3]> {
-    let bind = || TcpListener::bind("127.0.0.1:0");
-    let listeners = [bind()?, bind()?, bind()?];
-    let mut ports = [0; 3];
-    for (port, listener) in ports.iter_mut().zip(&listeners) {
-        *port = listener.local_addr()?.port();
-    }
-    Ok(ports)
 }
 
 async fn write_credentials(folder: &Path, port: u16, user: Option<(&str, &str)>) -> Result<()> {
@@ -223,10 +156,4 @@ async fn write_credentials(folder: &Path, port: u16, user: Option<(&str, &str)>)
         fs::write(folder.join(format!("{user}.kubeconfig")), config)?;
     }
     Ok(())
-}
-
-fn last_lines(log: &Path) -> String {
-    let text = fs::read_to_string(log).unwrap_or_default();
-    let lines: Vec<&str> = text.lines().rev().take(5).collect();
-    lines.into_iter().rev().collect::<Vec<_>>().join("\n")
 }

@@ -1,5 +1,8 @@
 //! A certificate authority of a test, which signs what it is asked for.
 
+use std::fs;
+use std::path::Path;
+
 use anyhow::Result;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
@@ -50,5 +53,17 @@ impl TestAuthority {
             certificate: params.signed_by(&key, &self.0)?.pem(),
             key: key.serialize_pem(),
         })
+    }
+
+    /// Signs a certificate, and writes `ca.crt`, `tls.crt` and `tls.key` to `folder`.
+    ///
+    /// # Errors
+    /// A name cannot be in a certificate, or the folder cannot be written.
+    pub fn issue(&self, folder: &Path, common_name: &str, hosts: Vec<String>) -> Result<()> {
+        let signed = self.sign(common_name, hosts)?;
+        fs::create_dir_all(folder)?;
+        fs::write(folder.join("ca.crt"), self.pem())?;
+        fs::write(folder.join("tls.crt"), signed.certificate)?;
+        Ok(fs::write(folder.join("tls.key"), signed.key)?)
     }
 }

@@ -92,12 +92,16 @@ fn certificates(address: &str) -> Option<TlsOptions> {
 /// # Errors
 /// The address takes no connection in time; the error says why.
 pub async fn connect(address: &str) -> Result<Client> {
+    connect_with(address, certificates(address)).await
+}
+
+pub(crate) async fn connect_with(address: &str, certificates: Option<TlsOptions>) -> Result<Client> {
     // A client waits in silence for an endpoint that refuses, so knock first.
     timeout(CONNECT, TcpStream::connect(address))
         .await
         .map_err(|_| anyhow!("{address} does not take a connection"))?
         .with_context(|| address.to_owned())?;
-    Ok(match certificates(address) {
+    Ok(match certificates {
         Some(certificates) => {
             let options = ConnectOptions::new().with_tls(certificates);
             Client::connect([format!("https://{address}")], Some(options)).await?

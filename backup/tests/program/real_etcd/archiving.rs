@@ -1,16 +1,15 @@
 //! The archiver itself: where it resumes, when it takes a base, and what it reports.
 
-use std::fs::File;
-
 use anyhow::ensure;
 use muster_api::catalog::Catalog;
 use muster_test_support::authority::TestAuthority;
+use muster_test_support::local_etcd::{LocalEtcd, programs};
 use muster_test_support::wait::{holds, secs, until};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
 use super::bench::{Archiver, Bench};
-use super::members::{Members, Port, output, program};
+use super::members::{output, restore_etcd};
 use super::sample::Sample;
 use crate::bucket::Quirk;
 use crate::world::{World, terminate};
@@ -136,7 +135,7 @@ async fn a_gap_or_a_deleted_base_is_followed_by_a_new_base() {
 async fn a_revision_that_goes_back_and_a_fork_each_start_a_timeline() {
     let mut bench = Bench::start(1, 1, false).await;
     let file = bench.world.path("old.db");
-    let save = |members: &Members| members.etcdctl(&format!("snapshot save {}", file.display()));
+    let save = |members: &LocalEtcd| members.etcdctl(&format!("snapshot save {}", file.display()));
     let base = put(&bench, "key", "base").await;
     output(&mut save(&bench.members)).await;
     bench.members.reset(&file).await;
@@ -162,7 +161,7 @@ async fn a_revision_that_goes_back_and_a_fork_each_start_a_timeline() {
     archiver.process.kill().await.unwrap();
     // A restore under another cluster ID, with all the data.
     output(&mut save(&bench.members)).await;
-    bench.members = Members::restore(&file).await;
+    bench.members = restore_etcd(&file).await;
     archiver = bench.archiver();
     await_readiness(&archiver, 200, "").await;
     let timelines = bench.catalog().await.timelines;
@@ -245,7 +244,7 @@ async fn an_archiver_says_what_it_waits_for_and_an_idle_cluster_gets_markers() {
     assert_eq!(archiver.get("/catalog").await.unwrap().0, 503);
     bench.world.set("AWS_ACCESS_KEY_ID", "rotated");
     await_readiness(&archiver, 503, "no member serves linearizable reads").await;
-    bench.members.spawn(0);
+    bench.members.restart(0);
     await_readiness(&archiver, 200, "the archive reaches").await;
     let (revision, before) = (bench.members.revision().await, segments(&bench).len() as f64);
     await_metric(&archiver, "segments_total", |segments| segments >= before + 2.0).await;
@@ -283,7 +282,7 @@ async fn the_loss_of_the_watched_member_needs_no_base_and_checkpoints_cost_no_ha
     let other = bench.members.client((watched + 1) % 3).await;
     let put = async || Ok(other.clone().put("key", "last", None).await?);
     until("a write", secs(60), put).await.unwrap();
-    bench.members.spawn(watched);
+    bench.members.restart(watched);
     let last = bench.settle(&archiver).await;
     assert_eq!(ranges(&bench).await, [[(first, last)]]);
     assert_eq!(archiver.metric("bases_total").await.unwrap(), 1.0);
@@ -292,15 +291,9 @@ async fn the_loss_of_the_watched_member_needs_no_base_and_checkpoints_cost_no_ha
 
 /// Writes a certificate with the common name root, for etcd and for its clients.
 pub(super) fn issue(world: &World, folder: &str, authority: &TestAuthority) {
-    let signed = authority.sign("root", vec!["127.0.0.1".into(), "db".into()]).unwrap();
-    std::fs::create_dir_all(world.path(folder)).unwrap();
-    for (file, text) in [
-        ("ca.crt", authority.pem()),
-        ("tls.crt", signed.certificate),
-        ("tls.key", signed.key),
-    ] {
-        std::fs::write(world.path(folder).join(file), text).unwrap();
-    }
+    authority
+        .issue(&world.path(folder), "root", vec!["127.0.0.1".into(), "db".into()])
+        .unwrap();
 }
 
 #[tokio::test]
@@ -309,26 +302,13 @@ async fn a_change_of_users_gets_a_base_even_during_a_restart() {
     let (world, authority) = (World::new(), TestAuthority::new().unwrap());
     issue(&world, "etcd", &authority);
     issue(&world, "own", &TestAuthority::new().unwrap());
-    let (client, peer) = (Port::reserve(), Port::reserve());
-    let url = format!("https://{}", client.address());
-    let mut etcd = program("etcd");
-    etcd.current_dir(world.path("etcd"))
-        .args(["--unsafe-no-fsync", "--client-cert-auth"]);
-    etcd.args(["--cert-file=tls.crt", "--key-file=tls.key", "--trusted-ca-file=ca.crt"]);
-    etcd.args(["--listen-client-urls", &url, "--advertise-client-urls", &url]);
-    etcd.arg(format!("--listen-peer-urls=http://{}", peer.address()));
-    let _etcd = etcd
-        .stderr(File::create(world.path("etcd.log")).unwrap())
-        .spawn()
+    let etcd = LocalEtcd::builder(programs())
+        .tls(world.path("etcd"))
+        .start()
+        .await
         .unwrap();
-    let etcdctl = async |line: &str| {
-        let mut etcdctl = program("etcdctl");
-        etcdctl
-            .current_dir(world.path("etcd"))
-            .args(["--endpoints", &url, "--command-timeout=30s"]);
-        etcdctl.args(["--cert=tls.crt", "--key=tls.key", "--cacert=ca.crt"]);
-        output(etcdctl.args(line.split(' '))).await
-    };
+    let url = etcd.url(0);
+    let etcdctl = async |line: &str| output(&mut etcd.etcdctl(line)).await;
     let raft_index = async || {
         let status: serde_json::Value = serde_json::from_str(&etcdctl("endpoint status -w json").await).unwrap();
         status[0]["Status"]["raftIndex"].as_u64().unwrap()

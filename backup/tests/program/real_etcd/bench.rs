@@ -8,12 +8,14 @@ use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
 use muster_api::catalog::Catalog;
 use muster_api::restore_point::RestorePoint;
+use muster_test_support::local_etcd::LocalEtcd;
+use muster_test_support::process::Port;
 use muster_test_support::wait::{secs, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::process::Child;
 
-use super::members::{Members, Port};
+use super::members::start_etcd;
 use super::sample::Sample;
 use super::workload::Workload;
 use crate::bucket::Bucket;
@@ -41,9 +43,9 @@ pub(super) async fn get(address: &str, path: &str) -> Result<(u16, String)> {
 impl Archiver {
     /// Starts an archiver. All archivers of a world write to one log.
     pub(super) fn start(world: &World, endpoints: &str, flags: &[&str]) -> Self {
-        let port = Port::reserve();
+        let port = Port::reserve().unwrap();
         let mut command = world.command(&["archive", "--cluster", CLUSTER, "--endpoints", endpoints]);
-        command.args(["--listen", &port.address()]).args(flags);
+        command.args(["--listen", &port.address.to_string()]).args(flags);
         let log = File::options()
             .create(true)
             .append(true)
@@ -53,7 +55,7 @@ impl Archiver {
     }
 
     pub(super) async fn get(&self, path: &str) -> Result<(u16, String)> {
-        get(&self.port.address(), path).await
+        get(&self.port.address.to_string(), path).await
     }
 
     /// The metric `muster_archive_NAME`.
@@ -76,7 +78,7 @@ impl Archiver {
 }
 
 pub(super) struct Bench {
-    pub(super) members: Members,
+    pub(super) members: LocalEtcd,
     pub(super) workload: Workload,
     pub(super) bucket: Bucket,
     pub(super) world: World,
@@ -85,7 +87,7 @@ pub(super) struct Bench {
 
 impl Bench {
     pub(super) async fn start(size: usize, seed: u64, encrypted: bool) -> Self {
-        let (members, bucket) = (Members::start(size).await, Bucket::start(&[]).await);
+        let (members, bucket) = (start_etcd(size).await, Bucket::start(&[]).await);
         let mut world = bucket.world();
         world.export("PATH", &command_path());
         std::fs::create_dir(world.path("scratch")).unwrap();

@@ -10,7 +10,7 @@ use muster_test_support::wait::{secs, until};
 
 use super::bench::{Archiver, Bench};
 use super::damage::{DAMAGES, segments};
-use super::members::{Members, output};
+use super::members::{output, restore_etcd, start_etcd};
 use super::sample::Sample;
 use crate::seat::Seat;
 use crate::world::{CLUSTER, World};
@@ -288,7 +288,7 @@ async fn a_seat_gets_the_resolved_point_or_nothing() {
 #[tokio::test]
 #[ignore = "needs etcd: make archive"]
 async fn a_rollback_keeps_the_users_of_a_cluster_without_a_quorum() {
-    let (mut members, world) = (Members::start(3).await, World::new());
+    let (mut members, world) = (start_etcd(3).await, World::new());
     std::fs::create_dir(world.path("store")).unwrap();
     let saved = format!("--user=root:pw snapshot save {}", world.path("store/old.db").display());
     for line in [
@@ -311,7 +311,7 @@ async fn a_rollback_keeps_the_users_of_a_cluster_without_a_quorum() {
     let (seat, endpoints) = (Seat::start(&[], &[], None).await, members.endpoints());
     let restore = ["restore", "--key=old.db", "--users-from", &endpoints, "--to", &seat.url];
     world.run(&restore).await.unwrap();
-    let restored = Members::restore(&received(&world, &seat)).await;
+    let restored = restore_etcd(&received(&world, &seat)).await;
     for (line, wanted) in [
         ("get key", "key\nold\n"),
         ("user list", "hired\nroot\n"),

@@ -9,10 +9,11 @@ use std::path::Path;
 
 use anyhow::ensure;
 use etcd_client::{Client, GetOptions, LeaseTimeToLiveOptions};
+use muster_test_support::local_etcd::LocalEtcd;
 use muster_test_support::wait::{secs, until};
 use tokio::process::Command;
 
-use super::members::{Members, output, program};
+use super::members::{output, program, restore_etcd};
 use super::workload::{Lease, SHORT};
 
 /// The TTL of a lease that was gone when the archiver asked for it.
@@ -35,12 +36,12 @@ pub(super) struct Sample {
 
 impl Sample {
     /// Compacts the source at a revision, and notes what it had there.
-    pub(super) async fn take(source: &Members, revision: i64) -> Self {
+    pub(super) async fn take(source: &LocalEtcd, revision: i64) -> Self {
         source.compact(revision).await;
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("source.db");
         output(source.etcdctl("snapshot save").arg(&file)).await;
-        let copy = Members::restore(&file).await;
+        let copy = restore_etcd(&file).await;
         Self::read(&mut copy.client(0).await, revision).await
     }
 
@@ -75,7 +76,7 @@ impl Sample {
         let status = output(program("etcdutl").args(["snapshot", "status", "-w=json"]).arg(snapshot)).await;
         let status: serde_json::Value = serde_json::from_str(&status).unwrap();
         assert_eq!(status["revision"], revision, "{status}");
-        let member = Members::restore(snapshot).await;
+        let member = restore_etcd(snapshot).await;
         let mut client = member.client(0).await;
         let restored = Self::read(&mut client, revision).await;
         for key in self.keys.keys().chain(restored.keys.keys()) {

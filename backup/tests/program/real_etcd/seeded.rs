@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_test_support::local_etcd::LocalEtcd;
 use muster_test_support::wait::{secs, until};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
@@ -14,7 +15,7 @@ use tokio::time::sleep;
 
 use super::bench::{Archiver, Bench};
 use super::damage;
-use super::members::{Members, output, program};
+use super::members::{output, program};
 use super::sample::Sample;
 
 /// Successful requests in a round.
@@ -111,7 +112,7 @@ async fn play(bench: &mut Bench, archiver: &mut Archiver, fault: Fault, before: 
         Fault::KillLeader => {
             let leader = bench.members.leader().await;
             tokio::join!(bench.workload.run(after), bench.members.kill(leader));
-            bench.members.spawn(leader);
+            bench.members.restart(leader);
         }
         Fault::MoveLeader => _ = tokio::join!(bench.workload.run(after), move_leader(&bench.members)),
         Fault::StoreDown => {
@@ -130,7 +131,7 @@ async fn play(bench: &mut Bench, archiver: &mut Archiver, fault: Fault, before: 
     bench.workload.run(WRITES / 10).await;
 }
 
-async fn move_leader(members: &Members) {
+async fn move_leader(members: &LocalEtcd) {
     let moved = async || {
         let leader = members.leader().await;
         let status = members.client((leader + 1) % 3).await.status().await?;

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use etcd_client::{Client, Compare, CompareOp, DeleteOptions, LeaseGrantOptions, PutOptions, Txn, TxnOp};
+use muster_test_support::local_etcd::LocalEtcd;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
-
-use super::members::Members;
 
 /// The TTL of the leases that are left to expire, in seconds.
 pub(super) const SHORT: i64 = 2;
@@ -29,7 +28,7 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    pub(super) async fn new(seed: u64, members: &Members, size: usize) -> Self {
+    pub(super) async fn new(seed: u64, members: &LocalEtcd, size: usize) -> Self {
         Self {
             random: StdRng::seed_from_u64(seed),
             clients: futures::future::join_all((0..size).map(|index| members.client(index))).await,

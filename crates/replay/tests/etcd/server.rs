@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use etcd_client::{Client, CompactionOptions, EventType, GetOptions, WatchOptions};
 use muster_replay::{Checkpoint, Event, Replay};
+use muster_test_support::local_etcd::{LocalEtcd, programs};
 use prost::Message as _;
-use tempfile::{NamedTempFile, TempDir};
+use tempfile::NamedTempFile;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -45,8 +45,7 @@ impl From<&etcd_client::KeyValue> for KeyValue {
 }
 
 pub(crate) fn program(name: &str) -> PathBuf {
-    let folder = std::env::var_os("MUSTER_ETCD").expect("MUSTER_ETCD must name a folder with etcd: run make replay");
-    Path::new(&folder).join(name)
+    programs().join(name)
 }
 
 /// Runs a program that has to succeed, and returns its output.
@@ -64,8 +63,7 @@ pub(crate) fn is_version(minor: &str) -> bool {
 }
 
 pub(crate) struct Server {
-    process: Child,
-    _folder: TempDir,
+    _etcd: LocalEtcd,
     pub(crate) url: String,
     pub(crate) client: Client,
     /// The events of each revision: the encoded `KeyValue` of a put, or the key of a deletion.
@@ -74,55 +72,31 @@ pub(crate) struct Server {
     recorded: i64,
 }
 
-impl Drop for Server {
-    fn drop(&mut self) {
-        _ = self.process.kill();
-        _ = self.process.wait();
-    }
-}
-
 impl Server {
     /// Starts an empty etcd, or one from a snapshot that `etcdutl` restores with further flags.
     pub(crate) async fn start(snapshot: Option<(&Path, &str)>) -> Self {
-        let folder = TempDir::new().unwrap();
-        let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-        let [url, peer] = ports.map(|port| format!("http://{}", port.local_addr().unwrap()));
-        let data = folder.path().join("data");
-        let member = format!(
-            "--name=m --data-dir={} --initial-cluster=m={peer} --initial-advertise-peer-urls={peer}",
-            data.display()
-        );
-        if let Some((snapshot, flags)) = snapshot {
-            let arguments = format!("snapshot restore {member} {flags}");
-            run(program("etcdutl"), arguments.trim_end(), snapshot);
-        }
         // Small batches make a compaction last long enough for a snapshot in its middle.
         let prefix = if is_version("3.5") { "experimental-" } else { "" };
-        let flags = format!(
-            "{member} --listen-client-urls={url} --advertise-client-urls={url} --listen-peer-urls={peer} \
-             --unsafe-no-fsync --heartbeat-interval=20 --election-timeout=200 --{prefix}compaction-batch-limit=8"
-        );
-        let mut etcd = Command::new(program("etcd"));
-        etcd.env_clear().args(flags.split(' ')).stderr(Stdio::null());
-        let mut server = Self {
-            client: Client::connect([&url], None).await.unwrap(),
-            process: etcd.spawn().unwrap(),
-            _folder: folder,
-            url,
-            history: BTreeMap::new(),
-            recorded: 0,
-        };
-        let deadline = Instant::now() + PATIENCE;
-        // With authentication on, etcd refuses the read once it has started.
-        while let Err(error) = server.client.get("k", None).await {
-            if error.to_string().contains("user name is empty") {
-                return server;
-            }
-            assert!(Instant::now() < deadline, "etcd did not start: {error}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+        let mut etcd = LocalEtcd::builder(programs())
+            .heartbeat(20)
+            .flags([format!("--{prefix}compaction-batch-limit=8")]);
+        if let Some((snapshot, flags)) = snapshot {
+            etcd = etcd.snapshot(snapshot, &flags.split_whitespace().collect::<Vec<_>>());
         }
-        server.recorded = server.revision().await;
-        server
+        let etcd = etcd.start().await.unwrap();
+        let mut client = etcd.client(0).await;
+        // With authentication on, etcd refuses the read, and nothing is recorded.
+        let recorded = client
+            .get("k", None)
+            .await
+            .map_or(0, |answer| answer.header().unwrap().revision());
+        Self {
+            url: etcd.url(0),
+            _etcd: etcd,
+            client,
+            history: BTreeMap::new(),
+            recorded,
+        }
     }
 
     pub(crate) async fn revision(&mut self) -> i64 {

@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use muster_test_support::api_server::spawn;
+use muster_test_support::process::spawn;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::process::Child;

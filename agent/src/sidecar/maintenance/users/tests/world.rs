@@ -1,10 +1,7 @@
 //! A real etcd with TLS and authentication on loopback, and a mock API server with the StatefulSet and the Secret.
 
-use std::net::TcpListener;
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
 
 use hyper::Response;
 use k8s_openapi::ByteString;
@@ -12,6 +9,7 @@ use kube::client::Body;
 use muster_api::HexId;
 use muster_api::declared_users::{ANNOTATION, DeclaredUser, DeclaredUsers, SECRET_KEY};
 use muster_api::names::TOKEN_KEY;
+use muster_test_support::local_etcd::{LocalEtcd, programs};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DistinguishedName, DnType, IsCa, KeyPair};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -37,139 +35,50 @@ pub(super) struct Objects {
 }
 
 pub(super) struct World {
+    etcd: LocalEtcd,
     dir: tempfile::TempDir,
     pub(super) url: String,
-    peer_url: String,
     pub(super) certificates: Certificates,
     pub(super) objects: Arc<Mutex<Objects>>,
     /// The cluster ID in the token key of the next etcd that starts.
     pub(super) own_token_key: Option<HexId>,
-    etcd: Option<Child>,
 }
 
 impl World {
     pub(super) async fn start() -> Self {
         _ = crate::use_ring();
         let dir = tempfile::tempdir().unwrap();
-        let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-        let [client, peer] = ports.map(|port| port.local_addr().unwrap());
-        let mut world = Self {
-            certificates: Certificates::of_folder("127.0.0.1", dir.path()),
+        write_credentials(dir.path());
+        let certificates = Certificates::of_folder("127.0.0.1", dir.path());
+        let flags = client_auth::prepare(&certificates, dir.path(), &[], None).unwrap();
+        let etcd = LocalEtcd::builder(programs())
+            .tls(dir.path().join("server"))
+            .flags(flags);
+        let etcd = etcd.start().await.unwrap();
+        let (url, client) = (etcd.url(0), Etcd::new(certificates.clone()));
+        client.enable_authentication(&url, AGENTS, ROOT_PASSWORD).await.unwrap();
+        Self {
+            etcd,
             dir,
-            url: format!("https://{client}"),
-            peer_url: format!("http://{peer}"),
+            url,
+            certificates,
             objects: Arc::default(),
             own_token_key: None,
-            etcd: None,
-        };
-        world.write_credentials();
-        world.start_etcd("data").await;
-        let etcd = Etcd::new(world.certificates.clone());
-        etcd.enable_authentication(&world.url, AGENTS, ROOT_PASSWORD)
-            .await
-            .unwrap();
-        world
-    }
-
-    /// Writes the token key, and a folder with a certificate for each client.
-    fn write_credentials(&self) {
-        let write = |path: &str, text: String| {
-            let path = self.dir.path().join(path);
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, text).unwrap();
-        };
-        write(TOKEN_KEY, "k".repeat(64));
-        let mut params = CertificateParams::default();
-        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let authority = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
-        // As in a cluster that has one certificate as `server` and `peer`.
-        let members = [("agent", AGENTS), ("server", AGENTS)];
-        for (folder, name) in members
-            .into_iter()
-            .chain([("api", "api"), ("nobody", "nobody"), ("nameless", "")])
-        {
-            let key = KeyPair::generate().unwrap();
-            let mut params = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
-            params.distinguished_name = DistinguishedName::new();
-            params.distinguished_name.push(DnType::OrganizationName, "test");
-            if !name.is_empty() {
-                params.distinguished_name.push(DnType::CommonName, name);
-            }
-            write(
-                &format!("{folder}/tls.crt"),
-                params.signed_by(&key, &authority).unwrap().pem(),
-            );
-            write(&format!("{folder}/tls.key"), key.serialize_pem());
-            write(&format!("{folder}/ca.crt"), authority.pem());
-        }
-    }
-
-    fn command(&self, program: &str) -> Command {
-        let folder = std::env::var_os("MUSTER_ETCD").expect("MUSTER_ETCD must name a folder with etcd: run make users");
-        let mut command = Command::new(PathBuf::from(folder).join(program));
-        command.env_clear().current_dir(self.dir.path());
-        command
-    }
-
-    /// The flags that describe the only member.
-    fn member(&self, data: &str) -> [String; 4] {
-        [
-            "--name=m".to_owned(),
-            format!("--data-dir={data}"),
-            format!("--initial-cluster=m={}", self.peer_url),
-            format!("--initial-advertise-peer-urls={}", self.peer_url),
-        ]
-    }
-
-    async fn start_etcd(&mut self, data: &str) {
-        let mut etcd = self.command("etcd");
-        etcd.args(self.member(data))
-            .args([
-                "--cert-file=server/tls.crt",
-                "--key-file=server/tls.key",
-                "--client-cert-auth",
-            ])
-            .args(["--listen-client-urls", &self.url, "--advertise-client-urls", &self.url])
-            .args(["--listen-peer-urls", &self.peer_url])
-            .args(client_auth::prepare(&self.certificates, self.dir.path(), &[], self.own_token_key).unwrap());
-        self.etcd = Some(etcd.stderr(Stdio::null()).spawn().unwrap());
-        let (client, deadline) = (
-            Etcd::new(self.certificates.clone()),
-            Instant::now() + Duration::from_secs(60),
-        );
-        while let Err(failure) = client.alarms(&self.url).await {
-            assert!(Instant::now() < deadline, "etcd did not start: {failure}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    }
-
-    fn stop_etcd(&mut self) {
-        if let Some(mut etcd) = self.etcd.take() {
-            _ = etcd.kill();
-            _ = etcd.wait();
         }
     }
 
     /// Replaces etcd with one that has only the data of a snapshot.
     pub(super) async fn restore(&mut self, snapshot: &str) {
-        self.stop_etcd();
-        _ = std::fs::remove_dir_all(self.dir.path().join("restored"));
-        let mut etcdutl = self.command("etcdutl");
-        etcdutl
-            .args(["snapshot", "restore", snapshot])
-            .args(self.member("restored"));
-        let output = etcdutl.output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        self.start_etcd("restored").await;
+        let flags = client_auth::prepare(&self.certificates, self.dir.path(), &[], self.own_token_key);
+        self.etcd.set_flags(flags.unwrap());
+        self.etcd.reset(&self.dir.path().join(snapshot)).await;
     }
 
     /// Runs etcdctl with the certificate in `folder`, and returns its output or its error.
     pub(super) fn etcdctl(&self, folder: &str, line: &str) -> Result<String, String> {
-        let mut etcdctl = self.command("etcdctl");
-        etcdctl.args(["--endpoints", &self.url, "--cacert=agent/ca.crt"]);
-        etcdctl.args(["--dial-timeout=30s", "--command-timeout=30s"]);
+        let mut etcdctl = self.etcd.etcdctl(line).into_std();
         etcdctl.args([format!("--cert={folder}/tls.crt"), format!("--key={folder}/tls.key")]);
-        let output = etcdctl.args(line.split(' ')).output().unwrap();
+        let output = etcdctl.current_dir(self.dir.path()).output().unwrap();
         match output.status.success() {
             true => Ok(String::from_utf8_lossy(&output.stdout).into()),
             false => Err(String::from_utf8_lossy(&output.stderr).into()),
@@ -233,9 +142,36 @@ impl World {
     }
 }
 
-impl Drop for World {
-    fn drop(&mut self) {
-        self.stop_etcd();
+/// Writes the token key, and a folder with a certificate for each client.
+fn write_credentials(dir: &Path) {
+    let write = |path: &str, text: String| {
+        let path = dir.join(path);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
+    };
+    write(TOKEN_KEY, "k".repeat(64));
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let authority = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    // As in a cluster that has one certificate as `server` and `peer`.
+    let members = [("agent", AGENTS), ("server", AGENTS)];
+    for (folder, name) in members
+        .into_iter()
+        .chain([("api", "api"), ("nobody", "nobody"), ("nameless", "")])
+    {
+        let key = KeyPair::generate().unwrap();
+        let mut params = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+        params.distinguished_name = DistinguishedName::new();
+        params.distinguished_name.push(DnType::OrganizationName, "test");
+        if !name.is_empty() {
+            params.distinguished_name.push(DnType::CommonName, name);
+        }
+        write(
+            &format!("{folder}/tls.crt"),
+            params.signed_by(&key, &authority).unwrap().pem(),
+        );
+        write(&format!("{folder}/tls.key"), key.serialize_pem());
+        write(&format!("{folder}/ca.crt"), authority.pem());
     }
 }
 
