@@ -14,7 +14,7 @@ use muster_test_support::free_space::{LoyalWriter, leave_free_space, sizes_and_t
 use tokio::time::{sleep, timeout};
 
 use crate::cases::large::bytes;
-use crate::cluster::writer::Writer;
+use crate::cluster::writer::{check_writes, start_writer};
 use crate::cluster::{Cluster, etcd, judge};
 use crate::fake_kubernetes::pod::bring_programs;
 use crate::run::{Kit, certificates, enter, etcdctl, keep_evidence};
@@ -86,7 +86,7 @@ async fn watch(cluster: &Rc<Cluster>, plan: &Plan) -> Result<()> {
     // Whoever writes by way of a member that is killed notices that.
     let loyal = addresses.iter().filter(|_| !plan.interrupted);
     let writers: Vec<_> = loyal.cloned().map(LoyalWriter::start).collect();
-    let writer = Writer::start(cluster);
+    let writer = start_writer(cluster);
     leave_free_space(&mut etcd::connect(leader).await?, megabytes.into()).await?;
     let before = sizes_and_terms(&addresses).await?;
     println!("megabytes and terms: {before:?}");
@@ -110,7 +110,9 @@ async fn watch(cluster: &Rc<Cluster>, plan: &Plan) -> Result<()> {
             writer.finish().await?.as_millis()
         );
     }
-    println!("{:?}", writer.finish(cluster).await?);
+    let writes = check_writes(writer, cluster).await?;
+    let (acknowledged, failed, gap) = (writes.acknowledged.len(), writes.failures.len(), writes.longest_gap);
+    println!("{acknowledged} writes acknowledged, {failed} failed, longest gap {gap:?}");
     ensure!(
         plan.interrupted || after[0].1 <= before[0].1 + 1,
         "there was an election, and not only the leader's hand-over"

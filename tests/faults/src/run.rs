@@ -162,7 +162,7 @@ fn print_outcome(outcome: &Outcome) {
         outcome.case.name(),
         outcome.took.as_secs_f64(),
         outcome.healed.as_secs_f64(),
-        outcome.writes.acknowledged,
+        outcome.writes.acknowledged.len(),
         outcome.writes.longest_gap.as_secs_f64(),
     );
     for problem in &outcome.problems {
@@ -172,8 +172,8 @@ fn print_outcome(outcome: &Outcome) {
 
 fn summary(kit: &Kit, outcomes: &[Outcome]) -> String {
     let mut text = format!("etcd {}\n\n{}", kit.name, table(outcomes));
-    let writes: usize = outcomes.iter().map(|outcome| outcome.writes.acknowledged).sum();
-    let lost: u64 = outcomes.iter().map(|outcome| outcome.writes.failed).sum();
+    let writes: usize = outcomes.iter().map(|outcome| outcome.writes.acknowledged.len()).sum();
+    let lost: usize = outcomes.iter().map(|outcome| outcome.writes.failures.len()).sum();
     text += &format!("\n{writes} writes were acknowledged and read back; {lost} had no answer.\n");
     for outcome in outcomes.iter().filter(|outcome| !outcome.problems.is_empty()) {
         text += &format!("✗ {}: {}\n", outcome.case.name(), outcome.problems.join("; "));

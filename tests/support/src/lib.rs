@@ -9,4 +9,5 @@ pub mod local_etcd;
 pub mod meter;
 pub mod process;
 pub mod wait;
+pub mod writer;
 pub mod written;

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
+use muster_test_support::writer::Writes;
 
 use super::fault::Fault;
 use super::matrix::Case;
@@ -14,7 +15,7 @@ use super::{heal, large, restore, rollback};
 use crate::cluster::judge::{self, Settled};
 use crate::cluster::sampler::Sampler;
 use crate::cluster::templates::Templates;
-use crate::cluster::writer::{Report, Writer};
+use crate::cluster::writer::{check_writes, start_writer};
 use crate::cluster::{Cluster, elsewhere, etcd};
 use crate::run::{Kit, keep_evidence};
 use crate::stage::apart;
@@ -35,7 +36,7 @@ pub(crate) struct Outcome {
     /// The time from the fault's end until the cluster was at rest.
     pub(crate) healed: Duration,
     /// The report of the writer.
-    pub(crate) writes: Report,
+    pub(crate) writes: Writes,
 }
 
 /// Plays a case in a slot of its own.
@@ -46,7 +47,7 @@ pub(crate) async fn play(kit: &Rc<Kit>, templates: &Templates, slot: u8, case: C
         problems: vec![],
         took: Duration::ZERO,
         healed: Duration::ZERO,
-        writes: Report::default(),
+        writes: Writes::default(),
     };
     let folder = Path::new(apart::ROOT).join("cases").join(case.name());
     match case.step.story.cluster(kit, templates, slot, folder.clone()).await {
@@ -97,7 +98,7 @@ async fn strike_and_heal(
     let (step, story) = (case.step, case.step.story);
     let before = prepare(cluster, story).await.context("before")?;
     allowed.extend(before.iter().map(|settled| settled.cluster_id));
-    let writer = Writer::start(cluster);
+    let writer = start_writer(cluster);
     story.clear(cluster).await.context("the story")?;
     if story == Story::Recover {
         // What others had acknowledged in the last moment may be lost; what was there before is not.
@@ -148,7 +149,7 @@ async fn strike_and_heal(
         large::was_never_evicted(cluster, story.subject())?;
     }
     allowed.insert(after.cluster_id);
-    outcome.writes = writer.finish(cluster).await?;
+    outcome.writes = check_writes(writer, cluster).await?;
     if let Some(before) = before {
         outcome.problems.extend(replaced(case, &before, &after));
     }

@@ -22,7 +22,8 @@ fn clients() -> Rc<Clients> {
     CLIENTS.with(Rc::clone)
 }
 
-fn at(address: Ipv4Addr) -> String {
+/// The host and the port for clients of the pod at `address`.
+pub(super) fn at(address: Ipv4Addr) -> String {
     format!("{address}:{CLIENT_PORT}")
 }
 

@@ -14,7 +14,10 @@ use muster_api::transport::{PeerListener, Transport};
 
 use super::judge;
 use super::volumes::Volumes;
-use super::{Cluster, writer::Writer};
+use super::{
+    Cluster,
+    writer::{check_writes, start_writer},
+};
 use crate::cases::restore;
 use crate::run::Kit;
 use crate::wait::{secs, until};
@@ -76,7 +79,7 @@ impl Templates {
         };
         cluster.ensure_pods()?;
         settle(1).await.context("founding")?;
-        let writer = Writer::start(cluster);
+        let writer = start_writer(cluster);
         cluster.scale(3)?;
         settle(3).await.context("growing")?;
         cluster.lose_pod(0, |volumes| volumes.retire(0)).await?;
@@ -84,7 +87,7 @@ impl Templates {
         settle(3).await.context("replacing seat 0")?;
         cluster.shrink(2)?;
         settle(2).await.context("shrinking")?;
-        writer.finish(cluster).await?;
+        check_writes(writer, cluster).await?;
         let snapshot = restore::take(cluster).await.context("a snapshot")?.into();
         cluster.volumes.borrow_mut().retire(2);
         cluster.lose_all_pods().await?;
