@@ -5,6 +5,7 @@ pub mod api_server;
 pub mod authority;
 pub mod etcd;
 pub mod free_space;
+pub mod http;
 pub mod local_etcd;
 pub mod meter;
 pub mod process;

@@ -8,10 +8,10 @@ use muster_api::Reason;
 use muster_api::backup_result::BackupResult;
 use muster_api::catalog::Catalog;
 use muster_api::restore_point::RestorePoint;
+use muster_test_support::http;
 use muster_test_support::local_etcd::LocalEtcd;
 use muster_test_support::process::Port;
 use muster_test_support::wait::{secs, until};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::process::Child;
 
@@ -30,14 +30,8 @@ pub(super) struct Archiver {
 
 /// The status code and the body of an HTTP request.
 pub(super) async fn get(address: &str, path: &str) -> Result<(u16, String)> {
-    let mut stream = TcpStream::connect(address).await?;
-    stream
-        .write_all(format!("GET {path} HTTP/1.0\r\n\r\n").as_bytes())
-        .await?;
-    let mut text = String::new();
-    stream.read_to_string(&mut text).await?;
-    let (head, body) = text.split_once("\r\n\r\n").context("no body")?;
-    Ok((head.split(' ').nth(1).context("no code")?.parse()?, body.to_owned()))
+    let response = http::get(TcpStream::connect(address).await?, path).await?;
+    Ok((response.status, response.body))
 }
 
 impl Archiver {

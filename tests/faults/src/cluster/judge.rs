@@ -10,8 +10,8 @@ use muster_agent::volume::wal;
 use muster_api::birth::Founding;
 use muster_api::names::AGENT_PORT;
 use muster_api::transport::PeerListener;
+use muster_test_support::http;
 use serde_json::Value;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::etcd::View;
@@ -120,14 +120,8 @@ fn members_are(seat: u32, view: &View, wanted: u32, listener: Option<PeerListene
 /// Asks an agent for its `/status`.
 pub(crate) async fn agent_report(address: Ipv4Addr) -> Result<Value> {
     let work = async {
-        let mut stream = TcpStream::connect((address, AGENT_PORT)).await?;
-        stream
-            .write_all(format!("GET /status HTTP/1.0\r\nhost: {address}\r\n\r\n").as_bytes())
-            .await?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await?;
-        let (_, body) = answer.split_once("\r\n\r\n").context("no body")?;
-        Ok(serde_json::from_str(body)?)
+        let stream = TcpStream::connect((address, AGENT_PORT)).await?;
+        Ok(serde_json::from_str(&http::get(stream, "/status").await?.body)?)
     };
     let answer = tokio::time::timeout(Duration::from_secs(1), work).await;
     answer.unwrap_or_else(|_| Err(anyhow!("its agent does not answer")))

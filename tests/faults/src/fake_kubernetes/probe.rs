@@ -5,9 +5,9 @@ use std::net::Ipv4Addr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use muster_api::names::READINESS_PORT;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use muster_test_support::http;
 use tokio::net::TcpStream;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
@@ -29,11 +29,6 @@ pub(crate) fn keep(address: Ipv4Addr, ready: Rc<Cell<bool>>) -> AbortHandle {
 }
 
 async fn ask(address: Ipv4Addr) -> Result<()> {
-    let mut stream = TcpStream::connect((address, READINESS_PORT)).await?;
-    stream.write_all(b"GET /readyz HTTP/1.0\r\n\r\n").await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    let status = answer.split(' ').nth(1);
-    ensure!(status == Some("200"), "{answer}");
-    Ok(())
+    let stream = TcpStream::connect((address, READINESS_PORT)).await?;
+    http::get(stream, "/readyz").await?.ok().map(drop)
 }

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
+use muster_test_support::http;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
@@ -64,16 +65,8 @@ pub(crate) async fn plain(host: &str, port: u16, path: &str) -> Result<String> {
     get(TcpStream::connect((host, port)).await?, path).await
 }
 
-async fn get(mut stream: impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin, path: &str) -> Result<String> {
-    let request = format!("GET {path} HTTP/1.0\r\nhost: demo\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
-    if !head.contains(" 200 ") {
-        bail!("{head}");
-    }
-    Ok(body.to_owned())
+async fn get(stream: impl AsyncRead + AsyncWrite + Unpin, path: &str) -> Result<String> {
+    http::get(stream, path).await?.ok()
 }
 
 /// Posts to etcd's JSON gateway as the holder of `files`, with a login token or without. The server must have the name `host`.
@@ -86,19 +79,12 @@ pub(crate) async fn post(
     body: &Value,
 ) -> Result<Value> {
     let connector = connector(files.get("ca.crt").context("no ca.crt in the Secret")?, Some(files))?;
-    let mut stream = connector
+    let stream = connector
         .connect(ServerName::try_from(host.to_owned())?, stream)
         .await?;
-    let login = token.map_or(String::new(), |token| format!("authorization: {token}\r\n"));
-    let body = body.to_string();
-    let length = body.len();
-    let request = format!("POST {path} HTTP/1.0\r\nhost: {host}\r\n{login}content-length: {length}\r\n\r\n{body}");
-    stream.write_all(request.as_bytes()).await?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await?;
-    let (head, body) = answer.split_once("\r\n\r\n").context("no answer")?;
-    ensure!(head.contains(" 200 "), "{body}");
-    Ok(serde_json::from_str(body)?)
+    Ok(serde_json::from_str(
+        &http::gateway(stream, path, token, body).await?.ok()?,
+    )?)
 }
 
 /// Creates the CA issuer `ca` from a self-signed issuer, as cert-manager's documentation describes.

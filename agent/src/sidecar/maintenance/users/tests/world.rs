@@ -9,10 +9,10 @@ use kube::client::Body;
 use muster_api::HexId;
 use muster_api::declared_users::{ANNOTATION, DeclaredUser, DeclaredUsers, SECRET_KEY};
 use muster_api::names::TOKEN_KEY;
+use muster_test_support::http;
 use muster_test_support::local_etcd::{LocalEtcd, programs};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DistinguishedName, DnType, IsCa, KeyPair};
 use serde_json::json;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
@@ -92,20 +92,14 @@ impl World {
             .await
             .unwrap();
         let connector = tokio_rustls::TlsConnector::from(Arc::new(config));
-        let mut stream = connector
+        let stream = connector
             .connect("127.0.0.1".try_into().unwrap(), stream)
             .await
             .unwrap();
-        let token = token.map_or(String::new(), |token| format!("authorization: {token}\r\n"));
-        let body = body.to_string();
-        let head = format!("POST /v3/{path} HTTP/1.0\r\n{token}content-length: {}", body.len());
-        stream
-            .write_all(format!("{head}\r\n\r\n{body}").as_bytes())
+        http::gateway(stream, &format!("/v3/{path}"), token, body)
             .await
-            .unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).await.unwrap();
-        response.split_once("\r\n\r\n").unwrap().1.to_owned()
+            .unwrap()
+            .body
     }
 
     /// Runs etcdctl with the role root.
