@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use flate2::read::GzDecoder;
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use serde_json::Value;
 
 #[test]

@@ -19,7 +19,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "crates/api/src/",
         parent: &[],
-        order: "catalog, gate > crd > protocol > values, sha256, snapshot_hash",
+        order: "catalog, gate > crd > protocol > values",
     },
     Layers {
         program: "operator/src/",

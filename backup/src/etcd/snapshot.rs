@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_api::Reason;
-use muster_api::snapshot_hash::SnapshotHash;
+use muster_bolt::snapshot_hash::SnapshotHash;
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
 use super::{LiveMember, words};

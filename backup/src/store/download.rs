@@ -7,7 +7,7 @@ use futures::TryStreamExt as _;
 use hyper::body::Bytes;
 use muster_api::Reason;
 use muster_api::backup_result::SavedSnapshot;
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 
 use crate::error::BackupError;

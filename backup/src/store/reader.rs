@@ -6,7 +6,7 @@ use std::path::Path;
 use futures::future::LocalBoxFuture;
 use futures::stream::FuturesOrdered;
 use futures::{FutureExt as _, StreamExt as _};
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 
 use super::SnapshotStore;
 use crate::error::BackupError;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures::TryStreamExt as _;
 use hyper::body::Bytes;
 use muster_api::Reason;
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use object_store::ObjectStoreExt as _;
 use object_store::buffered::BufWriter;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};

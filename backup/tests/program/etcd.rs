@@ -9,7 +9,7 @@ use hyper::body::{Bytes, Frame, Incoming};
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use tokio::net::TcpListener;
 
 /// The end of a snapshot's stream.

@@ -1,7 +1,7 @@
 //! Snapshots beside the segments of a continuous backup. Only names and sizes matter here, so the segments have no real content.
 
 use muster_api::catalog::Catalog;
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 
 use crate::bucket::Bucket;
 use crate::etcd::{REVISION, member, snapshot};

@@ -13,8 +13,6 @@ pub mod catalog;
 pub mod crd;
 pub mod gate;
 pub mod protocol;
-pub mod sha256;
-pub mod snapshot_hash;
 pub mod values;
 
 pub use crd::cluster::{EtcdCluster, EtcdClusterSpec};

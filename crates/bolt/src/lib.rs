@@ -8,11 +8,15 @@
 //!   leaf     element: flags (4), offset of the key (4), its length (4), length of the value after it (4)
 //!   bucket   a value: root page (8), sequence (8), and the page itself if the root page is 0
 //! ```
+//!
+//! A snapshot is such a file followed by its SHA-256, which [`snapshot_hash`] checks.
 
 mod bytes;
 mod lookup;
 mod meta;
 mod read;
+pub mod sha256;
+pub mod snapshot_hash;
 #[cfg(test)]
 mod tests;
 mod write;

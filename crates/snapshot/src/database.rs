@@ -2,7 +2,7 @@
 
 use std::io::{Read, Write};
 
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use muster_bolt::size_in_use;
 
 use crate::UnpackError;

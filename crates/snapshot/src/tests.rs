@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write};
 
-use muster_api::snapshot_hash::SnapshotHash;
+use muster_bolt::snapshot_hash::SnapshotHash;
 
 use super::*;
 
@@ -13,7 +13,7 @@ fn database() -> Vec<u8> {
 }
 
 fn snapshot() -> Vec<u8> {
-    let mut hash = muster_api::sha256::Sha256::default();
+    let mut hash = muster_bolt::sha256::Sha256::default();
     hash.update(&database());
     [database(), hash.bytes().to_vec()].concat()
 }

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use ring::pbkdf2;
 
 use super::{Event, Revision, TimelineId};

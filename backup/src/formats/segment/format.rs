@@ -14,8 +14,8 @@ use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
 use hyper::body::{Buf as _, Bytes};
 use muster_api::Reason;
-use muster_api::sha256::Sha256;
 use muster_api::values::time;
+use muster_bolt::sha256::Sha256;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufWriter};
 
 use super::{FORMAT, MAX_BYTES, RevisionDigest, Segment, SegmentName, TimelineId, body};

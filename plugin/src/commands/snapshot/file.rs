@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use muster_api::snapshot_hash::SnapshotHash;
+use muster_bolt::snapshot_hash::SnapshotHash;
 
 use crate::new_file::NewFile;
 
@@ -52,7 +52,7 @@ impl SnapshotFile {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::sha256::Sha256;
+    use muster_bolt::sha256::Sha256;
 
     use super::*;
 

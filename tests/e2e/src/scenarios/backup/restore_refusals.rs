@@ -1,7 +1,7 @@
 //! An impossible restore reports its cause, and never starts a cluster with less data than requested.
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::sha256::Sha256;
+use muster_bolt::sha256::Sha256;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
