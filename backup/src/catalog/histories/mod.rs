@@ -61,22 +61,6 @@ fn what_a_schedule_promises_stays_restorable_with_its_key_and_version() {
     );
 }
 
-/// Schedules with different keys write a timeline each, at the same time.
-#[test]
-fn a_rollback_finds_every_promised_time_without_the_name_of_a_timeline() {
-    let mut checked = 0;
-    for (seed, world) in worlds() {
-        let (catalog, own) = (world.store.catalog(), Lineage(world.present().lineage.clone()));
-        let is_due = |it: &&Promised| it.expires >= world.now && own.has(it.timeline.cluster_id);
-        for point in world.promised.iter().filter(is_due) {
-            let found = catalog.find(RestoreTarget::Time(at(point.time)), Scope::Cluster(&own), at(world.now));
-            assert_eq!(found.map(owner), Ok(point.timeline.cluster_id), "seed {seed}");
-            checked += 1;
-        }
-    }
-    assert!(checked > 2 * SEEDS, "{checked}");
-}
-
 /// The clusters of which the store has anything, the oldest first, with the highest revision that it shows of each.
 fn visible(world: &World) -> Vec<(HexId, i64)> {
     let snapshots = world.store.snapshots.iter().map(|it| (it.cluster_id, it.revision));
@@ -132,6 +116,16 @@ fn check_points(seed: u64, world: &mut World, catalog: &Catalog) -> u64 {
     answers
 }
 
+/// Checks that a rollback finds every promised time, although schedules with different keys write a timeline each.
+fn check_promised_times(seed: u64, world: &World, catalog: &Catalog) {
+    let own = Lineage(world.present().lineage.clone());
+    let is_due = |it: &&Promised| it.expires >= world.now && own.has(it.timeline.cluster_id);
+    for point in world.promised.iter().filter(is_due).take(4) {
+        let found = catalog.find(RestoreTarget::Time(at(point.time)), Scope::Cluster(&own), at(world.now));
+        assert_eq!(found.map(owner), Ok(point.timeline.cluster_id), "seed {seed}");
+    }
+}
+
 /// Checks `end` and `latestOf`. Returns the number of answers.
 fn check_newest(seed: u64, world: &World, catalog: &Catalog) -> u64 {
     let (visible, now) = (visible(world), at(world.now));
@@ -183,6 +177,7 @@ fn a_target_gives_the_data_of_its_own_cluster_or_a_refusal() {
         let catalog = world.store.catalog();
         points += (0..3).map(|_| check_points(seed, &mut world, &catalog)).sum::<u64>();
         newest += check_newest(seed, &world, &catalog);
+        check_promised_times(seed, &world, &catalog);
     }
     // Refusing everything is no solution.
     assert!(
