@@ -25,7 +25,7 @@ use crate::world::etcd_cluster_resource;
 const INTERVAL: Duration = Duration::from_millis(100);
 /// The time after which an uncorrected count of ready pods is wrong, rather than late. The speed of a correction depends on the
 /// machine: see `longestLag` in the evidence.
-const STUCK: Duration = Duration::from_secs(15);
+pub(crate) const STUCK: Duration = Duration::from_secs(15);
 /// The operator's name among the owners of fields.
 const OPERATOR: &str = "muster-operator";
 

@@ -65,7 +65,7 @@ async fn drill(cx: &Ctx) -> Result<()> {
         played.is_err().then_some(seed)
     };
     let verdicts = futures::stream::iter(seeds).map(verdict).buffer_unordered(at_a_time);
-    let failed: Vec<u64> = verdicts.filter_map(async |seed| seed).collect().await;
+    let failed: Vec<u64> = verdicts.filter_map(std::future::ready).collect().await;
     ensure!(failed.is_empty(), "the seeds {failed:?} failed");
     Ok(())
 }

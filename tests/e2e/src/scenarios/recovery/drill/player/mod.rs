@@ -12,6 +12,7 @@ use super::moves::Move;
 use super::points::Point;
 use crate::cluster::Cluster;
 use crate::judge;
+use crate::sampler::STUCK;
 use crate::scenarios::shared::archive::moment;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{self, condition};
@@ -92,10 +93,13 @@ impl<'a> Player<'a> {
         let (cluster, before) = (self.cluster, self.clients.id.clone());
         self.make(next).await?;
         if self.trouble == Some(Trouble::NoQuorum) {
-            let status = steps::status(&cluster).await?;
-            let ready = condition(&status, "Ready");
-            ensure!(ready["status"] != "True", "Ready without a quorum: {status}");
-            return Ok(());
+            // The agent reports the outage first, and the operator derives the condition from that.
+            return until_every("Ready to end with the quorum", STUCK, POLL, async || {
+                let status = steps::status(&cluster).await?;
+                ensure!(condition(&status, "Ready")["status"] != "True", "{status}");
+                Ok(())
+            })
+            .await;
         }
         if self.trouble.is_none() {
             self.judge().await?;
