@@ -1,7 +1,10 @@
 //! The moves that lose data or bring it back: recoveries, rollbacks and restores.
 
+use std::io::ErrorKind;
+
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
+use tokio::net::TcpStream;
 
 use super::{Command, Player, Trouble, manifest};
 use crate::scenarios::recovery::drill::clients::POLL;
@@ -15,11 +18,16 @@ impl Player<'_> {
         let (cluster, others) = (self.cluster, steps::others(survivor));
         let lost = [cluster.address(others[0]).await?, cluster.address(others[1]).await?];
         delete_volumes(&cluster, &others).await?;
-        // A pod that was deleted by force runs on for a moment, and would bring the survivor up to date.
-        until("the lost members to stop", secs(90), async || {
+        // A force-deleted pod keeps running for a moment, and its sockets resend until its network is removed. Either would
+        // reach the survivor once the cut is gone.
+        until("the lost pods' addresses to go", secs(120), async || {
             for address in &lost {
-                let answer = cluster.cx.world.etcd.status(address).await;
-                ensure!(answer.is_err(), "{address} answers");
+                let exists = match tokio::time::timeout(secs(2), TcpStream::connect(address)).await {
+                    Ok(Ok(_)) => true,
+                    Ok(Err(error)) => error.kind() == ErrorKind::ConnectionRefused,
+                    Err(_) => false,
+                };
+                ensure!(!exists, "{address} exists");
             }
             Ok(())
         })
