@@ -36,6 +36,11 @@ const LAYERS: &[Layers] = &[
         parent: &[],
         order: "decide > running > starting > recovery > advice, backoff, quorum, rejoin > types > timing",
     },
+    Layers {
+        program: "operator/src/",
+        parent: &["backup"],
+        order: "controller > run, schedule > archiver > report > job, watch",
+    },
 ];
 
 impl Layers {
