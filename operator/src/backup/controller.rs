@@ -1,10 +1,10 @@
-//! The queues of backups and schedules: changes that lead to a look at one of them.
+//! Runs the work queues of EtcdBackups and EtcdBackupSchedules, and maps changes to the object to reconcile.
 //!
 //! ```text
-//!   a Job of a backup       ─▶ its EtcdBackup; none yet: its schedule, which makes one
+//!   a backup's Job          ─▶ its EtcdBackup; if there is none yet, its schedule, which creates one
 //!   a pod of such a Job     ─▶ its EtcdBackup
 //!   an archiver's pod       ─▶ its schedule
-//!   a Job that has ended    ─▶ also its schedule
+//!   a finished Job          ─▶ also its schedule
 //!   a StatefulSet's spec    ─▶ the schedules of that cluster, and the backups that wait for it
 //!   a CronJob's spec        ─▶ its schedule
 //! ```
@@ -38,11 +38,11 @@ use crate::runtime::context::Context;
 use crate::runtime::per_object::PerObject;
 use crate::runtime::retry::Backoff;
 
-/// Backups, and schedules, that are looked at at a time. Clusters come first.
-const AT_A_TIME: u16 = 4;
-/// Longest time of one look.
+/// The number of concurrent reconciliations in each queue. It is low because EtcdClusters have priority.
+const CONCURRENCY: u16 = 4;
+/// Timeout for one reconciliation.
 const DEADLINE: Duration = Duration::from_secs(60);
-/// Attempts to update a cluster that has lost a schedule. No queue holds that schedule any more.
+/// Attempts to update a cluster that has lost a schedule. The schedule is no longer in a queue that would retry.
 const ATTEMPTS: usize = 10;
 
 /// The state that both queues share.
@@ -52,7 +52,7 @@ struct ControllerState {
     failures: PerObject<Backoff>,
 }
 
-/// Looks after backups and schedules until `stop`. `watching` is the client for watches.
+/// Runs both controllers until `stop` completes. `watching` is the client for watches.
 pub(crate) async fn run(
     context: Arc<Context>,
     watching: Client,
@@ -80,20 +80,22 @@ pub(crate) async fn run(
     let (to_clusters, for_clusters) = unbounded();
     let shared = context.clone();
     watches.spawn(
-        for_clusters.for_each_concurrent(usize::from(AT_A_TIME), move |cluster| unblock(shared.clone(), cluster)),
+        for_clusters.for_each_concurrent(usize::from(CONCURRENCY), move |cluster| {
+            unblock(shared.clone(), cluster)
+        }),
     );
     let state = Arc::new(ControllerState {
         context,
         failures: PerObject::default(),
     });
     let stop = stop.shared();
-    let config = || Config::default().concurrency(AT_A_TIME);
+    let config = || Config::default().concurrency(CONCURRENCY);
     let running = feed.keys(&format!("!{BACKUP_ENDED}"), "/spec/clusterName");
     let running = Controller::for_stream(running.reflect(backup_writer).applied_objects(), backups)
         .with_config(config())
         .reconcile_on(for_backups)
         .graceful_shutdown_on(stop.clone())
-        .run(look_at_backup, retry, state.clone())
+        .run(reconcile_backup, retry, state.clone())
         .for_each(|result| {
             note(&state, result.map(drop));
             ready(())
@@ -107,7 +109,7 @@ pub(crate) async fn run(
         .with_config(config())
         .reconcile_on(for_schedules)
         .graceful_shutdown_on(stop)
-        .run(look_at_schedule, retry, state.clone())
+        .run(reconcile_schedule, retry, state.clone())
         .for_each(|result| {
             note(&state, result.map(drop));
             ready(())
@@ -115,7 +117,7 @@ pub(crate) async fn run(
     join(running, repeated).await;
 }
 
-/// The cluster that loses a schedule by this event: the schedule is deleted, or names another cluster now.
+/// The cluster that loses a schedule through this event: the schedule was deleted, or now names another cluster.
 fn left_cluster(known: &Store<ScheduleKey>, event: &Event<ScheduleKey>) -> Option<ObjectPlace> {
     let (Event::InitApply(schedule) | Event::Apply(schedule) | Event::Delete(schedule)) = event else {
         return None;
@@ -126,7 +128,7 @@ fn left_cluster(known: &Store<ScheduleKey>, event: &Event<ScheduleKey>) -> Optio
     (!stays).then(|| (place(schedule).0, cluster.clone()))
 }
 
-/// Takes back what a cluster says of a schedule that it has lost: that it is blocked, or archives.
+/// Clears what a cluster's conditions say about a schedule that it has lost: that it is blocked, or is archiving.
 async fn unblock(context: Arc<Context>, (namespace, cluster): ObjectPlace) {
     let mut backoff = Backoff::default();
     for _ in 0..ATTEMPTS {
@@ -145,7 +147,7 @@ async fn unblock(context: Arc<Context>, (namespace, cluster): ObjectPlace) {
     }
 }
 
-async fn look_at_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
+async fn reconcile_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
     finished(
         &*key,
         &state,
@@ -153,7 +155,7 @@ async fn look_at_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Res
     )
 }
 
-async fn look_at_schedule(key: Arc<ScheduleKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
+async fn reconcile_schedule(key: Arc<ScheduleKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
     finished(
         &*key,
         &state,
@@ -161,7 +163,7 @@ async fn look_at_schedule(key: Arc<ScheduleKey>, state: Arc<ControllerState>) ->
     )
 }
 
-/// The result of a look, in time or not.
+/// Turns a timeout into an error, logs a failure, and resets the backoff after a success.
 fn finished<K: Resource<DynamicType = ()>>(
     key: &K,
     state: &ControllerState,
@@ -183,12 +185,12 @@ fn retry<K: Resource<DynamicType = ()>>(key: Arc<K>, error: &ReconcileError, sta
     Action::requeue(pause)
 }
 
-/// The kind with namespace and name: a backup may be called as its schedule.
+/// The key for logs and backoffs. It includes the kind, because a backup may have its schedule's name.
 fn called<K: Resource<DynamicType = ()>>(key: &K) -> String {
     format!("{} {}", K::kind(&()), named(key))
 }
 
-/// Notes what the queue itself says; the rest was told by [`finished`].
+/// Handles errors of the queue itself. [`finished`] has already logged those of the reconciler.
 fn note<E: std::error::Error + 'static>(
     state: &ControllerState,
     result: Result<(), ControllerError<ReconcileError, E>>,
@@ -204,7 +206,7 @@ fn note<E: std::error::Error + 'static>(
     }
 }
 
-/// The ways into both queues.
+/// The caches and senders of both queues.
 #[derive(Clone)]
 struct Queues {
     backups: Store<BackupKey>,
@@ -214,7 +216,7 @@ struct Queues {
 }
 
 impl Queues {
-    /// Watches everything that backups and schedules depend on, for as long as the tasks live.
+    /// Spawns the watches of everything that backups and schedules depend on.
     fn watch(&self, feed: &BackupFeed, tasks: &mut JoinSet<()>) {
         let jobs = feed.metadata::<Job>(&format!("{BACKUP_OF},!{BACKUP_ENDED}"));
         let queues = self.clone();
@@ -243,7 +245,7 @@ impl Queues {
     }
 
     fn job(&self, event: Event<PartialObjectMeta<Job>>) {
-        // A Job also leaves the watch when it is labelled as ended.
+        // A Job also leaves the watch when it is labelled as finished.
         let has_ended = matches!(event, Event::Delete(_));
         let (Event::InitApply(job) | Event::Apply(job) | Event::Delete(job)) = event else {
             return;
@@ -270,18 +272,18 @@ impl Queues {
         }
     }
 
-    /// Queues a backup; returns whether there is an unfinished one of that name.
+    /// Queues an unfinished backup with this name. Returns whether there is one.
     fn backup(&self, namespace: &str, name: &str) -> bool {
         let backup = ObjectRef::new(name).within(namespace);
         let is_known = self.backups.get(&backup).is_some();
         if is_known {
-            // Without a receiver the work ends.
+            // Sending fails only during shutdown.
             let _ = self.to_backups.unbounded_send(backup);
         }
         is_known
     }
 
-    /// Looks again at what depends on a cluster.
+    /// Queues the backups and schedules of a cluster.
     fn cluster(&self, cluster: &ObjectPlace) {
         wake(&self.backups, &self.to_backups, cluster);
         wake(&self.schedules, &self.to_schedules, cluster);
@@ -295,7 +297,7 @@ impl Queues {
     }
 }
 
-/// Puts the objects of a cluster into their queue.
+/// Queues the objects in `known` that belong to a cluster.
 fn wake<K>(known: &Store<K>, queue: &UnboundedSender<ObjectRef<K>>, (namespace, cluster): &ObjectPlace)
 where
     K: Resource<DynamicType = ()> + Clone + 'static,

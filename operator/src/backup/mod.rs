@@ -1,14 +1,17 @@
 //! Backups and restores: Jobs that run `muster-backup`, whose pods report the result in their termination message.
 //!
 //! ```text
-//!   EtcdBackupSchedule ─▶ CronJob ─▶ Job ─▶ an EtcdBackup of the Job's name
-//!   EtcdBackupSchedule with `continuous` ─▶ also the Deployment of an archiver
-//!   EtcdBackup ─▶ observe ─▶ plan ─▶ job ─▶ status          ended: it gets a label, and is not watched any more
+//!   controller   the work queues, fed by `watch`
+//!   schedule/    EtcdBackupSchedule ─▶ CronJob ─▶ Job ─▶ an EtcdBackup with the Job's name
+//!   archiver/    EtcdBackupSchedule with `continuous` ─▶ the Deployment of an archiver
+//!   run/         EtcdBackup ─▶ Job ─▶ status ─▶ a label, after which it is no longer watched
+//!   report/      the status that both controllers write to the EtcdCluster and to schedules
+//!   job/         builds the Jobs, and reads their results
 //! ```
 //!
 //! The cluster controller uses the same Jobs for a restore, a rollback, and the backup before an upgrade.
 //!
-//! The store belongs to `muster-backup`: nothing here talks to it, and nothing here deletes a snapshot.
+//! Only `muster-backup` accesses the store. Nothing here connects to it or deletes a snapshot.
 
 use kube::api::PartialObjectMeta;
 use muster_api::Reason;
@@ -28,17 +31,16 @@ pub(crate) mod schedule;
 pub(crate) mod tests;
 mod watch;
 
-/// An EtcdBackup in the queue: its name, and its cluster as a label.
+/// An EtcdBackup in the queue: its name, with its cluster as a label.
 type BackupKey = PartialObjectMeta<EtcdBackup>;
 /// A schedule in the queue, in the same form.
 type ScheduleKey = PartialObjectMeta<EtcdBackupSchedule>;
 
-/// The cause for which a backup or a restore does not go on.
+/// Why a backup or a restore cannot proceed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct BackupCause {
-    /// One word of the table of reasons.
+    /// A name from the table of reasons.
     reason: String,
-    /// A sentence for people.
     pub(crate) message: String,
 }
 

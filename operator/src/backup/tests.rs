@@ -1,4 +1,4 @@
-//! The Jobs as they are built, for a cluster with TLS.
+//! Tests of the Job builders, for a cluster with TLS, and fixtures for other modules.
 
 mod statuses;
 
@@ -149,7 +149,7 @@ fn arguments(pod: &PodSpec) -> String {
 const CERTIFICATES: &str = "--certificates /etc/muster/certificates --server-name db.$(POD_NAMESPACE).svc";
 
 #[test]
-fn a_backup_is_told_its_store_its_members_and_its_keys() {
+fn a_backup_job_gets_its_store_endpoints_and_recipients() {
     let pod = pod(backup(
         json!({ "url": "s3://bucket", "secretName": "s3", "settings": { "AWS_REGION": "r" } }),
     ));
@@ -175,7 +175,7 @@ fn a_backup_is_told_its_store_its_members_and_its_keys() {
 }
 
 #[test]
-fn a_snapshot_is_tried_with_the_etcd_of_the_cluster() {
+fn a_snapshot_is_verified_with_the_clusters_etcd_image() {
     let spec = json!({ "clusterName": "db", "store": { "url": "s3://bucket" }, "verify": true });
     let spec: EtcdBackupSpec = serde_json::from_value(spec).unwrap();
     let pod = pod(with_setting(|setting| {
@@ -197,7 +197,7 @@ fn a_snapshot_is_tried_with_the_etcd_of_the_cluster() {
 }
 
 #[test]
-fn a_schedule_says_what_it_keeps_and_begins_nothing_beside_a_backup_that_works() {
+fn a_cron_job_passes_the_retention_and_forbids_concurrent_jobs() {
     let spec = scheduled().spec.unwrap();
     assert_eq!(spec.concurrency_policy.as_deref(), Some("Forbid"));
     let pod = spec.job_template.spec.unwrap().template.spec.unwrap();
@@ -206,7 +206,7 @@ fn a_schedule_says_what_it_keeps_and_begins_nothing_beside_a_backup_that_works()
 }
 
 #[test]
-fn a_restore_goes_from_a_volume_to_the_founding_seat_and_on_until_it_succeeds() {
+fn a_restore_sends_from_a_volume_to_the_founder_and_retries_until_it_succeeds() {
     let pod = pod(restore());
     let expected = format!(
         "restore --store file:///backups --key prod/db/1-12 --etcd-version 3.6.16 --to https://db-0.db-peer.$(POD_NAMESPACE).svc:2386/snapshot \
@@ -216,9 +216,9 @@ fn a_restore_goes_from_a_volume_to_the_founding_seat_and_on_until_it_succeeds() 
     assert_eq!(pod.restart_policy.as_deref(), Some("OnFailure"));
 }
 
-/// Services, policies and the disruption budget know members by their labels.
+/// Services, NetworkPolicies and the PodDisruptionBudget select members by their labels.
 #[test]
-fn the_pod_of_a_job_is_no_member() {
+fn the_pod_of_a_job_is_not_labelled_as_a_member() {
     let labels = backup(json!({ "url": "az://c" }))
         .spec
         .unwrap()
@@ -300,7 +300,7 @@ fn added_metadata_is_on_every_object_and_replaces_no_label_of_muster() {
 }
 
 #[test]
-fn aks_is_asked_for_a_token_only_where_no_secret_is_meant_to_log_in() {
+fn aks_workload_identity_is_used_unless_a_secret_provides_the_login() {
     let label = |store: Value, job: Value| {
         let spec = serde_json::from_value(json!({ "clusterName": "db", "store": store, "job": job })).unwrap();
         let job = json!(with_setting(|setting| setting.backup(

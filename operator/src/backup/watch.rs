@@ -1,6 +1,6 @@
-//! The watches for backups, and what they bring to the queues: names, and nothing that takes memory.
+//! The watches of the backup controllers. They reduce objects to their names, to save memory.
 //!
-//! Of EtcdBackups and their Jobs only those are watched that have not ended: ten thousand clusters have a week of others.
+//! Only unfinished EtcdBackups and Jobs are watched: ten thousand clusters may each keep a week of finished ones.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::marker::PhantomData;
@@ -21,11 +21,11 @@ use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};
 use crate::k8s::watch_health::WatchHealth;
 
-/// A namespace, and a name in it.
+/// A namespace and a name.
 pub(super) type ObjectPlace = (String, String);
 
-/// The watches of one term, in all namespaces or in one. Those that fail do not count as the operator's: the definitions may
-/// be of a release that has no backups, and clusters need none of them.
+/// The watches of one leadership term, in one namespace or in all. Their failures do not affect the operator's health:
+/// the CRDs may be from a release without backups, and clusters do not need these watches.
 #[derive(Clone)]
 pub(super) struct BackupFeed {
     pub(super) client: Client,
@@ -34,7 +34,7 @@ pub(super) struct BackupFeed {
 }
 
 impl BackupFeed {
-    /// The objects of a kind of our own, not decoded.
+    /// The API for one of Muster's kinds, without decoding.
     pub(super) fn objects<K: Resource<DynamicType = ()>>(&self) -> Api<Lenient<DynamicObject>> {
         let kind = ApiResource::erase::<K>(&());
         match &self.namespace {
@@ -43,7 +43,7 @@ impl BackupFeed {
         }
     }
 
-    /// Watches objects of a kind of our own. `cluster` is the place of the cluster's name in them.
+    /// Watches one of Muster's kinds. `cluster` is the JSON pointer to the cluster's name in an object.
     pub(super) fn keys<K>(
         &self,
         selector: &str,
@@ -65,8 +65,8 @@ impl BackupFeed {
         self.within(watcher::Config::default().labels(selector))
     }
 
-    /// Watches the metadata of the Jobs' pods that have not finished. Beside a sidecar, the end of Muster's container shows
-    /// only in the pod.
+    /// Watches the metadata of the Jobs' unfinished pods. With a sidecar, the exit of Muster's container shows only in
+    /// the pod.
     pub(super) fn pods(&self) -> impl Stream<Item = Event<PartialObjectMeta<Pod>>> + Send + use<> {
         let unfinished = "status.phase!=Succeeded,status.phase!=Failed";
         self.within::<Pod>(watcher::Config::default().labels(BACKUP_OF).fields(unfinished))
@@ -84,7 +84,7 @@ impl BackupFeed {
     }
 }
 
-/// The events of a watch without its failures, which are told now and then.
+/// Drops the errors from a watch's events, and logs them at a limited rate.
 fn working<E: Send>(
     watches: Arc<WatchHealth>,
     events: impl Stream<Item = watcher::Result<E>> + Send,
@@ -99,7 +99,7 @@ fn working<E: Send>(
     })
 }
 
-/// An object for the queue: its name, and its cluster as a label.
+/// Reduces an object to a queue key: its name, with its cluster as a label.
 fn key<K>(object: &DynamicObject, cluster: &str) -> PartialObjectMeta<K> {
     let cluster = object.data.pointer(cluster).and_then(|name| name.as_str());
     let label = cluster.map(|name| BTreeMap::from([(CLUSTER_LABEL.to_owned(), name.to_owned())]));
@@ -126,18 +126,19 @@ fn mapped<A, B>(event: Event<A>, change: impl Fn(A) -> B) -> Event<B> {
     }
 }
 
-/// The generations of watched objects: they tell a changed spec from a changed status. A change of the members whose data differs
-/// counts as one of the spec.
+/// Tracks the generations of watched objects, to distinguish spec changes from status changes. A change in the set of
+/// members whose data differs counts as a spec change.
 #[derive(Debug, Default)]
 pub(super) struct Generations {
     known: HashMap<ObjectPlace, (Option<i64>, Option<String>)>,
-    /// During a list: the objects that have not come again.
+    /// During a relist, the known objects that have not been listed yet.
     left: BTreeSet<ObjectPlace>,
     listed: bool,
 }
 
 impl Generations {
-    /// Takes an event; returns the objects whose spec has changed, or that came or went. Those of the first list are none.
+    /// Applies an event. Returns the objects that were added or deleted, or whose spec changed. The initial list
+    /// returns none.
     pub(super) fn take(&mut self, event: Event<impl ResourceExt>) -> Vec<ObjectPlace> {
         match event {
             Event::Init => {
@@ -172,7 +173,6 @@ impl Generations {
     }
 }
 
-/// The place of an object.
 pub(super) fn place(object: &impl ResourceExt) -> ObjectPlace {
     (object.namespace().unwrap_or_default(), object.name_any())
 }
@@ -190,29 +190,29 @@ mod tests {
     }
 
     #[test]
-    fn only_a_changed_spec_is_told_also_after_a_watch_began_anew() {
+    fn only_spec_changes_are_reported_even_after_a_relist() {
         let mut generations = Generations::default();
-        let mut told = |event| -> Vec<String> {
+        let mut changed = |event| -> Vec<String> {
             let places = generations.take(event).into_iter();
             places.map(|(_, name)| name).collect()
         };
         let nothing = [""; 0];
-        assert_eq!(told(Event::Init), nothing);
-        assert_eq!(told(Event::InitApply(set("a", 1))), nothing);
-        assert_eq!(told(Event::InitApply(set("b", 1))), nothing);
-        assert_eq!(told(Event::InitDone), nothing);
-        assert_eq!(told(Event::Apply(set("a", 1))), nothing, "its status");
-        assert_eq!(told(Event::Apply(set("a", 2))), ["a"]);
-        assert_eq!(told(Event::Apply(set("c", 1))), ["c"]);
-        assert_eq!(told(Event::Init), nothing);
-        assert_eq!(told(Event::InitApply(set("a", 3))), ["a"]);
-        assert_eq!(told(Event::InitApply(set("c", 1))), nothing);
-        assert_eq!(told(Event::InitDone), ["b"]);
-        assert_eq!(told(Event::Delete(set("a", 3))), ["a"]);
+        assert_eq!(changed(Event::Init), nothing);
+        assert_eq!(changed(Event::InitApply(set("a", 1))), nothing);
+        assert_eq!(changed(Event::InitApply(set("b", 1))), nothing);
+        assert_eq!(changed(Event::InitDone), nothing);
+        assert_eq!(changed(Event::Apply(set("a", 1))), nothing, "its status");
+        assert_eq!(changed(Event::Apply(set("a", 2))), ["a"]);
+        assert_eq!(changed(Event::Apply(set("c", 1))), ["c"]);
+        assert_eq!(changed(Event::Init), nothing);
+        assert_eq!(changed(Event::InitApply(set("a", 3))), ["a"]);
+        assert_eq!(changed(Event::InitApply(set("c", 1))), nothing);
+        assert_eq!(changed(Event::InitDone), ["b"]);
+        assert_eq!(changed(Event::Delete(set("a", 3))), ["a"]);
     }
 
     #[test]
-    fn a_key_holds_the_name_and_the_cluster_whatever_else_is_written() {
+    fn a_key_holds_only_the_name_and_the_cluster() {
         let stored = json!({
             "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdBackup",
             "metadata": { "name": "b", "namespace": "ns", "annotations": { "large": "x" } },

@@ -1,4 +1,4 @@
-//! Derives a schedule's condition `Archiving` from the archiver's pod, which is ready while its lag is small. No client.
+//! Derives a schedule's `Archiving` condition from the archiver's pod, which is ready while its lag is small. Pure.
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -47,7 +47,7 @@ pub(super) fn not_archiving(reason: Reason, message: String) -> Finding {
 pub(super) struct ArchiverView<'a> {
     /// The name of its Deployment.
     pub(super) name: &'a str,
-    /// Its pod with the present settings.
+    /// Its pod with the current settings.
     pub(super) pod: Option<&'a Pod>,
     pub(super) obstacle: Option<Obstacle>,
 }
@@ -94,8 +94,8 @@ impl ArchiverView<'_> {
         }
     }
 
-    /// Whether it is too early to complain. The time counts across pods, so that pods which keep being replaced are no
-    /// endless start. A failure stands until a pod is ready or the spec changes.
+    /// Whether it is too early to report a failure. The time counts across pods, so that pods which keep being replaced
+    /// do not look like an endless start. A failure remains until a pod is ready or the spec changes.
     fn is_starting(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> bool {
         let is_recent = |time: &Time| now.duration_since(time.0) < PATIENCE;
         let created = self.pod.and_then(|pod| pod.metadata.creation_timestamp.as_ref());

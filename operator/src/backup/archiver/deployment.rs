@@ -1,4 +1,4 @@
-//! The Deployment of a schedule's archiver. Its pod is that of a backup Job, with probes. No client.
+//! Builds the Deployment of a schedule's archiver. Its pod is that of a backup Job, with probes. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! Copies the condition `Archiving` from a cluster's schedules to the EtcdCluster. It has a field manager of its own there,
-//! and no other condition depends on it. Client required.
+//! Copies the `Archiving` condition from a cluster's schedules to the EtcdCluster. The condition has its own field
+//! manager there, and no other condition depends on it.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
@@ -68,7 +68,7 @@ fn event_type(condition: &Condition) -> Option<EventType> {
     }
 }
 
-/// The condition of the schedule that matters most: one that fails, then one that starts, runs, or is stopped on purpose.
+/// The most important of the schedules' conditions: failing, then starting, running, and stopped on purpose.
 pub(super) fn of_schedules(
     schedules: &[EtcdBackupSchedule],
     before: Option<&Condition>,

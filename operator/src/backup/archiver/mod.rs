@@ -1,7 +1,7 @@
-//! The archiver of a schedule with `spec.continuous`: its Deployment, and the condition `Archiving`. Client required.
+//! Manages the archiver of a schedule with `spec.continuous`: its Deployment, and the `Archiving` condition.
 //!
-//! Deployments are not watched. Each change that matters shows in the archiver's pod, which the watch of the Jobs' pods
-//! sees, and an archiver that is not ready is polled.
+//! Deployments are not watched. Every relevant change shows in the archiver's pod, which the watch of the Jobs' pods
+//! covers, and an archiver that is not ready is polled.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ const LATER: Duration = Duration::from_secs(30);
 pub(super) struct Outcome {
     /// `Archiving`; none without `spec.continuous`.
     pub(super) condition: Option<Condition>,
-    /// The time until the next reconciliation, if no watch would lead to it.
+    /// The time until the next reconciliation, if no watch would trigger it.
     pub(super) poll: Option<Duration>,
 }
 
@@ -145,8 +145,8 @@ impl Archiver<'_> {
         self.judge(&applied.into_inner()).await
     }
 
-    /// For a cluster that no backup can start for. The archiver stays as it is while the cluster is paused, and otherwise
-    /// for as long as a member may still accept writes.
+    /// Handles a cluster that cannot be backed up. The archiver is left unchanged while the cluster is paused, and
+    /// otherwise for as long as a member may still accept writes.
     async fn keep_or_stop(
         &self,
         found: Option<&Deployment>,
@@ -206,7 +206,7 @@ impl Archiver<'_> {
         belongs_to(&found.metadata, &self.schedule.metadata, BACKUP_SCHEDULE)
     }
 
-    /// Judges a Deployment that is to have a pod.
+    /// Derives the condition for a Deployment that should have a pod.
     async fn judge(&self, deployment: &Deployment) -> Result<Outcome, ReconcileError> {
         let now = Timestamp::now();
         let status = deployment.status.clone().unwrap_or_default();

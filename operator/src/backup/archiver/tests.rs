@@ -1,4 +1,4 @@
-//! Reconciles a schedule with `spec.continuous`. The test plays the Deployment controller and the kubelet.
+//! Reconciles a schedule with `spec.continuous`. The test acts as the Deployment controller and the kubelet.
 
 use k8s_openapi::jiff::SignedDuration;
 use muster_api::names::CLUSTER_LABEL;
@@ -102,7 +102,7 @@ fn ready(status: &str) -> Value {
 }
 
 #[test]
-fn the_pod_is_that_of_a_job_with_probes_and_is_no_member() {
+fn the_pod_is_that_of_a_job_with_probes_and_is_not_a_member() {
     let deployment = json!(archiver());
     let template = &deployment["spec"]["template"];
     let container = &template["spec"]["containers"][0];
@@ -155,7 +155,7 @@ async fn the_condition_follows_the_pod() {
 }
 
 #[tokio::test]
-async fn a_start_is_no_alarm_until_it_takes_too_long() {
+async fn a_start_is_not_a_failure_until_it_takes_too_long() {
     let world = World::archiving().await;
     world.patch("statefulsets/db", json!({ "spec": { "replicas": 4 } }));
     assert_eq!(
@@ -249,7 +249,7 @@ async fn snapshots_are_scheduled_without_the_permission_for_deployments() {
 }
 
 #[test]
-fn a_working_archiver_hides_a_suspended_one_and_no_failing_one() {
+fn a_working_archiver_hides_a_suspended_one_but_not_a_failing_one() {
     let with = |status: &str, reason: &str| {
         let mut schedule = crate::backup::tests::schedule();
         let condition = json!({ "type": "Archiving", "status": status, "reason": reason, "message": "", "lastTransitionTime": TIME });

@@ -1,4 +1,4 @@
-//! The way from a Job to the members of its cluster. No client.
+//! How a Job reaches the members of its cluster. Pure.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::LocalObjectReference;
@@ -12,36 +12,35 @@ use muster_api::workload::replicas;
 use crate::backup::BackupCause;
 use crate::k8s::template::{image, transport};
 
-/// The variable of a Job's container with the pod's own namespace. Arguments name no namespace themselves, so that a Job or
-/// CronJob that is copied to another one, as Velero does, never reaches the original cluster or its snapshots.
+/// The container's environment variable that holds the pod's namespace. Arguments never name a namespace, so that a Job
+/// or CronJob copied to another one, as Velero does, never reaches the original cluster or its snapshots.
 pub(crate) const NAMESPACE_VARIABLE: &str = "POD_NAMESPACE";
-/// The reference to it, which the kubelet expands in arguments.
+/// A reference to [`NAMESPACE_VARIABLE`], which the kubelet expands in arguments.
 pub(crate) const OWN_NAMESPACE: &str = "$(POD_NAMESPACE)";
 
-/// The addresses of a cluster's members, and what it takes to talk to them.
+/// The addresses of a cluster's members, and the settings needed to connect to them.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Access {
     pub(crate) names: Names,
     pub(crate) namespace: String,
-    /// Number of seats that have pods. Nobody asks DNS for the others: servers keep the answer "no such name" for a while,
-    /// and a member that joins meanwhile would not be found.
+    /// The number of seats that have pods. Other seats are never looked up in DNS: servers cache NXDOMAIN, and a member
+    /// that joined in the meantime would not be found.
     seats: u32,
-    /// The pods whose data differs from that of most members.
+    /// The pods whose data differs from the majority's.
     differing: Vec<String>,
     /// The UID of the EtcdCluster.
     pub(crate) instance: String,
-    /// True once the cluster has bootstrapped.
+    /// Whether the cluster has bootstrapped.
     pub(crate) is_formed: bool,
-    /// True if the members have certificates and want one.
+    /// Whether the members use mutual TLS.
     pub(crate) tls: bool,
-    /// The image of the members' etcd.
+    /// The members' etcd image.
     pub(crate) etcd_image: String,
-    /// Credentials for the registry, which are those of the cluster's own images.
+    /// The cluster's image pull Secrets.
     pub(crate) pull_secrets: Vec<LocalObjectReference>,
 }
 
 impl Access {
-    /// The access to a cluster with that StatefulSet.
     pub(crate) fn new(cluster: &EtcdCluster, set: &StatefulSet) -> Self {
         let (names, namespace) = (Names::new(cluster.name_any()), cluster.namespace().unwrap_or_default());
         let template = set.spec.as_ref().map(|spec| &spec.template);
@@ -65,8 +64,8 @@ impl Access {
         }
     }
 
-    /// The client URLs of the seats that may give a snapshot, separated by commas. A seat whose data differs may not, unless
-    /// nobody knows which members are right.
+    /// The comma-separated client URLs of the seats that may provide a snapshot. A seat whose data differs is excluded,
+    /// unless it is unclear which members are correct.
     pub(crate) fn endpoints(&self) -> String {
         let is_right = |seat: &u32| self.is_in_doubt() || !self.differing.contains(&self.names.pod(*seat));
         let urls: Vec<String> = (0..self.seats)
@@ -76,39 +75,39 @@ impl Access {
         urls.join(",")
     }
 
-    /// True if the members' data differs, and no majority agrees.
+    /// Whether the members' data differs and no majority agrees.
     pub(crate) fn is_in_doubt(&self) -> bool {
         !self.differing.is_empty() && 2 * self.differing.len() >= self.seats as usize
     }
 
-    /// The URL at which the founding seat takes a snapshot.
+    /// The URL at which the founder accepts a snapshot.
     pub(crate) fn snapshot_url(&self) -> String {
         format!("{}/snapshot", self.url(0, SNAPSHOT_PORT))
     }
 
-    /// The URL at which a seat takes the snapshot for a rollback.
+    /// The URL at which a seat accepts the snapshot for a rollback.
     pub(crate) fn rollback_url(&self, request: &Request) -> String {
         format!("{}{}", self.url(request.seat, SNAPSHOT_PORT), request.path())
     }
 
     fn url(&self, seat: u32, port: u16) -> String {
         let scheme = if self.tls { "https" } else { "http" };
-        // The pod's resolver adds the domain. What members say of theirs must not lead a snapshot elsewhere.
+        // The pod's resolver appends the cluster domain. A domain that members report must not redirect a snapshot.
         let (pod, service) = (self.names.pod(seat), self.names.peer_service());
         format!("{scheme}://{pod}.{service}.{OWN_NAMESPACE}.svc:{port}")
     }
 }
 
-/// The answer to the question whether a cluster can be backed up now.
+/// Whether a cluster can be backed up now.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Reachability {
     Open(Access),
-    /// Not before something changes.
+    /// It cannot, until this cause is resolved.
     Closed(BackupCause),
 }
 
 impl Reachability {
-    /// Judges a cluster of that name by what there is.
+    /// Decides from the EtcdCluster `name` and its StatefulSet, either of which may be missing.
     pub(crate) fn new(name: &str, cluster: Option<&EtcdCluster>, set: Option<&StatefulSet>) -> Self {
         let closed = |reason, message: String| Self::Closed(BackupCause::new(reason, message));
         let Some(cluster) = cluster else {
@@ -140,7 +139,7 @@ mod tests {
     use crate::backup::tests::{access, cluster};
 
     #[test]
-    fn only_seats_with_pods_are_asked_for() {
+    fn only_seats_with_pods_are_endpoints() {
         let one = "http://db-0.db-peer.$(POD_NAMESPACE).svc:2379";
         assert_eq!(access(1, false).endpoints(), one);
         let two = "https://db-0.db-peer.$(POD_NAMESPACE).svc:2379,https://db-1.db-peer.$(POD_NAMESPACE).svc:2379";

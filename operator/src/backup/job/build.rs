@@ -1,4 +1,4 @@
-//! The Jobs that run `muster-backup`, and their pod, which the archiver has too. No client.
+//! Builds the Job of a backup, and the pod that all Jobs and the archiver share. Pure.
 
 use std::collections::BTreeMap;
 
@@ -27,21 +27,22 @@ use crate::pki::key;
 pub(super) const CONTAINER: &str = "backup";
 /// The label with which a pod asks AKS for workload identity.
 const AZURE_IDENTITY: &str = "azure.workload.identity/use";
-/// The place of a volume that is a store.
+/// The mount path of a PVC that is the store.
 const STORE_DIR: &str = "/backups";
-/// The folder with the Secret of a store.
+/// The mount path of the store's Secret.
 const SETTINGS_DIR: &str = "/etc/muster/store";
-/// The scratch folder. There etcd starts with a new snapshot, with the programs for it, or a replay builds its snapshot.
+/// The scratch folder. Verification keeps its programs there and starts etcd from the new snapshot there, and a replay
+/// builds its snapshot there.
 pub(super) const TRIAL_DIR: &str = "/trial";
-/// The folder with the certificate for the cluster.
+/// The mount path of the client certificate.
 const CERTIFICATES_DIR: &str = "/etc/muster/certificates";
-/// Time for which a Job that has ended stays, with its pod's log.
+/// How long a finished Job is kept, with its pod's log.
 pub(crate) const KEPT_SECONDS: i32 = 6 * 3600;
-/// Longest time of a backup whose spec names none.
+/// The default deadline of a backup.
 const DEADLINE_SECONDS: i64 = 6 * 3600;
-/// Further attempts of a backup.
+/// The number of retries of a backup.
 pub(super) const RETRIES: i32 = 3;
-/// Further attempts of a restore: it goes on until somebody has corrected what is wrong.
+/// The number of retries of a restore, which is retried until the user has fixed the problem.
 const ENDLESS: i32 = 1_000_000;
 
 /// The command that needs no certificate, as it only reads the store.
@@ -66,14 +67,14 @@ pub(crate) enum RestoreStep {
     Send { key: String, version: Version },
 }
 
-/// The parts of a Job that do not follow from its spec.
+/// The inputs of a Job that do not come from the user's spec.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct JobSettings<'a> {
     pub(crate) access: &'a Access,
-    /// Image with `muster-backup`.
+    /// The image that contains `muster-backup`.
     pub(crate) image: &'a str,
     pub(crate) users: Users,
-    /// What the namespace allows a container whose spec names no resources.
+    /// The namespace's bounds for a container whose spec sets no resources.
     pub(crate) bounds: ResourceBounds,
 }
 
@@ -83,7 +84,7 @@ impl JobSettings<'_> {
         self.job(name, owner, spec.job.as_ref(), self.save(spec, None))
     }
 
-    /// The spec of a Job that makes a backup; with the name and the retention of its schedule, if it has one.
+    /// The spec of a backup Job. `schedule` is the name and the retention policy of its schedule, if any.
     pub(crate) fn save(&self, spec: &EtcdBackupSpec, schedule: Option<(&str, Option<&BackupRetention>)>) -> JobSpec {
         let mut arguments = self.source(spec);
         arguments.extend(self.access.is_in_doubt().then(|| "--doubtful".to_owned()));
@@ -182,14 +183,14 @@ impl JobSettings<'_> {
             backoff_limit: Some(ENDLESS),
             active_deadline_seconds: work.settings.active_deadline_seconds,
             ttl_seconds_after_finished: Some(KEPT_SECONDS),
-            // The kubelet tries again, with what the Secrets hold then.
+            // The kubelet restarts the container, which then reads the current content of the Secrets.
             template: self.pod(work, "OnFailure"),
             ..JobSpec::default()
         };
         self.job(&self.access.names.restore_job(), owner, restore.job.as_ref(), spec)
     }
 
-    /// Puts the program where etcd's image can run it.
+    /// The init container that copies `muster-backup` to where a container with etcd's image can run it.
     fn install(&self, work: &Work<'_>) -> Container {
         Container {
             name: "install".into(),
@@ -232,7 +233,7 @@ impl JobSettings<'_> {
         let added = work.settings.env.iter().map(|added| value(&added.name, &added.value));
         let variables = added.chain(work.store.settings.iter().map(|(name, text)| value(name, text)));
         let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
-        // Only etcd's image has the programs to try a snapshot with.
+        // Only etcd's image has the programs that verify a snapshot.
         let etcd_image = (work.load == Load::Verify).then_some(self.access.etcd_image.as_str());
         let install = etcd_image.map(|_| self.install(&work));
         let container = Container {
@@ -296,7 +297,7 @@ fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
 /// A run of `muster-backup`.
 pub(crate) struct Work<'a> {
     pub(crate) task: &'static str,
-    /// The arguments beside those for store and certificates.
+    /// The arguments other than those for the store and the certificates.
     pub(crate) arguments: Vec<String>,
     pub(crate) store: &'a BackupStore,
     pub(crate) settings: BackupJob,
@@ -313,7 +314,7 @@ impl Work<'_> {
         self.store.claim_name.as_ref().filter(|_| self.store.url.is_none())
     }
 
-    /// The volumes of the store, and their places.
+    /// The volumes for the store and the scratch folder, and their mounts.
     fn volumes(&self) -> (Vec<Volume>, Vec<VolumeMount>) {
         let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
         if let Some(pvc) = self.claim() {
@@ -395,7 +396,7 @@ fn pod_metadata(names: &Names, work: &Work<'_>) -> ObjectMeta {
     ]);
     let mut metadata = metadata(Some(&work.settings), own);
     let labels = metadata.labels.get_or_insert_default();
-    // The CRD refuses it too. With it, the cluster's Services would send clients to this pod.
+    // The CRD rejects this label too. With it, the cluster's Services would route clients to this pod.
     labels.remove(CLUSTER_LABEL);
     if work.uses_azure_identity() {
         labels
@@ -405,7 +406,7 @@ fn pod_metadata(names: &Names, work: &Work<'_>) -> ObjectMeta {
     metadata
 }
 
-/// The certificate that agents show to etcd, and the authorities to trust.
+/// The volume with the agents' client certificate and the CA bundle.
 fn certificate(names: &Names) -> Volume {
     let file = |name: &str| KeyToPath {
         key: name.to_owned(),
@@ -423,7 +424,7 @@ fn certificate(names: &Names) -> Volume {
     }
 }
 
-/// The arguments for what stays in the store.
+/// The arguments for a retention policy.
 fn kept(retention: &BackupRetention) -> Vec<String> {
     let flags = [
         ("--keep-last", retention.last),

@@ -1,13 +1,13 @@
-//! Draws the pods that mount one store PVC to one node. An archiver keeps its PVC mounted, and a `ReadWriteOnce` volume
-//! cannot be attached to a second node meanwhile. No client.
+//! Schedules the pods that mount the same store PVC onto one node. An archiver keeps its PVC mounted, and a
+//! `ReadWriteOnce` volume cannot be attached to a second node meanwhile. Pure.
 
 use k8s_openapi::api::core::v1::{PodAffinityTerm, PodSpec, WeightedPodAffinityTerm};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use muster_api::digest;
 use muster_api::names::STORE_CLAIM;
 
-/// Labels a pod that mounts `claim`, and has it prefer a node with another such pod. A requirement would block pods whose
-/// volume is `ReadWriteMany`, and that could run elsewhere.
+/// Labels a pod that mounts `claim`, and makes it prefer a node with another such pod. A required affinity would block
+/// pods with a `ReadWriteMany` volume, which could run elsewhere.
 pub(super) fn share(claim: &str, metadata: &mut ObjectMeta, pod: &mut PodSpec) {
     let label = (STORE_CLAIM.to_owned(), digest(claim.as_bytes()));
     metadata.labels.get_or_insert_default().extend([label.clone()]);

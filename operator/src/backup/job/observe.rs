@@ -1,4 +1,4 @@
-//! Reads what a backup or a restore depends on: its cluster, its Job, and the results of the Job's pods. Client required.
+//! Reads what a backup or a restore depends on: its cluster, its Job, and the results of the Job's pods.
 
 use std::time::Duration;
 
@@ -31,28 +31,28 @@ use crate::k8s::watch::Kind;
 use crate::k8s::{decode, response_limits};
 use crate::runtime::context::Context;
 
-/// A Job, and what its pods say.
+/// A Job and the results of its pods.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct JobView {
     pub(crate) metadata: ObjectMeta,
     pub(crate) started: Option<Time>,
-    /// The end of its work. Beside a sidecar, Kubernetes may never end the Job itself.
+    /// Set once the work has finished. With a sidecar, Kubernetes may never finish the Job itself.
     pub(crate) end: Option<JobEnd>,
-    /// True if Muster's container works at the moment.
+    /// Whether Muster's container is running.
     pub(crate) works: bool,
     /// The result in the termination message of the pod that succeeded, or else of the newest that has one.
     pub(crate) result: Option<BackupResult>,
-    /// The obstacle that keeps its newest pod from running, or has ended it.
+    /// What keeps the newest pod from running, or has terminated it.
     pub(crate) obstacle: Option<Obstacle>,
     /// What the operator has to do because of a sidecar.
     pub(crate) sidecar: Option<SidecarStep>,
 }
 
-/// The end of a Job.
+/// When and how a Job finished.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct JobEnd {
     pub(crate) at: Option<Time>,
-    /// Kubernetes' message, if it has failed for good.
+    /// Kubernetes' message, if the Job has failed permanently.
     pub(crate) failure: Option<String>,
 }
 
@@ -82,7 +82,7 @@ pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Res
     Ok(Reachability::new(name, cluster.as_ref(), set.as_ref()))
 }
 
-/// Reads what a Job with these settings needs beside its spec.
+/// Completes the settings of a Job. If `job` sets no resources, this reads the namespace's bounds for the defaults.
 ///
 /// # Errors
 /// A request failed.
@@ -119,7 +119,7 @@ where
     }
 }
 
-/// Reads a Job and its pods; none if there is no Job of that name.
+/// Reads a Job and its pods, if the Job exists.
 ///
 /// # Errors
 /// A request failed.
@@ -148,7 +148,7 @@ pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Resul
     Ok(Some(JobView { obstacle, ..view }))
 }
 
-/// Finds what keeps Muster's container from running, or has ended it without a result.
+/// Finds what keeps Muster's container from running, or has terminated it without a result.
 async fn obstacle(
     context: &Context,
     namespace: &str,
@@ -163,14 +163,14 @@ async fn obstacle(
                 .to_owned(),
         });
     }
-    // After an attempt that explained itself, only the next pod can be in trouble. A sidecar's end is not the cause.
-    let newest = newest.filter(|pod| !pods::has_explained_its_end(pod));
+    // If an attempt left a result, only the next pod can have an obstacle. The exit of a sidecar is not the cause.
+    let newest = newest.filter(|pod| !pods::has_result(pod));
     let found = of_job(&context.client, namespace, job, newest, now).await;
     found.or_else(|| pods::obstacle(newest?, now))
 }
 
 impl JobView {
-    /// A view of a Job and its pods, the newest first.
+    /// Builds the view from a Job and its pods, which are sorted newest first.
     pub(super) fn new(job: &Job, pods: &[Pod], now: Timestamp) -> Self {
         let status = job.status.clone().unwrap_or_default();
         let holds = |condition: &&JobCondition| condition.status == "True";
@@ -224,8 +224,8 @@ impl JobEnd {
     }
 }
 
-/// True if a Job is the one of a backup: it was made for it, or the EtcdBackup was made for a Job of the schedule.
-/// A Job of Muster that has the backup's name and no owner was restored together with it.
+/// Whether a Job belongs to a backup: the Job was created for the EtcdBackup, or the EtcdBackup for a schedule's Job. A
+/// Muster Job with the backup's name and no owner was restored together with the backup.
 pub(crate) fn is_job_of(job: &ObjectMeta, backup: &ObjectMeta) -> bool {
     let owned = job
         .owner_references
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_words_count_also_while_the_next_attempt_works() {
+    fn the_newest_result_counts_even_while_the_next_attempt_runs() {
         let working = pod(json!({ "running": {} }), failed("StoreFull"));
         let view = JobView::new(
             &Job::default(),
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_has_ended_when_kubernetes_says_so() {
+    fn a_job_is_finished_once_it_is_complete_or_failed() {
         let with = |kind: &str| {
             let condition = json!({ "type": kind, "status": "True", "message": "Job was active too long" });
             let job = json!({ "metadata": {}, "status": { "conditions": [condition] } });

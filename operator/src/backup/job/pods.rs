@@ -1,5 +1,5 @@
-//! What the status of a Job's pod says about Muster's container. Admission may have added other containers, whose states and
-//! termination messages are not the result. No client.
+//! Reads the state of Muster's container from the status of a Job's pod. Admission may have added other containers,
+//! whose states and termination messages are not the result. Pure.
 
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -15,7 +15,7 @@ const INITIALIZING: SignedDuration = SignedDuration::from_secs(30);
 /// How long Muster's container may wait beside others before they are reported. Images are pulled in this time.
 const STARTING: SignedDuration = SignedDuration::from_mins(2);
 
-/// The part of a pod that is read. Anybody may make hundreds of large pods with the same labels.
+/// Drops the parts of a pod that are not read. Any user can create hundreds of large pods with the same labels.
 pub(crate) fn slim(pod: Pod) -> Pod {
     Pod {
         metadata: ObjectMeta {
@@ -58,7 +58,7 @@ fn phase(pod: &Pod) -> Option<&str> {
     pod.status.as_ref()?.phase.as_deref()
 }
 
-/// How Muster's container has exited, unless it runs or waits.
+/// How Muster's container exited, unless it is running or waiting.
 pub(super) fn exit(pod: &Pod) -> Option<&ContainerStateTerminated> {
     terminated(own(pod)?)
 }
@@ -68,7 +68,7 @@ pub(super) fn works(pod: &Pod) -> bool {
     state.is_some_and(|state| state.running.is_some())
 }
 
-/// The result of the last run of Muster's container that has left any.
+/// The most recent result that Muster's container has left.
 pub(super) fn last_result(pod: &Pod) -> Option<BackupResult> {
     let container = own(pod)?;
     let states = [&container.state, &container.last_state].into_iter();
@@ -85,13 +85,13 @@ pub(crate) fn last_failure(pod: &Pod) -> Option<BackupFailure> {
     }
 }
 
-/// Whether Muster's container has done its work, even if it was killed after it had said so.
+/// Whether Muster's container has done its work, even if it was killed after reporting success.
 pub(super) fn has_succeeded(pod: &Pod) -> bool {
     let is_good = |result| !matches!(result, BackupResult::Failed(_));
     exit(pod).is_some_and(|exit| exit.exit_code == 0 || result(exit).is_some_and(is_good))
 }
 
-pub(super) fn has_explained_its_end(pod: &Pod) -> bool {
+pub(super) fn has_result(pod: &Pod) -> bool {
     exit(pod).and_then(result).is_some()
 }
 
@@ -111,7 +111,7 @@ pub(super) fn completes_its_job(pod: &Pod) -> bool {
     phase(pod) != Some("Failed") && containers(pod).all(is_done)
 }
 
-/// The obstacles that only a Job's pod has: a container that fails is not restarted, and one that hangs holds Muster's back.
+/// The obstacles specific to a Job's pod: a failed container is not restarted, and one that hangs delays Muster's.
 pub(super) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     if let Some(exit) = exit(pod).filter(|exit| exit.started_at.is_some()) {
         return Some(Obstacle {
@@ -126,7 +126,7 @@ pub(super) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     })
 }
 
-/// The init containers, the last first. They start one after another, so the last that has started is the one in the way.
+/// The init containers in reverse order. They start one after another, so the last one started is the one that blocks.
 fn init_containers(pod: &Pod) -> impl Iterator<Item = &ContainerStatus> {
     let containers = pod.status.iter().flat_map(|status| &status.init_container_statuses);
     containers.flat_map(|containers| containers.iter().rev())

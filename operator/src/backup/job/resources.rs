@@ -1,5 +1,5 @@
-//! The default requests and limits of a Job's containers, fitted to the namespace's LimitRanges and ResourceQuotas. No fixed
-//! values suit all namespaces: a quota demands limits, and a LimitRange bounds them from both sides. No client.
+//! The default requests and limits of a Job's containers, fitted to the namespace's LimitRanges and ResourceQuotas. No
+//! fixed values suit all namespaces: a quota demands limits, and a LimitRange bounds them from both sides. Pure.
 
 use std::collections::BTreeMap;
 
@@ -12,18 +12,18 @@ const MI: f64 = 1_048_576.0;
 /// Quota scopes that select every pod of a Job.
 const SCOPES: [&str; 2] = ["NotBestEffort", "NotTerminating"];
 
-/// The amounts of one resource where nothing bounds them, in millicores or MiB.
+/// The preferred amounts of one resource, in millicores or MiB.
 #[derive(Debug, Clone, Copy)]
 struct Wanted {
     request: f64,
     limit: f64,
-    /// The limit below which a quota does not push it.
+    /// A quota never lowers the limit below this.
     floor: f64,
-    /// The most that is requested only in order to keep a ratio.
+    /// The largest request that is made only to satisfy a limit-to-request ratio.
     reserve: f64,
 }
 
-/// Compression takes a processor or two if nothing else on the node wants them, with a tenth of the share of an etcd there.
+/// Compression uses one or two cores if the node is idle, with a tenth of the CPU shares of an etcd on that node.
 const CPU: Wanted = Wanted {
     request: 10.0,
     limit: 2000.0,
@@ -42,7 +42,8 @@ const TRIAL_MEMORY: Wanted = Wanted {
     ..MEMORY
 };
 
-/// No quota lowers an archiver's limits. Its own pod uses the quota, so that each new limit would lead to another.
+/// A quota never lowers an archiver's limits. Its own pod counts against the quota, so each new limit would lead to
+/// another.
 const ARCHIVER_CPU: Wanted = Wanted {
     limit: 1000.0,
     floor: 1000.0,
@@ -58,9 +59,9 @@ const ARCHIVER_MEMORY: Wanted = Wanted {
 /// The work of a container, as far as its resources and its scratch volume depend on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Load {
-    /// Passes a snapshot through.
+    /// Streams a snapshot.
     Stream,
-    /// Also starts etcd from it.
+    /// Streams a snapshot and starts etcd from it.
     Verify,
     /// Builds a snapshot from another one and from segments.
     Replay,
@@ -100,7 +101,7 @@ impl ResourceBounds {
     }
 }
 
-/// An amount as the API server writes it: in the larger unit if that is exact.
+/// Formats an amount as the API server does: in the larger unit if that is exact.
 fn text(amount: f64, step: f64, [small, large]: [&str; 2]) -> String {
     match amount % step == 0.0 {
         true => format!("{}{large}", amount / step),
@@ -115,7 +116,7 @@ struct Bounds {
     max: f64,
     /// The largest limit, as a multiple of the request.
     ratio: f64,
-    /// What the quotas have left.
+    /// The unused part of the quotas.
     free_requests: f64,
     free_limits: f64,
 }
@@ -176,7 +177,7 @@ impl Bounds {
         let most = (wanted.reserve.max(least) * self.ratio).floor();
         let mut limit = wanted.limit.min(most).min(self.max).max(self.min);
         let floor = wanted.floor.max(self.min);
-        // Halving does not lower a request that is already the least.
+        // Halving does not lower a request that is already at its minimum.
         let requests_too_much = |limit| request(limit) > least.max(self.free_requests / 2.0);
         while limit > floor && (limit > self.free_limits / 2.0 || requests_too_much(limit)) {
             limit = (limit / 2.0).floor().max(floor);

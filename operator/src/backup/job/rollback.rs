@@ -1,4 +1,4 @@
-//! The Job that stages the snapshot of a rollback on a running cluster's seat. No client.
+//! Builds the Job that stages the snapshot of a rollback on a seat of a running cluster. Pure.
 
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -30,7 +30,7 @@ pub(crate) enum RollbackData {
     Point {
         target: RestoreTarget,
         timeline: Option<String>,
-        /// Whose history the target means, unless a timeline is named.
+        /// The clusters in whose history the target is looked up, unless a timeline is named.
         lineage: Lineage,
     },
     /// The snapshot with this key.
@@ -46,7 +46,7 @@ pub(crate) struct RollbackJob {
     pub(crate) settings: BackupJob,
     /// The members' etcd version, which must be able to read the data.
     pub(crate) version: Option<Version>,
-    /// The seconds that the Job may take.
+    /// The Job's deadline, in seconds.
     pub(crate) lifetime: i64,
 }
 

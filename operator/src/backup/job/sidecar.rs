@@ -1,4 +1,4 @@
-//! Backup Jobs whose pod has an injected sidecar that outlives Muster's container. Kubernetes neither ends nor retries such a
+//! Backup Jobs whose pod has an injected sidecar that outlives Muster's container. Kubernetes neither finishes nor retries such a
 //! Job, and the operator has no permission to change or delete pods. So it acts on the Job:
 //!
 //! ```text
@@ -7,7 +7,7 @@
 //! ```
 //!
 //! The Job controller does not count a pod that it removes as failed. An annotation does, and is written in the same patch, so
-//! an operator that restarts goes on from there. Unlike `suspend`, parallelism does not reset the Job's deadline.
+//! an operator that restarts continues from there. Unlike `suspend`, parallelism does not reset the Job's deadline.
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::Pod;
@@ -26,7 +26,7 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::{delete_job, merging};
 use crate::runtime::context::Context;
 
-/// Seconds before the second attempt. They double with each failure, as those of the Job controller do.
+/// The seconds before the second attempt. The delay doubles with each failure, as the Job controller's does.
 const BACKOFF: i64 = 10;
 
 /// The failed attempts whose pods were removed.
@@ -43,7 +43,7 @@ impl Attempts {
     }
 }
 
-/// The next step for a Job that Kubernetes has not ended.
+/// The next step for a Job that Kubernetes has not finished.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum SidecarStep {
     /// Wait for the backoff, or for the Job controller.
@@ -55,7 +55,7 @@ pub(crate) enum SidecarStep {
 }
 
 impl SidecarStep {
-    /// The step for a Job with these pods, the newest first; none if Kubernetes does what is needed.
+    /// The step for a Job with these pods, sorted newest first. Returns `None` if Kubernetes needs no help.
     pub(super) fn of(job: &Job, pods: &[Pod], now: Timestamp) -> Option<Self> {
         if let Some(pod) = pods.iter().find(|pod| pods::has_succeeded(pod)) {
             // After a sidecar's failure, the Job would repeat the backup.

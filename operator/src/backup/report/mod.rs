@@ -1,7 +1,6 @@
-//! The last backup of a cluster, as its EtcdCluster tells it: the condition `BackedUp`, and the time of the last good one. Client
-//! required.
+//! Reports backups on the EtcdCluster: the `BackedUp` condition, and the last successful backup.
 //!
-//! They have an owner of their own among the writers of the status, since a look at the cluster knows nothing of backups.
+//! These fields have their own field manager, because the cluster's reconciler knows nothing about backups.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
@@ -25,12 +24,12 @@ use crate::runtime::context::Context;
 
 pub(crate) mod schedules;
 
-/// The words between the message about a blocked schedule and that about a failed backup.
+/// Separates the message about a blocked schedule from that about a failed backup.
 const ALSO: &str = " Before that, ";
-/// The words in the message about a backup that no quorum confirmed.
+/// The phrase that marks the message about a backup that no quorum confirmed.
 const DOUBTFUL: &str = "is doubtful";
 
-/// Tells a cluster how its last backup ended, if the cluster is still there.
+/// Reports the result of a backup on its cluster, if the cluster still exists.
 ///
 /// # Errors
 /// A request failed.
@@ -41,7 +40,7 @@ pub(super) async fn report(
     status: &EtcdBackupStatus,
 ) -> Result<(), ReconcileError> {
     if cluster.is_empty() {
-        // A spec that names none.
+        // The spec names no cluster.
         return Ok(());
     }
     let namespace = backup.namespace.as_deref().unwrap_or_default();
@@ -50,7 +49,7 @@ pub(super) async fn report(
     };
     let own = schedule_of(backup);
     let others = schedules::schedules(context, namespace, &cluster.name_any()).await?;
-    // The CronJob of a schedule whose update was rejected goes on with the old spec.
+    // If the update of a schedule's CronJob was rejected, the CronJob keeps running with the old spec.
     let counts =
         |schedule: &&EtcdBackupSchedule| Some(&schedule.name_any()) != own || schedules::blocked(schedule).is_some();
     let others = others.iter().filter(counts);
@@ -61,7 +60,7 @@ pub(super) async fn report(
         status,
         complaint,
     };
-    let (condition, last) = ended.told(&cluster, &Time(Timestamp::now()));
+    let (condition, last) = ended.outcome(&cluster, &Time(Timestamp::now()));
     if failed {
         let event = event(EventType::Warning, failure(status), &condition.message);
         context.events.publish(&cluster, &[event]).await;
@@ -70,12 +69,12 @@ pub(super) async fn report(
     write(context, &cluster, Some(&condition), last.as_ref(), None).await
 }
 
-/// True if the backup has a snapshot that no quorum confirmed. It counts as a failure wherever a good backup is asked for.
+/// Whether the backup has a snapshot that no quorum confirmed. Such a backup never counts as successful.
 pub(crate) fn is_doubtful(status: &EtcdBackupStatus) -> bool {
     status.snapshot.as_ref().is_some_and(|snapshot| snapshot.doubtful)
 }
 
-/// The reason for a backup that is no good one.
+/// The reason for an unsuccessful backup.
 fn failure(status: &EtcdBackupStatus) -> Reason {
     if is_doubtful(status) {
         Reason::SnapshotDoubtful
@@ -84,7 +83,7 @@ fn failure(status: &EtcdBackupStatus) -> Reason {
     }
 }
 
-/// Tells a cluster that a schedule of it is late, if the cluster is still there.
+/// Reports an overdue schedule on its cluster, if the cluster still exists.
 ///
 /// # Errors
 /// A request failed.
@@ -106,8 +105,8 @@ pub(super) async fn overdue(
     write(context, &cluster, Some(&condition), last.as_ref(), None).await
 }
 
-/// Makes `BackedUp` false while a schedule of the cluster is blocked, and takes that back when none is any more. `is_blocked`
-/// is whether the caller knows of one.
+/// Sets `BackedUp` to false while a schedule of the cluster is blocked, and reverts that once none is. `is_blocked` is
+/// whether the caller knows of a blocked schedule.
 ///
 /// # Errors
 /// A request failed, or the cluster changed meanwhile.
@@ -141,8 +140,8 @@ pub(super) async fn blocked(
     Ok(())
 }
 
-/// The condition of a cluster with these active schedules. The message of a blocked schedule carries a failed backup along, so
-/// that correcting the schedule does not make that failure disappear.
+/// The condition of a cluster with these active schedules. The message about a blocked schedule retains an earlier
+/// backup failure, so that correcting the schedule does not hide that failure.
 fn with_schedules(cluster: &EtcdCluster, schedules: &[EtcdBackupSchedule], now: &Time) -> Option<Condition> {
     let before = previous(cluster, BACKED_UP);
     let was = |reason: Reason| before.filter(|before| before.reason == reason.name());
@@ -202,17 +201,18 @@ async fn write(
         .map_err(ReconcileError::writing("record the last backup in the status"))
 }
 
-/// A backup that has ended.
+/// A finished backup.
 struct EndedBackup<'a> {
     name: &'a str,
     status: &'a EtcdBackupStatus,
-    /// The sentence about another schedule of the cluster that brings no backups: a good one here does not make up for it.
+    /// The reason and the message for another schedule of the cluster that produces no backups. A success here does not
+    /// hide it.
     complaint: Option<(Reason, String)>,
 }
 
 impl EndedBackup<'_> {
-    /// The condition, and the last good backup: the newest one, whichever ended last.
-    fn told(self, cluster: &EtcdCluster, now: &Time) -> (Condition, Option<LastBackup>) {
+    /// The condition, and the last successful backup: the one with the newest snapshot, whichever finished last.
+    fn outcome(self, cluster: &EtcdCluster, now: &Time) -> (Condition, Option<LastBackup>) {
         let Self {
             name,
             status,
@@ -278,7 +278,7 @@ mod tests {
         }
     }
 
-    fn told(
+    fn outcome(
         cluster: &EtcdCluster,
         name: &str,
         status: &EtcdBackupStatus,
@@ -289,11 +289,11 @@ mod tests {
             status,
             complaint: None,
         };
-        ended.told(cluster, now)
+        ended.outcome(cluster, now)
     }
 
     #[test]
-    fn a_good_backup_does_not_hide_a_schedule_that_fails() {
+    fn a_successful_backup_does_not_hide_a_failing_schedule() {
         let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let mut offsite = crate::backup::tests::schedule();
         assert_eq!(schedules::complaint(&offsite), None);
@@ -307,7 +307,7 @@ mod tests {
             status: &status,
             complaint: schedules::complaint(&offsite),
         };
-        let (condition, last) = ended.told(&cluster, &Time(Timestamp::UNIX_EPOCH));
+        let (condition, last) = ended.outcome(&cluster, &Time(Timestamp::UNIX_EPOCH));
         assert_eq!(
             (condition.status.as_str(), last.unwrap().name),
             ("False", "hourly-7".into())
@@ -318,18 +318,18 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_does_not_hide_the_last_good_backup() {
+    fn a_failure_does_not_hide_the_last_successful_backup() {
         let mut cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let now = Time(Timestamp::UNIX_EPOCH);
-        let (condition, last) = told(&cluster, "a", &status(None), &now);
+        let (condition, last) = outcome(&cluster, "a", &status(None), &now);
         assert_eq!((condition.status.as_str(), &last), ("False", &None));
-        let (condition, last) = told(&cluster, "b", &status(Some("2027-01-02T00:00:00Z")), &now);
+        let (condition, last) = outcome(&cluster, "b", &status(Some("2027-01-02T00:00:00Z")), &now);
         assert_eq!(condition.status, "True");
         cluster.status = Some(EtcdClusterStatus {
             last_backup: last,
             ..EtcdClusterStatus::default()
         });
-        let (condition, last) = told(&cluster, "c", &status(None), &now);
+        let (condition, last) = outcome(&cluster, "c", &status(None), &now);
         assert!(
             condition
                 .message
@@ -337,12 +337,12 @@ mod tests {
             "{condition:?}"
         );
         assert_eq!(last.unwrap().name, "b");
-        let (_, last) = told(&cluster, "d", &status(Some("2027-01-01T00:00:00Z")), &now);
+        let (_, last) = outcome(&cluster, "d", &status(Some("2027-01-01T00:00:00Z")), &now);
         assert_eq!(last.unwrap().name, "b", "it was begun earlier and ended later");
     }
 
     #[test]
-    fn a_blocked_schedule_is_told_until_it_is_corrected_and_hides_no_failure() {
+    fn a_blocked_schedule_is_reported_until_it_is_corrected_and_hides_no_failure() {
         let now = Time(Timestamp::UNIX_EPOCH);
         let mut blocked = crate::backup::tests::schedule();
         blocked.status = Some(EtcdBackupScheduleStatus {
@@ -352,7 +352,7 @@ mod tests {
         let new = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let (saved, failed) = (status(Some("2027-01-02T00:00:00Z")), status(None));
         for backup in [None, Some(&saved), Some(&failed)] {
-            let (before, last) = backup.map(|backup| told(&new, "b", backup, &now)).unzip();
+            let (before, last) = backup.map(|backup| outcome(&new, "b", backup, &now)).unzip();
             let with = |condition: &Option<Condition>| {
                 let mut cluster = new.clone();
                 cluster.status = Some(EtcdClusterStatus {
@@ -377,11 +377,11 @@ mod tests {
     }
 
     #[test]
-    fn a_doubtful_snapshot_is_no_good_backup() {
+    fn a_doubtful_snapshot_is_not_a_successful_backup() {
         let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(3));
         let mut status = status(Some("2027-01-02T00:00:00Z"));
         status.snapshot.as_mut().unwrap().doubtful = true;
-        let (condition, last) = told(&cluster, "b", &status, &Time(Timestamp::UNIX_EPOCH));
+        let (condition, last) = outcome(&cluster, "b", &status, &Time(Timestamp::UNIX_EPOCH));
         assert_eq!((condition.status.as_str(), last), ("False", None));
         assert_eq!(condition.reason, Reason::SnapshotDoubtful.name());
     }

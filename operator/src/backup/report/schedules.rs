@@ -1,4 +1,4 @@
-//! The schedules that are to back a cluster up. Client required.
+//! Lists a cluster's EtcdBackupSchedules, and reads and writes their status for both controllers.
 
 use kube::ResourceExt;
 use kube::api::{ListParams, Patch};
@@ -12,12 +12,12 @@ use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
-/// The words that the message of a blocked schedule begins with, and by which it is known.
+/// The prefix of a blocked schedule's message, by which that state is recognized.
 pub(crate) const BLOCKED: &str = "Backups cannot be scheduled: ";
-/// The words by which the sentence about a late schedule is known.
+/// The phrase by which the message of an overdue schedule is recognized.
 pub(crate) const LATE: &str = "has begun no backup in time";
 
-/// Lists the schedules of a cluster that are not suspended, by name.
+/// Lists the cluster's schedules that are not suspended, sorted by name.
 ///
 /// # Errors
 /// The request failed.
@@ -31,7 +31,7 @@ pub(crate) async fn schedules(
     Ok(found)
 }
 
-/// Lists all schedules of a cluster, by name.
+/// Lists all schedules of a cluster, sorted by name.
 ///
 /// # Errors
 /// The request failed.
@@ -56,7 +56,7 @@ pub(crate) async fn all_schedules(
     Ok(found)
 }
 
-/// Writes into the status of a schedule, if it is still there.
+/// Patches the status of a schedule, if the schedule still exists.
 ///
 /// # Errors
 /// The request failed.
@@ -76,7 +76,7 @@ pub(crate) async fn patch_status(
     }
 }
 
-/// The sentence about a schedule that cannot start backups, if it cannot.
+/// The message about a schedule that cannot start backups.
 pub(crate) fn blocked(schedule: &EtcdBackupSchedule) -> Option<String> {
     let why = schedule.status.as_ref()?.message.as_ref()?.strip_prefix(BLOCKED)?;
     Some(format!(
@@ -85,8 +85,8 @@ pub(crate) fn blocked(schedule: &EtcdBackupSchedule) -> Option<String> {
     ))
 }
 
-/// The reason and the sentence about a schedule that brings no backup, if it does not: it is blocked, the last one failed, or
-/// none begins.
+/// The reason and the message for a schedule that produces no backups: it is blocked, its last backup failed, or it is
+/// overdue.
 pub(super) fn complaint(schedule: &EtcdBackupSchedule) -> Option<(Reason, String)> {
     if let Some(blocked) = blocked(schedule) {
         return Some((Reason::ScheduleBlocked, blocked));
@@ -95,6 +95,6 @@ pub(super) fn complaint(schedule: &EtcdBackupSchedule) -> Option<(Reason, String
     let late = status.message.as_ref().filter(|message| message.contains(LATE));
     let why = status.last_failure.as_ref().or(late)?;
     let name = schedule.name_any();
-    let sentence = format!("EtcdBackupSchedule {name} is not producing backups: {why}");
-    Some((Reason::BackupOverdue, sentence))
+    let message = format!("EtcdBackupSchedule {name} is not producing backups: {why}");
+    Some((Reason::BackupOverdue, message))
 }

@@ -1,5 +1,5 @@
-//! The consequences of a backup that has ended: for its schedule, and for EtcdBackups whose snapshots are gone. Each step can be
-//! repeated: an operator that ends in between begins again with the first. Client required.
+//! Follows up on a finished backup: updates its schedule and its cluster, and deletes the EtcdBackups whose snapshots
+//! were pruned. Every step is idempotent, because an interrupted operator starts again from the first.
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -20,10 +20,10 @@ use crate::k8s::patch::{delete_preconditions, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
-/// Number of failed backups of a schedule that stay. Nothing else would ever delete them.
+/// The number of failed EtcdBackups to keep per schedule. Retention never deletes them, as they have no snapshot.
 const FAILED_KEPT: usize = 3;
 
-/// Tells the cluster and the schedule of a backup how it ended, and deletes the EtcdBackups that have lost their snapshots by it.
+/// Reports a backup's result to its cluster and its schedule, and deletes the EtcdBackups whose snapshots it pruned.
 ///
 /// # Errors
 /// A request failed.
@@ -38,7 +38,7 @@ pub(super) async fn follow_up(
         return report(context, cluster, backup, status).await;
     };
     let namespace = backup.namespace.as_deref().unwrap_or_default();
-    let told = match status.phase {
+    let patch = match status.phase {
         Some(BackupPhase::Completed) if !is_doubtful(status) => {
             json!({ "lastCompletedAt": status.completed_at, "lastFailure": null })
         }
@@ -47,8 +47,9 @@ pub(super) async fn follow_up(
             json!({ "lastFailure": format!("{name}: {}", status.message.as_deref().unwrap_or_default()) })
         }
     };
-    // The schedule first: the cluster hears of all that fail, and two may end at the same time.
-    schedules::patch_status(context, namespace, schedule, told).await?;
+    // Update the schedule first: the cluster's condition covers all failing schedules, and two backups may finish
+    // together.
+    schedules::patch_status(context, namespace, schedule, patch).await?;
     report(context, cluster, backup, status).await?;
     let pruned = match job.and_then(|job| job.result.as_ref()) {
         Some(BackupResult::Saved(saved)) => saved.pruned.as_slice(),
@@ -66,8 +67,8 @@ pub(super) async fn follow_up(
     Ok(())
 }
 
-/// Gives a backup that has ended, and its Job, the label by which nobody watches them any more; the Job first, so that it does
-/// not get another EtcdBackup when somebody deletes this one. The backup also gets a copy of its status: see [`repair`].
+/// Labels a finished backup and its Job, which removes them from the watches. The Job goes first, so that it does not
+/// get a new EtcdBackup if this one is deleted. The backup also gets a copy of its status: see [`super::repair`].
 ///
 /// # Errors
 /// A request failed.
@@ -104,7 +105,7 @@ pub(super) async fn forget(
     }
 }
 
-/// A backup of a schedule that has ended.
+/// A finished backup of a schedule.
 #[derive(Debug, Clone, PartialEq)]
 struct PastBackup {
     name: String,
@@ -128,7 +129,7 @@ impl PastBackup {
     }
 }
 
-/// The backups whose snapshots were deleted, and failed ones beside the newest.
+/// The backups to delete: those whose snapshots were pruned, and all but the newest failed ones.
 fn outdated(mut past: Vec<PastBackup>, pruned: &[String]) -> Vec<PastBackup> {
     past.sort_by_key(|backup| std::cmp::Reverse(backup.created));
     let mut failed = 0;
@@ -148,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_deleted_has_lost_its_snapshot_or_is_one_of_many_failures() {
+    fn pruned_backups_and_the_oldest_failures_are_deleted() {
         let backup = |name: &str, created, key: Option<&str>| PastBackup {
             name: name.into(),
             uid: name.into(),

@@ -1,4 +1,4 @@
-//! One look at one EtcdBackup. Client required.
+//! The EtcdBackup controller. It creates a backup's Job, derives the status from it, and follows up when it finishes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,15 +29,15 @@ pub(crate) mod repair;
 pub(super) mod status;
 mod summary;
 
-/// The pause of looks at a backup whose cluster cannot be backed up yet.
+/// The requeue delay while the cluster cannot be backed up.
 const WAIT: Duration = Duration::from_secs(30);
-/// Shortest and longest pause of looks at a Job whose pod does not run: Events say why, and are not watched.
-const PAUSES: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(30)];
+/// The bounds of the requeue delay while a Job's pod is not running. Events give the cause, and they are not watched.
+const REQUEUE: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(30)];
 
-/// Brings a backup one step further: makes its Job, or reads how that is.
+/// Advances a backup by one step: creates its Job, or updates the status from the Job.
 ///
 /// # Errors
-/// A request failed. The look is to be repeated.
+/// A request failed, and the reconciliation has to be repeated.
 pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Action, ReconcileError> {
     let (namespace, name) = place(key);
     let backups = objects::<EtcdBackup>(&context.client, &namespace);
@@ -78,7 +78,7 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
         let written = backups.patch_status(&name, &parameters, &Patch::Apply(&patch)).await;
         written.map_err(ReconcileError::writing("update the EtcdBackup status"))?;
     }
-    // First of all the user knows how it ended: what follows may take a while, and is repeated after an interruption.
+    // The status is written first, because the follow-up may take a while and is repeated after an interruption.
     if let Some(phase) = status.phase.filter(|phase| phase.is_final()) {
         tracing::info!(
             backup = format!("{namespace}/{name}"),
@@ -109,7 +109,7 @@ async fn finish(
     finish::forget(context, backup, status).await
 }
 
-/// The status of a backup with a Job of its name, and the next look.
+/// The status of a backup for which a Job with its name exists, and the next requeue.
 fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
     let name = job.metadata.name.as_deref().unwrap_or_default();
     if !is_job_of(&job.metadata, backup) {
@@ -124,13 +124,13 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
     let status = status::of_job(job, Time(now));
     let next = match &job.sidecar {
         _ if job.works || job.end.is_some() => Action::await_change(),
-        Some(_) => Action::requeue(PAUSES[0]),
-        None => Action::requeue((job.age(now) / 2).clamp(PAUSES[0], PAUSES[1])),
+        Some(_) => Action::requeue(REQUEUE[0]),
+        None => Action::requeue((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1])),
     };
     (status, next)
 }
 
-/// Makes the Job, if the cluster can be backed up.
+/// Creates the Job, if the cluster can be backed up.
 async fn begin(
     context: &Context,
     metadata: &ObjectMeta,
@@ -153,7 +153,7 @@ async fn begin(
     let (name, owner) = (backup.name_any(), backup.controller_owner_ref(&()).unwrap_or_default());
     let job = setting.backup(&name, owner, &backup.spec);
     match create_job(&context.client, namespace, job).await {
-        Ok(()) => Ok((status::pending(None), Action::requeue(PAUSES[0]))),
+        Ok(()) => Ok((status::pending(None), Action::requeue(REQUEUE[0]))),
         Err(error) if error.is_rejected_write() => {
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job was rejected: {error}."));
             Ok((status::pending(Some(cause)), Action::requeue(WAIT)))

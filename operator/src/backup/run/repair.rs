@@ -1,8 +1,8 @@
-//! EtcdBackups that come back without their status, as Velero restores them. Client required.
+//! Repairs finished EtcdBackups that were restored without their status, as Velero restores them.
 //!
-//! A finished EtcdBackup keeps a copy of its status in an annotation, from which the status is written again. The operator
-//! does not reconcile finished backups, since there may be a hundred thousand. It finds such objects in two ways: by a watch
-//! that begins without a list, and when it takes over the birth record of their cluster.
+//! A finished EtcdBackup keeps a copy of its status in an annotation, from which the status is rewritten. The operator
+//! does not reconcile finished backups, because there may be a hundred thousand. It finds such objects in two ways:
+//! through a watch that skips the initial list, and when it takes over the birth record of their cluster.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::merging;
 use crate::k8s::response_limits;
 
-/// The pause before a watch that has failed begins again.
+/// The delay before a failed watch is restarted.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// The status of a stored EtcdBackup: its own, or the one that it had before it was restored.
@@ -53,7 +53,7 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
     })
 }
 
-/// Revives finished backups as they appear, for as long as the future lives.
+/// Repairs finished backups as they appear, until the future is dropped.
 pub(crate) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
     loop {
         if let Err(error) = follow(&finished, &client).await {
@@ -88,7 +88,7 @@ async fn follow(finished: &Api<Lenient<DynamicObject>>, client: &Client) -> kube
     }
 }
 
-/// Revives the finished backups of a namespace. A failure is only logged: restores read the annotation anyway.
+/// Repairs the finished backups of a namespace. A failure is only logged, because restores read the annotation anyway.
 pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
     let (backups, finished) = (
         objects::<EtcdBackup>(client, namespace),

@@ -1,4 +1,4 @@
-//! The status of a backup, as it follows from its Job. No client.
+//! Derives the status of an EtcdBackup from its Job. Pure.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::Reason;
@@ -10,10 +10,10 @@ use crate::backup::job::observe::JobView;
 
 /// The status of a backup that does not have its Job yet.
 pub(super) fn pending(cause: Option<BackupCause>) -> EtcdBackupStatus {
-    told(BackupPhase::Pending, cause)
+    in_phase(BackupPhase::Pending, cause)
 }
 
-/// The status of a backup whose Job is gone before anybody has read how it ended.
+/// The status of a backup whose Job was deleted before its result was recorded.
 pub(super) fn lost(before: &EtcdBackupStatus, name: &str, now: Time) -> EtcdBackupStatus {
     let message = format!(
         "Job {name} was deleted before its result was recorded. The snapshot may be in the store. Create a new \
@@ -22,35 +22,35 @@ pub(super) fn lost(before: &EtcdBackupStatus, name: &str, now: Time) -> EtcdBack
     EtcdBackupStatus {
         started_at: before.started_at.clone(),
         completed_at: Some(now),
-        ..told(
+        ..in_phase(
             BackupPhase::Failed,
             Some(BackupCause::new(Reason::BackupInterrupted, message)),
         )
     }
 }
 
-/// The status of a backup with that Job.
+/// The status of a backup that has a Job.
 pub(crate) fn of_job(job: &JobView, now: Time) -> EtcdBackupStatus {
     let Some(end) = &job.end else {
         return EtcdBackupStatus {
             started_at: job.started.clone(),
-            ..on_the_way(job)
+            ..in_progress(job)
         };
     };
     let status = match (&end.failure, &job.result) {
         (None, Some(BackupResult::Saved(saved))) => EtcdBackupStatus {
             snapshot: Some(saved.clone().into()),
-            ..told(BackupPhase::Completed, saved.doubtful.then(doubt))
+            ..in_phase(BackupPhase::Completed, saved.doubtful.then(doubt))
         },
         (None, _) => {
             let message = "The Job succeeded, but its pod was deleted before the snapshot key was recorded. To find \
                  the key, run `muster-backup list` or, with a continuous schedule, `kubectl muster backups`.";
-            told(
+            in_phase(
                 BackupPhase::Failed,
                 Some(BackupCause::new(Reason::BackupInterrupted, message)),
             )
         }
-        (Some(message), _) => told(BackupPhase::Failed, Some(failure(job, message))),
+        (Some(message), _) => in_phase(BackupPhase::Failed, Some(failure(job, message))),
     };
     EtcdBackupStatus {
         started_at: job.started.clone(),
@@ -65,8 +65,8 @@ fn doubt() -> BackupCause {
     BackupCause::new(Reason::SnapshotDoubtful, message)
 }
 
-/// The status while the Job is not at its end: with the failure of the last attempt, if there was one.
-fn on_the_way(job: &JobView) -> EtcdBackupStatus {
+/// The status while the Job is unfinished. It includes the failure of the last attempt, if any.
+fn in_progress(job: &JobView) -> EtcdBackupStatus {
     let phase = if job.works {
         BackupPhase::Running
     } else {
@@ -79,14 +79,14 @@ fn on_the_way(job: &JobView) -> EtcdBackupStatus {
             if let Some(obstacle) = obstacle {
                 cause.message = format!("{} {}", cause.message, BackupCause::from(obstacle).message);
             }
-            told(BackupPhase::Running, Some(cause))
+            in_phase(BackupPhase::Running, Some(cause))
         }
-        (_, Some(obstacle)) => told(phase, Some(obstacle.into())),
-        _ => told(phase, None),
+        (_, Some(obstacle)) => in_phase(phase, Some(obstacle.into())),
+        _ => in_phase(phase, None),
     }
 }
 
-/// The cause for which a Job has failed for good: the program's own result, or else Kubernetes' message.
+/// Why a Job has failed permanently: the program's own result, or else Kubernetes' message.
 fn failure(job: &JobView, message: &str) -> BackupCause {
     if let (None, Some(BackupResult::Failed(failure))) = (&job.obstacle, &job.result) {
         return failure.clone().into();
@@ -99,7 +99,7 @@ fn failure(job: &JobView, message: &str) -> BackupCause {
     BackupCause::new(Reason::BackupInterrupted, message)
 }
 
-fn told(phase: BackupPhase, cause: Option<BackupCause>) -> EtcdBackupStatus {
+fn in_phase(phase: BackupPhase, cause: Option<BackupCause>) -> EtcdBackupStatus {
     let (reason, message) = cause.map(|cause| (cause.reason, cause.message)).unzip();
     EtcdBackupStatus {
         phase: Some(phase),
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_good_backup_has_its_snapshot_in_the_status() {
+    fn a_successful_backup_has_its_snapshot_in_the_status() {
         let saved = SavedSnapshot {
             key: "prod/db/1-12".into(),
             taken_at: "2027-01-01T00:00:00Z".into(),
@@ -184,10 +184,10 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_is_told_in_the_words_of_who_knows_most() {
+    fn a_failure_has_the_most_specific_message() {
         let own = error_message(&ended(Some("backoff limit"), Some(refused()), None));
         assert_eq!(own, ("Failed", "StoreRefused".into(), "The key is wrong.".into()));
-        // The last attempt ended without a word: what an earlier one said is not why.
+        // The last attempt left no result, and an earlier attempt's error is not the cause.
         let (_, reason, message) = error_message(&ended(Some("backoff limit"), Some(refused()), Some(killed())));
         assert!(
             reason == "BackupInterrupted" && message.contains("OOMKilled"),
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_that_tries_again_says_what_was_wrong() {
+    fn a_retrying_job_reports_the_last_failure() {
         let job = JobView {
             result: Some(refused()),
             ..JobView::default()

@@ -1,5 +1,5 @@
-//! What keeps a schedule from starting backups although its CronJob was accepted. Otherwise nobody would find out before the
-//! first backup is overdue, which may be a day or a month later. Client required.
+//! Detects why a schedule cannot start backups although its CronJob was accepted. Otherwise the problem would go
+//! unnoticed until the first backup is overdue, which may be a day or a month later.
 
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ where
 {
     let Some(name) = name else { return Ok(None) };
     let api: Api<Lenient<K>> = Api::namespaced(context.client.clone(), namespace);
-    // A text such as NAMESPACE/NAME would change the request's path.
+    // A value such as NAMESPACE/NAME would change the request's path.
     let is_name = name.starts_with(|first: char| first.is_ascii_alphanumeric())
         && name
             .chars()

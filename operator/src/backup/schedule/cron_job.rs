@@ -1,4 +1,4 @@
-//! The CronJob of a schedule. No client.
+//! Builds the CronJob of a schedule. Pure.
 
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec, JobTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -8,12 +8,12 @@ use muster_api::names::BACKUP_SPEC;
 
 use crate::backup::job::build::{JobSettings, labels, metadata};
 
-/// Number of good Jobs that stay after their end: each says which snapshots it has deleted, and the operator may be away.
+/// Successful Jobs to keep. Each reports which snapshots it deleted, and the operator may be down when it finishes.
 const GOOD: i32 = 5;
-/// Number of others. Their EtcdBackups tell the rest.
+/// Failed Jobs to keep. The EtcdBackups record the earlier failures.
 const FAILED: i32 = 1;
 
-/// Builds the CronJob. Each of its Jobs says which EtcdBackup it is.
+/// Builds the CronJob. Each of its Jobs carries the spec of its EtcdBackup in an annotation.
 pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>) -> CronJob {
     let (name, spec) = (schedule.name_any(), &schedule.spec);
     let shared = metadata(spec.template.job.as_ref(), labels(&setting.access.names, Some(&name)));

@@ -1,4 +1,5 @@
-//! One look at one schedule: its CronJob, an EtcdBackup for each Job that this has begun, and its archiver. Client required.
+//! The EtcdBackupSchedule controller. It applies the CronJob, creates an EtcdBackup for each of the CronJob's Jobs, and
+//! reconciles the archiver.
 
 use std::time::Duration;
 
@@ -31,17 +32,17 @@ mod blocked;
 pub(crate) mod cron_job;
 mod overdue;
 
-/// Bytes of an EtcdBackup's spec in a Job's annotation.
+/// The maximum size, in bytes, of an EtcdBackup's spec in a Job's annotation.
 const LONGEST_SPEC: usize = 64 << 10;
-/// The pause of looks at a schedule that waits for something which no watch shows.
+/// The requeue delay of a schedule that waits for something that no watch reports.
 const WAIT: Duration = Duration::from_secs(60);
-/// Shortest and longest pause of looks at a schedule that is blocked, or whose Job has yet to run.
-const PAUSES: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)];
+/// The bounds of the requeue delay while a schedule is blocked or its Job is not running yet.
+const REQUEUE: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)];
 
-/// Brings a schedule's CronJob where it should be, and makes the EtcdBackups of Jobs that have begun.
+/// Reconciles a schedule's CronJob and archiver, and creates the EtcdBackups of the Jobs that have started.
 ///
 /// # Errors
-/// A request failed. The look is to be repeated.
+/// A request failed, and the reconciliation has to be repeated.
 pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Action, ReconcileError> {
     let (namespace, name) = place(key);
     let schedules = objects::<EtcdBackupSchedule>(&context.client, &namespace);
@@ -72,7 +73,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
                 status: Some(before.clone()),
             };
             let active = begun.as_ref().map(|(job, _)| job.as_str());
-            let timed = time(context, &namespace, &schedule, active).await?;
+            let timed = apply_cron_job(context, &namespace, &schedule, active).await?;
             let archiving = archiver::reconcile(context, &schedule).await?;
             (conditions, poll) = (Vec::from_iter(archiving.condition), archiving.poll);
             timed
@@ -81,10 +82,10 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     let cause = cause.or(refusal.map(|message| BackupCause::new(Reason::RefusedByKubernetes, message)));
     let (reason, message) = cause.map(|cause| (cause.reason, cause.message)).unzip();
     let is_blocked = message.as_ref().is_some_and(|message| message.starts_with(BLOCKED));
-    // What is missing may be applied a moment after the schedule.
+    // A missing object may be applied just after the schedule.
     let next = match is_blocked {
-        true if message != before.message => Action::requeue(PAUSES[0]),
-        true => Action::requeue(PAUSES[1]),
+        true if message != before.message => Action::requeue(REQUEUE[0]),
+        true => Action::requeue(REQUEUE[1]),
         false => poll.map_or(next, Action::requeue),
     };
     let mut status = json!({});
@@ -107,7 +108,8 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     Ok(next)
 }
 
-/// Makes an EtcdBackup for each Job that has not ended; returns the newest one with its time, and why one of them cannot be made.
+/// Creates an EtcdBackup for each unfinished Job. Returns the newest Job's name and creation time, and a message if an
+/// EtcdBackup was refused.
 async fn record(
     context: &Context,
     namespace: &str,
@@ -127,7 +129,7 @@ async fn record(
         match backups.create(&parameters, &Lenient(backup)).await {
             Err(kube::Error::Api(status)) if status.is_already_exists() => {}
             created => match created.map_err(ReconcileError::writing(what)) {
-                // A quota, or a name that an EtcdBackup cannot have. The others go on.
+                // A quota, or a name that is invalid for an EtcdBackup. Continue with the other Jobs.
                 Err(error) if error.refused().is_some() => {
                     refusal = Some(format!("A backup was started, but has no EtcdBackup: {error}."));
                 }
@@ -141,7 +143,7 @@ async fn record(
     Ok((newest, refusal))
 }
 
-/// The part of a Job that is read. Anybody may give one the schedule's label, and a megabyte of others.
+/// Drops the metadata that is not read. Any user can give a Job the schedule's label and a megabyte of other metadata.
 fn slim(job: ObjectMeta) -> ObjectMeta {
     let known = |label: &str| [BACKUP_SCHEDULE, CLUSTER_LABEL].contains(&label);
     let spec = |annotation: &str, text: &str| annotation == BACKUP_SPEC && text.len() <= LONGEST_SPEC;
@@ -159,10 +161,10 @@ fn slim(job: ObjectMeta) -> ObjectMeta {
     }
 }
 
-/// The EtcdBackup that a schedule's Job is; none if the Job does not say it.
+/// The EtcdBackup for a schedule's Job. Returns `None` if the Job has no annotation with its spec.
 fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
     let mut spec: Value = serde_json::from_str(job.annotations.as_ref()?.get(BACKUP_SPEC)?).ok()?;
-    // A stored schedule may have quantities that are refused in a new EtcdBackup. Its Job exists, and needs none.
+    // A stored schedule may have quantities that a new EtcdBackup would be refused for. The Job exists, so omit them.
     let is_refused = !muster_api::quantities::check("spec", &spec).is_empty();
     if let Some(job) = spec
         .get_mut("job")
@@ -184,9 +186,9 @@ fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
     serde_json::from_value(backup).ok()
 }
 
-/// Applies the CronJob, or suspends it while the cluster cannot be backed up. Returns why nothing is backed up, if so, and
-/// the next look. `active` is its newest Job that has not finished.
-async fn time(
+/// Applies the CronJob, or suspends it while the cluster cannot be backed up. Returns why no backups are taken, if so,
+/// and the next requeue. `active` is the schedule's newest unfinished Job.
+async fn apply_cron_job(
     context: &Context,
     namespace: &str,
     schedule: &EtcdBackupSchedule,
@@ -219,11 +221,11 @@ async fn time(
     let access = match observe::reach(context, namespace, &schedule.spec.template.cluster_name).await? {
         Reachability::Open(access) => access,
         Reachability::Closed(cause) => {
-            if let Some(patch) = found.and_then(|found| resting(&found, schedule, &cause)) {
+            if let Some(patch) = found.and_then(|found| idle_patch(&found, schedule, &cause)) {
                 let suspended = cron_jobs.patch(&name, &merging(), &Patch::Merge(patch)).await;
                 suspended.map_err(ReconcileError::writing(format!("suspend CronJob {name}")))?;
             }
-            // The watch of StatefulSets tells when a cluster wakes.
+            // The watch of StatefulSets reports when a cluster wakes.
             let next = match cause.reason == Reason::Hibernated.name() {
                 true => Action::await_change(),
                 false => Action::requeue(WAIT),
@@ -238,7 +240,7 @@ async fn time(
     match applied.map_err(ReconcileError::writing(format!("apply CronJob {name}"))) {
         Ok(cron_job) => check(context, namespace, schedule, &cron_job.into_inner(), active).await,
         Err(error) if error.is_rejected_write() => {
-            // The CronJob goes on with the last spec that was accepted, but it must not go on against `suspend`.
+            // The CronJob keeps running with the last accepted spec, but `suspend` must still take effect.
             if found.is_some() && schedule.spec.suspend {
                 let patch = Patch::Merge(json!({ "spec": { "suspend": true } }));
                 let suspended = cron_jobs.patch(&name, &merging(), &patch).await;
@@ -254,9 +256,9 @@ async fn time(
 }
 
 /// The patch for the CronJob of a cluster that cannot be backed up, if it needs one.
-fn resting(cron_job: &CronJob, schedule: &EtcdBackupSchedule, cause: &BackupCause) -> Option<Value> {
+fn idle_patch(cron_job: &CronJob, schedule: &EtcdBackupSchedule, cause: &BackupCause) -> Option<Value> {
     let mut patch = json!({});
-    // Backups of a paused cluster go on, unless the schedule says otherwise.
+    // Backups of a paused cluster continue, unless the schedule is suspended.
     let rests = cause.reason != Reason::Paused.name() || schedule.spec.suspend;
     if rests && cron_job.spec.as_ref().is_some_and(|spec| spec.suspend != Some(true)) {
         patch["spec"]["suspend"] = true.into();
@@ -273,8 +275,8 @@ fn resting(cron_job: &CronJob, schedule: &EtcdBackupSchedule, cause: &BackupCaus
     (patch != json!({})).then_some(patch)
 }
 
-/// Finds out whether a schedule with an up-to-date CronJob is late or blocked. One that is running is not late; one whose pod
-/// cannot start is.
+/// Checks whether a schedule with an up-to-date CronJob is overdue or blocked. It is not overdue while its Job runs,
+/// but is if the Job's pod cannot start.
 async fn check(
     context: &Context,
     namespace: &str,
@@ -283,7 +285,7 @@ async fn check(
     active: Option<&str>,
 ) -> Result<(Option<BackupCause>, Action), ReconcileError> {
     let now = Timestamp::now();
-    let (mut late, mut next) = overdue::look(schedule, &cron_job.metadata, now);
+    let (mut late, mut next) = overdue::check(schedule, &cron_job.metadata, now);
     if schedule.spec.suspend {
         return Ok((None, next));
     }
@@ -292,7 +294,7 @@ async fn check(
         None => None,
     };
     if let Some(job) = job.as_ref().filter(|job| !job.works && job.end.is_none()) {
-        next = Action::requeue((job.age(now) / 2).clamp(PAUSES[0], PAUSES[1]));
+        next = Action::requeue((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1]));
     }
     if let (Some(message), Some(_)) = (&late, active) {
         late = overdue::beside(message, job.as_ref());
@@ -318,7 +320,7 @@ mod tests {
     use crate::backup::tests::{schedule, scheduled};
 
     #[test]
-    fn a_job_of_a_schedule_becomes_an_etcd_backup_with_the_spec_of_its_day() {
+    fn a_scheduled_job_becomes_an_etcd_backup_with_the_spec_in_its_annotation() {
         let template = scheduled().spec.unwrap().job_template;
         let job = ObjectMeta {
             name: Some("nightly-1".into()),

@@ -1,4 +1,5 @@
-//! Schedules that bring no backup, although nothing fails: a quota refuses the Job, or Kubernetes' controllers rest. No client.
+//! Detects a schedule that produces no backups although none fails, for example because a quota rejects the Job or
+//! Kubernetes' controllers are down. Pure.
 
 use std::time::Duration;
 
@@ -15,24 +16,24 @@ use muster_api::values::time;
 use crate::backup::job::observe::JobView;
 use crate::backup::report::schedules::LATE;
 
-/// Seconds that a backup may take beyond its time: as many as lie between two of them, within these bounds.
+/// The bounds, in seconds, of a backup's grace period. Within them, it equals the schedule's interval.
 const ALLOWED: (i64, i64) = (600, 3600);
-/// The longest time until the next look.
+/// The longest requeue delay.
 const DAY: Duration = Duration::from_secs(86_400);
-/// The pause of looks at a schedule that is late.
+/// The requeue delay of an overdue schedule.
 const WAIT: Duration = Duration::from_secs(60);
 
-/// The sentence about a schedule whose next good backup is late, and the next look. Nobody is told after a failure,
-/// which the cluster tells already.
-pub(super) fn look(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Timestamp) -> (Option<String>, Action) {
+/// Returns the overdue message, if the next successful backup is late, and the next requeue. There is no message after
+/// a failed backup, which the cluster already reports.
+pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Timestamp) -> (Option<String>, Action) {
     if schedule.spec.suspend {
         return (None, Action::await_change());
     }
     let status = schedule.status.clone().unwrap_or_default();
     let good = status.last_completed_at.map(|time| time.0);
-    // A schedule that has rested for weeks is not late on the day on which it goes on.
-    let due = good.max(stands_since(cron_job)).and_then(|since| {
-        let pause = longest_pause(&schedule.spec.schedule, since)?;
+    // A schedule that was suspended for weeks is not overdue on the day it resumes.
+    let due = good.max(last_changed(cron_job)).and_then(|since| {
+        let pause = longest_interval(&schedule.spec.schedule, since)?;
         let allowed = pause.clamp(ALLOWED.0, ALLOWED.1);
         since.checked_add(SignedDuration::from_secs(pause + allowed)).ok()
     });
@@ -54,8 +55,8 @@ pub(super) fn look(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Ti
     (status.last_failure.is_none().then(message), Action::requeue(WAIT))
 }
 
-/// The message about a late schedule that has an unfinished Job. There is none while that runs or has just finished. A Job whose
-/// pod does not start blocks the next ones until its deadline.
+/// The message for an overdue schedule that has an unfinished Job. There is none while the Job runs or has just
+/// finished. A Job whose pod does not start blocks later Jobs until its deadline.
 pub(super) fn beside(late: &str, job: Option<&JobView>) -> Option<String> {
     let job = job.filter(|job| !job.works && job.end.is_none())?;
     let name = job.metadata.name.as_deref().unwrap_or_default();
@@ -65,20 +66,20 @@ pub(super) fn beside(late: &str, job: Option<&JobView>) -> Option<String> {
     })
 }
 
-/// The time at which the operator last changed the CronJob, for example to let it go on.
-fn stands_since(cron_job: &ObjectMeta) -> Option<Timestamp> {
+/// When the operator last changed the CronJob, for example to resume it.
+fn last_changed(cron_job: &ObjectMeta) -> Option<Timestamp> {
     let entries = cron_job.managed_fields.iter().flatten();
     let own = entries.filter(|entry| entry.manager.as_deref() == Some(OPERATOR_MANAGER));
     let changed = own.filter_map(|entry| Some(entry.time.as_ref()?.0)).max();
     changed.or_else(|| Some(cron_job.creation_timestamp.as_ref()?.0))
 }
 
-/// The most seconds between two times of a schedule: nights, weekends and months are in it. Since it is a difference, the time zone
-/// does not matter. None for a schedule that only Kubernetes can read.
-fn longest_pause(schedule: &str, since: Timestamp) -> Option<i64> {
+/// The longest interval between two runs of a schedule, in seconds, including nights, weekends and months. It is a
+/// difference, so the time zone does not matter. Returns `None` for a syntax that only Kubernetes can parse.
+fn longest_interval(schedule: &str, since: Timestamp) -> Option<i64> {
     let schedule: Cron = schedule.parse().ok()?;
     let since = time::whole_seconds(since);
-    // It takes seconds to find out that the 30th of February never comes.
+    // Each search takes seconds to find that February 30 never occurs, so check that only once.
     schedule.find_next_occurrence(&CronTime(since), false).ok()?;
     let hours = (0..8 * 24).chain((8..62).map(|day| day * 24));
     let pauses = hours.filter_map(|hour| {
@@ -105,8 +106,8 @@ mod tests {
     }
 
     #[test]
-    fn nights_weekends_and_months_are_no_delay() {
-        let pause = |schedule| longest_pause(schedule, time("2026-12-21T01:00:00Z"));
+    fn the_longest_interval_includes_nights_weekends_and_months() {
+        let pause = |schedule| longest_interval(schedule, time("2026-12-21T01:00:00Z"));
         assert_eq!(pause("* * * * *"), Some(60));
         assert_eq!(pause("@hourly"), Some(3600));
         assert_eq!(pause("*/5 8-18 * * *"), Some(13 * 3600 + 5 * 60));
@@ -117,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schedule_is_late_when_nothing_came_and_nothing_else_says_so() {
+    fn a_schedule_is_overdue_if_it_has_neither_a_backup_nor_a_failure() {
         let own = ManagedFieldsEntry {
             manager: Some(OPERATOR_MANAGER.into()),
             time: Some(Time(time("2026-12-21T12:00:00Z"))),
@@ -134,8 +135,8 @@ mod tests {
             ..EtcdBackupScheduleStatus::default()
         };
         schedule.status = Some(status.clone());
-        let late = |schedule: &EtcdBackupSchedule, now| look(schedule, &cron_job, time(now)).0;
-        // It had been suspended until the 21st at noon.
+        let late = |schedule: &EtcdBackupSchedule, now| check(schedule, &cron_job, time(now)).0;
+        // The schedule was suspended until noon on the 21st.
         assert_eq!(late(&schedule, "2026-12-22T12:59:00Z"), None);
         let said = late(&schedule, "2026-12-22T13:00:00Z").unwrap();
         assert!(said.contains("due by 2026-12-22T13:00:00Z"), "{said}");

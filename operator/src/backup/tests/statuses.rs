@@ -1,5 +1,5 @@
-//! Reconciles EtcdBackups and schedules, and records their statuses for `tests/gitops`. The test plays the CronJob and
-//! Job controllers and the kubelet.
+//! Reconciles EtcdBackups and schedules, and records their statuses for `tests/gitops`. The test acts as the CronJob
+//! and Job controllers and the kubelet.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
@@ -36,7 +36,7 @@ impl World {
             "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdBackupSchedule", "name": "nightly", "uid": NIGHTLY,
             "controller": true,
         });
-        // A schedule is overdue by the age of its CronJob.
+        // The age of its CronJob decides whether a schedule is overdue.
         let metadata = json!({ "creationTimestamp": Timestamp::now().to_string(), "ownerReferences": [owner] });
         world.patch(CRON_JOB, &json!({ "metadata": metadata }));
         world

@@ -67,7 +67,7 @@ fn a_saved_snapshot_completes_the_backup_whatever_the_sidecar_does() {
 }
 
 #[test]
-fn a_success_counts_although_the_job_went_on_and_failed() {
+fn a_success_counts_although_the_job_retried_and_failed() {
     let mut failed = job("Never");
     failed.status = serde_json::from_value(json!({ "conditions": [{ "type": "Failed", "status": "True" }] })).unwrap();
     let beside = |own| pod(&[("backup", own), ("proxy", exited(1, None))]);
@@ -76,7 +76,7 @@ fn a_success_counts_although_the_job_went_on_and_failed() {
 }
 
 #[test]
-fn a_running_sidecar_is_no_work() {
+fn a_running_sidecar_does_not_make_the_backup_running() {
     let waiting = pod(&[("backup", json!({ "waiting": {} })), ("proxy", running())]);
     assert_eq!(seen(&job("Never"), &[waiting], 0), (BackupPhase::Pending, None, None));
 }
