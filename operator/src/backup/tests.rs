@@ -14,7 +14,8 @@ use muster_api::tls::Tls;
 use serde_json::{Value, json};
 
 use super::job::access::Access;
-use super::job::build::{JobSettings, RestoreStep};
+use super::job::build::JobSettings;
+use super::job::restore::RestoreStep;
 use super::schedule::cron_job;
 use crate::cluster::build;
 use crate::cluster::desired::tests::desired;

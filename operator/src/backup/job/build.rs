@@ -9,12 +9,9 @@ use k8s_openapi::api::core::v1::{
     ResourceRequirements, SecretVolumeSource, SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use muster_api::backup::restore::Restore;
 use muster_api::backup::store::{BackupRetention, BackupStore};
-use muster_api::backup::{BackupJob, EtcdBackupSpec, RestoreTarget};
+use muster_api::backup::{BackupJob, EtcdBackupSpec};
 use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Certificate, Names};
-use muster_api::restore_point::PinnedPoint;
-use muster_api::version::Version;
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
 use super::colocation;
@@ -42,30 +39,9 @@ pub(crate) const KEPT_SECONDS: i32 = 6 * 3600;
 const DEADLINE_SECONDS: i64 = 6 * 3600;
 /// The number of retries of a backup.
 pub(super) const RETRIES: i32 = 3;
-/// The number of retries of a restore, which is retried until the user has fixed the problem.
-const ENDLESS: i32 = 1_000_000;
 
 /// The command that needs no certificate, as it only reads the store.
-const RESOLVE: &str = "resolve";
-
-/// A step of a restore, which is one Job.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum RestoreStep {
-    /// Find the key of a cluster's newest snapshot.
-    Resolve { latest_of: String },
-    /// Find the timeline and the revision that a target in a cluster's continuous backup stands for.
-    ResolvePoint { latest_of: String, target: RestoreTarget },
-    /// Build the snapshot of that point, and send it to the founding seat.
-    Replay {
-        latest_of: String,
-        point: PinnedPoint,
-        /// The target in the spec. A time also chooses the users and roles.
-        target: RestoreTarget,
-        version: Version,
-    },
-    /// Send a snapshot to the founding seat, which runs this version of etcd.
-    Send { key: String, version: Version },
-}
+pub(super) const RESOLVE: &str = "resolve";
 
 /// The inputs of a Job that do not come from the user's spec.
 #[derive(Debug, Clone, Copy)]
@@ -125,69 +101,6 @@ impl JobSettings<'_> {
             arguments.extend(["--recipient".to_owned(), recipient.clone()]);
         }
         arguments
-    }
-
-    /// The Job for one step of a restore from `store`.
-    pub(crate) fn restore(
-        &self,
-        owner: OwnerReference,
-        restore: &Restore,
-        store: &BackupStore,
-        step: &RestoreStep,
-    ) -> Job {
-        let founder = |version: &Version| {
-            let (version, to) = (version.to_string(), self.access.snapshot_url());
-            ["--etcd-version".to_owned(), version, "--to".to_owned(), to]
-        };
-        let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
-        let (task, load, arguments) = match step {
-            RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
-            RestoreStep::ResolvePoint { latest_of, target } => {
-                let mut arguments = flag("--latest-of", latest_of);
-                arguments.push(format!("--until={target}"));
-                arguments.extend(restore.timeline.iter().map(|id| format!("--timeline={id}")));
-                (RESOLVE, Load::Stream, arguments)
-            }
-            RestoreStep::Replay {
-                latest_of,
-                point,
-                target,
-                version,
-            } => {
-                let mut arguments = flag("--latest-of", latest_of);
-                arguments.extend(point.flags());
-                if let RestoreTarget::Time(_) = target {
-                    arguments.push(format!("--base-before={target}"));
-                }
-                arguments.extend(flag("--scratch", TRIAL_DIR));
-                arguments.extend(founder(version));
-                ("restore", Load::Replay, arguments)
-            }
-            RestoreStep::Send { key, version } => {
-                let mut arguments = flag("--key", key);
-                arguments.extend(founder(version));
-                arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
-                let is_latest = restore.latest_of.is_some() && restore.key.is_none() && restore.until.is_none();
-                arguments.extend(is_latest.then(|| "--report-store-end".to_owned()));
-                ("restore", Load::Stream, arguments)
-            }
-        };
-        let work = Work {
-            task,
-            arguments,
-            store,
-            settings: restore.job.clone().unwrap_or_default(),
-            load,
-        };
-        let spec = JobSpec {
-            backoff_limit: Some(ENDLESS),
-            active_deadline_seconds: work.settings.active_deadline_seconds,
-            ttl_seconds_after_finished: Some(KEPT_SECONDS),
-            // The kubelet restarts the container, which then reads the current content of the Secrets.
-            template: self.pod(work, "OnFailure"),
-            ..JobSpec::default()
-        };
-        self.job(&self.access.names.restore_job(), owner, restore.job.as_ref(), spec)
     }
 
     /// The init container that copies `muster-backup` to where a container with etcd's image can run it.

@@ -6,5 +6,6 @@ mod colocation;
 pub(crate) mod observe;
 pub(super) mod pods;
 pub(crate) mod resources;
+pub(crate) mod restore;
 pub(crate) mod rollback;
 pub(super) mod sidecar;

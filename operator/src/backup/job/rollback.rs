@@ -1,6 +1,6 @@
 //! Builds the Job that stages the snapshot of a rollback on a seat of a running cluster. Pure.
 
-use k8s_openapi::api::batch::v1::{Job, JobSpec};
+use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
 use muster_api::Names;
@@ -12,8 +12,9 @@ use muster_api::catalog::Lineage;
 use muster_api::version::Version;
 
 use super::access::OWN_NAMESPACE;
-use super::build::{JobSettings, KEPT_SECONDS, TRIAL_DIR, Work};
+use super::build::{JobSettings, TRIAL_DIR, Work};
 use super::resources::Load;
+use super::restore::Retry;
 
 /// The Job's annotation with its [`Request`], as JSON.
 pub(crate) const JOB_REQUEST: &str = "etcd.etcd.io/request";
@@ -82,14 +83,8 @@ impl JobSettings<'_> {
             settings: rollback.settings.clone(),
             load: Load::Replay,
         };
-        let spec = JobSpec {
-            backoff_limit: Some(0),
-            active_deadline_seconds: Some(rollback.lifetime),
-            ttl_seconds_after_finished: Some(KEPT_SECONDS),
-            template: self.pod(work, "Never"),
-            ..JobSpec::default()
-        };
-        let mut job = self.job(&name(&access.names), owner, Some(&rollback.settings), spec);
+        let deadline = rollback.lifetime;
+        let mut job = self.restore_job(&name(&access.names), owner, work, Retry::Never { deadline });
         job.annotations_mut()
             .insert(JOB_REQUEST.to_owned(), rollback.request.to_json());
         job

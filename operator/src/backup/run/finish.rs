@@ -10,7 +10,6 @@ use muster_api::backup_result::BackupResult;
 use muster_api::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
-use super::repair;
 use crate::backup::job::observe::{JobView, is_job_of, schedule_of};
 use crate::backup::report::{is_doubtful, report, schedules};
 use crate::k8s::decode::objects;
@@ -118,7 +117,7 @@ struct PastBackup {
 
 impl PastBackup {
     fn new(stored: &DynamicObject) -> Self {
-        let status = repair::status(stored);
+        let status = super::stored::status(stored);
         Self {
             name: stored.name_any(),
             uid: stored.uid().unwrap_or_default(),

@@ -27,6 +27,7 @@ use crate::runtime::context::Context;
 mod finish;
 pub(crate) mod repair;
 pub(super) mod status;
+pub(crate) mod stored;
 mod summary;
 
 /// The requeue delay while the cluster cannot be backed up.

@@ -9,13 +9,12 @@ use std::time::Duration;
 use futures::TryStreamExt as _;
 use kube::api::{DynamicObject, ListParams, Patch, WatchEvent, WatchParams};
 use kube::{Api, Client, ResourceExt};
-use muster_api::Reason;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
+use muster_api::backup::EtcdBackup;
 use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
 use serde_json::json;
 
-use super::summary;
-use crate::k8s::decode::{decode, objects};
+use super::stored::status;
+use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::merging;
@@ -23,35 +22,6 @@ use crate::k8s::response_limits;
 
 /// The delay before a failed watch is restarted.
 const PAUSE: Duration = Duration::from_secs(5);
-
-/// The status of a stored EtcdBackup: its own, or the one that it had before it was restored.
-pub(crate) fn status(backup: &DynamicObject) -> EtcdBackupStatus {
-    let own = decode::<EtcdBackupStatus>("status", &backup.data["status"]).unwrap_or_default();
-    if own.phase.is_some() {
-        return own;
-    }
-    let restored = || EtcdBackupStatus::from_annotation(&backup.metadata).or_else(|| from_label(backup));
-    restored().map_or(own, summary::add)
-}
-
-/// The status of a backup that finished before the annotation existed. Its label has only the phase.
-fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
-    let completed = backup.labels().get(BACKUP_ENDED)? == BackupPhase::Completed.name();
-    Some(EtcdBackupStatus {
-        phase: Some(if completed {
-            BackupPhase::Completed
-        } else {
-            BackupPhase::Failed
-        }),
-        reason: Some(Reason::BackupInterrupted.name().to_owned()),
-        message: Some(
-            "This object was restored without its status. `muster-backup list` shows the snapshots in its store, and \
-             so does `kubectl muster backups` if a continuous schedule uses that store."
-                .to_owned(),
-        ),
-        ..EtcdBackupStatus::default()
-    })
-}
 
 /// Repairs finished backups as they appear, until the future is dropped.
 pub(crate) async fn watch(finished: Api<Lenient<DynamicObject>>, client: Client) {
@@ -128,26 +98,5 @@ async fn repair(client: &Client, backup: &DynamicObject) {
     };
     if let Err(error) = written.map_err(ReconcileError::writing(format!("repair EtcdBackup {name}"))) {
         tracing::warn!(%error, "a finished EtcdBackup is missing its status or its result annotation");
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_backup_without_a_status_has_that_of_its_annotation_or_at_least_its_phase() {
-        let restored = |metadata| status(&serde_json::from_value(json!({ "metadata": metadata })).unwrap());
-        let labels = json!({ BACKUP_ENDED: "Completed" });
-        let kept = restored(
-            json!({ "labels": labels, "annotations": { BACKUP_RESULT: r#"{"phase":"Completed","message":"kept"}"# } }),
-        );
-        assert_eq!(
-            (kept.phase, kept.message.as_deref()),
-            (Some(BackupPhase::Completed), Some("kept"))
-        );
-        let older = restored(json!({ "labels": labels }));
-        assert_eq!((older.phase, older.snapshot), (Some(BackupPhase::Completed), None));
-        assert_eq!(restored(json!({})), EtcdBackupStatus::default());
     }
 }

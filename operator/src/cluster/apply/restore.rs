@@ -16,7 +16,7 @@ use kube::api::Patch;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::backup::restore::Restore;
 use muster_api::backup::store::BackupStore;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, RestoreTarget};
+use muster_api::backup::{BackupPhase, RestoreTarget};
 use muster_api::backup_result::BackupResult;
 use muster_api::birth::{BirthRecord, Founding, key};
 use muster_api::cluster::EtcdCluster;
@@ -27,12 +27,12 @@ use muster_api::workload::POD_PLAN;
 use serde_json::json;
 
 use crate::backup::job::access::Access;
-use crate::backup::job::build::{JobSettings, RestoreStep};
+use crate::backup::job::build::JobSettings;
 use crate::backup::job::observe::{self, JobEnd, JobView};
 use crate::backup::job::resources::ResourceBounds;
-use crate::backup::run::repair;
+use crate::backup::job::restore::RestoreStep;
+use crate::backup::run::stored;
 use crate::cluster::observe::ObservedCluster;
-use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
@@ -273,14 +273,11 @@ async fn of_backup(
     namespace: &str,
     name: &str,
 ) -> Result<Result<(BackupStore, String), String>, ReconcileError> {
-    let found = objects::<EtcdBackup>(&context.client, namespace).get_opt(name).await;
-    let Some(found) = found.map_err(ReconcileError::reading("EtcdBackup"))? else {
+    let Some(found) = stored::find(&context.client, namespace, name).await? else {
         return Ok(Err(format!("EtcdBackup {name} does not exist in this namespace.")));
     };
-    let spec = decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]);
-    let status = repair::status(&found.0);
-    Ok(match (spec, status.snapshot, status.phase) {
-        (Err((_, problem)), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
+    Ok(match (found.spec, found.status.snapshot, found.status.phase) {
+        (Err(problem), ..) => Err(format!("EtcdBackup {name}: this release cannot read {problem}.")),
         (Ok(spec), Some(snapshot), _) => Ok((spec.store, snapshot.key)),
         (Ok(_), None, Some(BackupPhase::Completed)) => Err(format!(
             "EtcdBackup {name} was restored without its status, so its snapshot key is unknown. Recreate this \

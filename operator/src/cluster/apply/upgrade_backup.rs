@@ -14,7 +14,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{Api, Resource, ResourceExt};
 use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
+use muster_api::backup::{BackupPhase, EtcdBackupStatus};
 use muster_api::cluster::EtcdCluster;
 use muster_api::names::{BACKUP_ENDED, UPGRADE_WITHOUT_BACKUP};
 use muster_api::status::EtcdClusterStatus;
@@ -25,11 +25,10 @@ use crate::backup::job::access::Reachability;
 use crate::backup::job::build::JobSettings;
 use crate::backup::job::observe;
 use crate::backup::report::{is_doubtful, schedules};
-use crate::backup::run::repair;
+use crate::backup::run::stored;
 use crate::backup::schedule::cron_job;
 use crate::cluster::desired::{ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
-use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
@@ -131,10 +130,8 @@ async fn check_or_start(
 ) -> Result<BackupProgress, ReconcileError> {
     let namespace = cluster.namespace().unwrap_or_default();
     let name = format!("{}-{}", schedule.name_any(), asked.as_second());
-    let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
-    if let Some(backup) = found.map_err(ReconcileError::reading("EtcdBackup"))? {
-        let status = repair::status(&backup.0);
-        return Ok(BackupProgress::of(&name, status, Timestamp::now()));
+    if let Some(backup) = stored::find(&context.client, &namespace, &name).await? {
+        return Ok(BackupProgress::of(&name, backup.status, Timestamp::now()));
     }
     if has_ended(context, &namespace, &name).await? {
         // The user may have corrected a mistake and deleted the failed EtcdBackup, so retry without a delay.

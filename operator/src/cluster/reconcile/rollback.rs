@@ -6,7 +6,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::{EtcdBackup, EtcdBackupSpec};
+use muster_api::backup::EtcdBackup;
 use muster_api::birth::rollback::{HINT, Request};
 use muster_api::names::Names;
 use muster_api::rollback::{Order, RollbackPhase, RollbackStatus, Source};
@@ -15,11 +15,10 @@ use crate::backup::job::access::Access;
 use crate::backup::job::observe::{self, JobView};
 use crate::backup::job::rollback::{self as rollback_job, RollbackJob};
 use crate::backup::report::schedules;
-use crate::backup::run::repair;
+use crate::backup::run::stored;
 use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::rollback::{self, RollbackPlan, Sources};
-use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::events::event;
 use crate::k8s::patch::{create_job, delete_job};
@@ -75,13 +74,12 @@ async fn sources(context: &Context, observed: &ObservedCluster) -> Result<Source
             sources.schedules = schedules::all_schedules(context, &namespace, &cluster).await?
         }
         Some(Source::Backup(name)) => {
-            let found = objects::<EtcdBackup>(&context.client, &namespace).get_opt(&name).await;
-            let found = found.map_err(ReconcileError::reading("EtcdBackup"))?;
+            let found = stored::find(&context.client, &namespace, &name).await?;
             sources.backup = found.and_then(|found| {
                 Some(EtcdBackup {
-                    spec: decode::<EtcdBackupSpec>("spec", &found.0.data["spec"]).ok()?,
-                    status: Some(repair::status(&found.0)),
-                    metadata: found.0.metadata,
+                    spec: found.spec.ok()?,
+                    status: Some(found.status),
+                    metadata: found.metadata,
                 })
             });
         }

@@ -1,0 +1,119 @@
+//! Builds the Jobs that restore a snapshot into a new cluster. A rollback's Job has the same shape. Pure.
+
+use k8s_openapi::api::batch::v1::{Job, JobSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use muster_api::backup::RestoreTarget;
+use muster_api::backup::restore::Restore;
+use muster_api::backup::store::BackupStore;
+use muster_api::restore_point::PinnedPoint;
+use muster_api::version::Version;
+
+use super::build::{JobSettings, KEPT_SECONDS, RESOLVE, TRIAL_DIR, Work};
+use super::resources::Load;
+
+/// The number of retries of a restore, which is retried until the user has fixed the problem.
+const ENDLESS: i32 = 1_000_000;
+
+/// A step of a restore, which is one Job.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum RestoreStep {
+    /// Find the key of a cluster's newest snapshot.
+    Resolve { latest_of: String },
+    /// Find the timeline and the revision that a target in a cluster's continuous backup stands for.
+    ResolvePoint { latest_of: String, target: RestoreTarget },
+    /// Build the snapshot of that point, and send it to the founding seat.
+    Replay {
+        latest_of: String,
+        point: PinnedPoint,
+        /// The target in the spec. A time also chooses the users and roles.
+        target: RestoreTarget,
+        version: Version,
+    },
+    /// Send a snapshot to the founding seat, which runs this version of etcd.
+    Send { key: String, version: Version },
+}
+
+/// Whether a Job is retried after a failure.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Retry {
+    UntilSuccess,
+    /// One attempt, of at most `deadline` seconds.
+    Never {
+        deadline: i64,
+    },
+}
+
+impl JobSettings<'_> {
+    /// The Job for one step of a restore from `store`.
+    pub(crate) fn restore(
+        &self,
+        owner: OwnerReference,
+        restore: &Restore,
+        store: &BackupStore,
+        step: &RestoreStep,
+    ) -> Job {
+        let founder = |version: &Version| {
+            let (version, to) = (version.to_string(), self.access.snapshot_url());
+            ["--etcd-version".to_owned(), version, "--to".to_owned(), to]
+        };
+        let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
+        let (task, load, arguments) = match step {
+            RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
+            RestoreStep::ResolvePoint { latest_of, target } => {
+                let mut arguments = flag("--latest-of", latest_of);
+                arguments.push(format!("--until={target}"));
+                arguments.extend(restore.timeline.iter().map(|id| format!("--timeline={id}")));
+                (RESOLVE, Load::Stream, arguments)
+            }
+            RestoreStep::Replay {
+                latest_of,
+                point,
+                target,
+                version,
+            } => {
+                let mut arguments = flag("--latest-of", latest_of);
+                arguments.extend(point.flags());
+                if let RestoreTarget::Time(_) = target {
+                    arguments.push(format!("--base-before={target}"));
+                }
+                arguments.extend(flag("--scratch", TRIAL_DIR));
+                arguments.extend(founder(version));
+                ("restore", Load::Replay, arguments)
+            }
+            RestoreStep::Send { key, version } => {
+                let mut arguments = flag("--key", key);
+                arguments.extend(founder(version));
+                arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
+                let is_latest = restore.latest_of.is_some() && restore.key.is_none() && restore.until.is_none();
+                arguments.extend(is_latest.then(|| "--report-store-end".to_owned()));
+                ("restore", Load::Stream, arguments)
+            }
+        };
+        let work = Work {
+            task,
+            arguments,
+            store,
+            settings: restore.job.clone().unwrap_or_default(),
+            load,
+        };
+        self.restore_job(&self.access.names.restore_job(), owner, work, Retry::UntilSuccess)
+    }
+
+    /// The Job of a restore or of a rollback.
+    pub(super) fn restore_job(&self, name: &str, owner: OwnerReference, work: Work<'_>, retry: Retry) -> Job {
+        let settings = work.settings.clone();
+        let (retries, deadline, restart) = match retry {
+            // The kubelet restarts the container, which then reads the current content of the Secrets.
+            Retry::UntilSuccess => (ENDLESS, settings.active_deadline_seconds, "OnFailure"),
+            Retry::Never { deadline } => (0, Some(deadline), "Never"),
+        };
+        let spec = JobSpec {
+            backoff_limit: Some(retries),
+            active_deadline_seconds: deadline,
+            ttl_seconds_after_finished: Some(KEPT_SECONDS),
+            template: self.pod(work, restart),
+            ..JobSpec::default()
+        };
+        self.job(name, owner, Some(&settings), spec)
+    }
+}
