@@ -10,7 +10,7 @@
 //!   desired                none     DesiredCluster
 //!   plan                   none     Plan
 //!   build                  none     Prepared
-//!   writes                 writes   the objects, healing, an eviction, the status, the clean-up
+//!   writes                 writes   the objects, healing, an eviction, the restore Job, the status, the clean-up
 //! ```
 //!
 //! A reconciliation that stops early, and that of a paused cluster, ends in [`stop`] instead.
@@ -39,6 +39,7 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
 
 mod healing;
+mod restore;
 mod rollback;
 mod stop;
 #[cfg(test)]

@@ -91,20 +91,25 @@ pub(crate) async fn settings<'a>(
     access: &'a Access,
     job: Option<&BackupJob>,
 ) -> Result<JobSettings<'a>, ReconcileError> {
-    let mut bounds = ResourceBounds::default();
+    let mut settings = unbounded(context, access);
     if job.is_none_or(|job| job.resources.is_none()) {
         let (ranges, quotas) = futures::try_join!(
             all::<LimitRange>(context, &access.namespace, "LimitRanges"),
             all::<ResourceQuota>(context, &access.namespace, "ResourceQuotas"),
         )?;
-        bounds = ResourceBounds::new(&ranges, &quotas);
+        settings.bounds = ResourceBounds::new(&ranges, &quotas);
     }
-    Ok(JobSettings {
+    Ok(settings)
+}
+
+/// The settings of a Job without the namespace's bounds.
+pub(crate) fn unbounded<'a>(context: &'a Context, access: &'a Access) -> JobSettings<'a> {
+    JobSettings {
         access,
         image: &context.backup_image,
         users: context.users,
-        bounds,
-    })
+        bounds: ResourceBounds::default(),
+    }
 }
 
 /// Lists a kind in a namespace. An operator with the RBAC permissions of an older release finds none.

@@ -77,7 +77,7 @@ pub(crate) struct ResourceBounds {
 }
 
 impl ResourceBounds {
-    pub(super) fn new(ranges: &[LimitRange], quotas: &[ResourceQuota]) -> Self {
+    pub(crate) fn new(ranges: &[LimitRange], quotas: &[ResourceQuota]) -> Self {
         Self {
             cpu: Bounds::new("cpu", 0.001, ranges, quotas),
             memory: Bounds::new("memory", MI, ranges, quotas),

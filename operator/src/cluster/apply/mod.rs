@@ -40,7 +40,7 @@ mod network_policy;
 mod pods;
 pub(crate) mod prerequisites;
 mod pvcs;
-pub(crate) mod restore;
+mod restore;
 mod rollback;
 mod secret_owners;
 #[cfg(test)]

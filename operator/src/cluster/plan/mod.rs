@@ -19,8 +19,9 @@
 //! If an object belongs to something else, planning fails and none of these writes happens. Only those of
 //! `apply::prerequisites` come before the plan.
 //!
-//! Five modules are not part of [`Plan`]: [`rollback`] runs before it, [`missing_pods`] and [`requeue`] run after the
-//! writes, [`other_volumes`] gives a status message, and [`retain`] serves reconciliations that stop early.
+//! Six modules are not part of [`Plan`]: [`rollback`] runs before it, [`restore`], [`missing_pods`] and [`requeue`] run
+//! after the StatefulSet is written, [`other_volumes`] gives a status message, and [`retain`] serves reconciliations
+//! that stop early.
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::gate::{Act, Copies, SizePermit};
@@ -52,6 +53,7 @@ pub(crate) mod pod_template;
 pub(crate) mod pvc_expansion;
 pub(crate) mod pvcs;
 pub(crate) mod requeue;
+pub(crate) mod restore;
 pub(crate) mod retain;
 pub(crate) mod rollback;
 pub(crate) mod rollout;

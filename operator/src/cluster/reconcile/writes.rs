@@ -10,10 +10,10 @@ use muster_api::Reason;
 use muster_api::cluster::EtcdCluster;
 use muster_api::status::EtcdClusterStatus;
 
-use super::healing;
+use super::{healing, restore};
 use crate::backup::run::repair;
 use crate::cluster::apply::evict::Eviction;
-use crate::cluster::apply::{Applied, Target, restore};
+use crate::cluster::apply::{Applied, Target};
 use crate::cluster::build::prepared::Prepared;
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
