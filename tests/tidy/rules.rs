@@ -28,6 +28,15 @@ const FOR_AGENTS: &[&str] = &[
     "crate::secure_get",
 ];
 
+/// The operator's stages that do no I/O and read no clock.
+const PURE_STAGES: &[&str] = &[
+    "operator/src/cluster/spec/",
+    "operator/src/cluster/desired/",
+    "operator/src/cluster/plan/",
+    "operator/src/cluster/build/",
+    "operator/src/pki/",
+];
+
 const WALLS: &[Wall] = &[
     Wall {
         folders: &["crates/membership/src/"],
@@ -54,16 +63,16 @@ const WALLS: &[Wall] = &[
         why: "a task has its own state and a read-only view of the member",
     },
     Wall {
-        folders: &[
-            "operator/src/cluster/spec/",
-            "operator/src/cluster/desired/",
-            "operator/src/cluster/plan/",
-            "operator/src/cluster/build/",
-            "operator/src/pki/",
-        ],
+        folders: PURE_STAGES,
         except: None,
         texts: &["kube::Client", "Api<", ".await"],
         why: "this stage is pure",
+    },
+    Wall {
+        folders: PURE_STAGES,
+        except: None,
+        texts: &["::now", ".elapsed("],
+        why: "this stage is pure, so it takes the time as a parameter",
     },
 ];
 

@@ -100,6 +100,11 @@ fn each_rule_can_fail() {
         ),
         (
             rules::walls,
+            ("operator/src/pki/a.rs", "Timestamp::now()\n"),
+            ("operator/src/pki/a.rs", "a.now\n"),
+        ),
+        (
+            rules::walls,
             (
                 "agent/src/sidecar/maintenance/a.rs",
                 "use crate::sidecar::agent::Agent;\n",

@@ -172,7 +172,7 @@ async fn converge(
     desired: &DesiredCluster,
 ) -> Result<Action, ReconcileError> {
     let (context, cluster) = (&state.context, &observed.cluster);
-    let mut plan = plan(observed, published, desired)?;
+    let mut plan = plan(observed, published, desired, Timestamp::now())?;
     plan.healing.unless_braked(|| state.hold_healing(cluster));
     if desired.spec.paused {
         let health = HealthInput::new(desired, observed, published, &plan, observed.set.as_ref());

@@ -76,7 +76,7 @@ pub(crate) fn is_steady(
         ..Prerequisites::default()
     };
     let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);
-    let plan = plan(&observed, &published, &desired);
+    let plan = plan(&observed, &published, &desired, now);
     // The cache has only the metadata of PVCs, not their sizes.
     let Some(plan) = plan.ok().filter(|plan| !plan.expansion.is_open) else {
         return false;

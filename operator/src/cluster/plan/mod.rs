@@ -101,8 +101,8 @@ impl Plan {
 pub(crate) fn plan(
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
-
     cluster: &DesiredCluster,
+    now: Timestamp,
 ) -> Result<Plan, Blocked> {
     takeover::check(observed, &cluster.spec)?;
     let record = birth_record::plan(cluster, RecordInput::new(observed, published, cluster))?;
@@ -115,10 +115,10 @@ pub(crate) fn plan(
     let copies = copies::of(observed, published);
     let (size, size_permit, size_hold) = permitted(size::plan(&size_input), &copies, cluster);
     let template = pod_template::kept(observed, cluster, &size);
-    let rollout_input = RolloutInput::new(observed, published, cluster, &size, copies);
+    let rollout_input = RolloutInput::new(observed, published, cluster, &size, copies, now);
     let mut rollout = rollout::plan(&rollout_input, &size);
     rollout::hold_for_rollback(observed, &rollout_input, &mut rollout);
-    let healing = healing::plan(cluster, observed, published, &size, Timestamp::now());
+    let healing = healing::plan(cluster, observed, published, &size, now);
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);
     let mut cleanup = cleanup::plan(cluster, observed, published, &size);

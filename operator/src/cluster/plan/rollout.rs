@@ -137,6 +137,7 @@ impl<'a> RolloutInput<'a> {
         cluster: &DesiredCluster,
         size: &SizePlan,
         copies: Copies,
+        now: Timestamp,
     ) -> Self {
         let set = observed.set.as_ref();
         let of_seat = |name: &str| cluster.spec.names.seat_of_pod(name);
@@ -160,7 +161,7 @@ impl<'a> RolloutInput<'a> {
             memberless: memberless.map(|(seat, _)| seat).collect(),
             await_image: await_image.map(|(seat, _)| seat).collect(),
             serves: reported().any(|(seat, it)| it.quorum == Quorum::Ok && ready(seat)),
-            now: Timestamp::now(),
+            now,
             generation: set.and_then(|set| set.metadata.generation),
             revision: set.and_then(revision),
             pods: &observed.pods,

@@ -75,7 +75,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         obstacles: BTreeMap::new(),
         legacy_selector: false,
     };
-    let plan = plan(&observed, &observed.published(), &valid).unwrap();
+    let plan = plan(&observed, &observed.published(), &valid, Timestamp::now()).unwrap();
     let prepared = prepare(&valid, &observed, &plan, None);
     let crate::cluster::build::prepared::SetWrite::Apply(mut set) = prepared.set else {
         panic!("the StatefulSet is not made");
@@ -145,7 +145,7 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
         Ok(valid) => {
             let published = observed.published();
 
-            let plan = plan(&observed, &published, &valid).unwrap();
+            let plan = plan(&observed, &published, &valid, Timestamp::now()).unwrap();
             let applied = unchanged(&observed, &valid, &plan, seen.dependents).unwrap();
             let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
             render(&observed, &Outcome::Applied(&applied, health), &now)

@@ -119,7 +119,12 @@ fn act_on(cluster: EtcdCluster) {
         obstacles: Default::default(),
         legacy_selector: false,
     };
-    if let Ok(plan) = plan(&observed, &observed.published(), &valid) {
+    if let Ok(plan) = plan(
+        &observed,
+        &observed.published(),
+        &valid,
+        k8s_openapi::jiff::Timestamp::now(),
+    ) {
         drop(prepare(&valid, &observed, &plan, None));
     }
 }

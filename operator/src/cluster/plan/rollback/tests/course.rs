@@ -251,7 +251,7 @@ fn scaling_and_the_rollout_wait_for_the_rollback() {
         hold_size(observed, &mut input);
         let size = crate::cluster::plan::size::plan(&input);
         let copies = crate::cluster::plan::copies::of(observed, &published);
-        let input = RolloutInput::new(observed, &published, &cluster, &size, copies);
+        let input = RolloutInput::new(observed, &published, &cluster, &size, copies, Timestamp::UNIX_EPOCH);
         let mut rollout = crate::cluster::plan::rollout::plan(&input, &size);
         hold_for_rollback(observed, &input, &mut rollout);
         (size.size, rollout.evict.is_some())
