@@ -1,4 +1,4 @@
-//! The command line. The operator's Jobs use it, and people.
+//! The command line, for the operator's Jobs and for administrators.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use url::Url;
 
 use crate::formats::segment::TimelineId;
 
-/// The file that the kubelet reads when a container has ended.
+/// The file that the kubelet reads when a container has terminated.
 pub(crate) const TERMINATION_LOG: &str = "/dev/termination-log";
 
 /// Back up etcd snapshots to an object store or a directory, and restore them.
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_meant_is_refused() {
+    fn invalid_arguments_are_refused() {
         for line in [
             "muster-backup archive --store s3://b --cluster prod/db --endpoints http://a:2379 --interval 0s",
             "muster-backup archive --store s3://b --cluster prod/db --endpoints http://a:2379 --window 72",

@@ -1,4 +1,4 @@
-//! The cause for which a run fails: a reason for machines, and a sentence for people.
+//! The error of a run: a machine-readable reason and a message.
 
 use muster_api::Reason;
 use muster_api::backup_result::BackupFailure;
@@ -10,7 +10,7 @@ use muster_api::catalog::Refusal;
 pub(crate) struct BackupError {
     pub(crate) reason: Reason,
     message: String,
-    /// The store did not take the form of a request, and may take a plainer one.
+    /// The store rejected the form of a request, and may accept a simpler one.
     pub(crate) rejected: bool,
 }
 
@@ -29,12 +29,12 @@ impl BackupError {
         }
     }
 
-    /// A setting that cannot work.
+    /// An invalid setting.
     pub(crate) fn setting(message: impl Into<String>) -> Self {
         Self::new(Reason::InvalidBackup, message)
     }
 
-    /// The form for the operator.
+    /// Converts the error for the termination message, which the operator reads.
     pub(crate) fn to_failure(&self) -> BackupFailure {
         BackupFailure {
             reason: self.reason.name().to_owned(),

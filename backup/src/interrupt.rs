@@ -1,4 +1,4 @@
-//! The signals by which Kubernetes, or a person, ends the program.
+//! Handles SIGTERM and SIGINT.
 
 use std::io;
 
@@ -8,33 +8,33 @@ use tokio_util::sync::CancellationToken;
 
 use crate::error::BackupError;
 
-/// Begins to listen, and returns a token that is cancelled when the process is told to end.
+/// Installs the signal handlers, and returns a token that is cancelled on shutdown.
 ///
 /// # Errors
-/// The system does not let it listen.
+/// The handlers cannot be installed.
 pub(crate) fn listen() -> io::Result<CancellationToken> {
     let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
-    let told = CancellationToken::new();
-    let tell = told.clone();
+    let shutdown = CancellationToken::new();
+    let trigger = shutdown.clone();
     tokio::spawn(async move {
         tokio::select! {
             _ = terminate.recv() => {}
             _ = interrupt.recv() => {}
         }
-        tell.cancel();
+        trigger.cancel();
     });
-    Ok(told)
+    Ok(shutdown)
 }
 
-/// Does the work, unless the process is told to end: then it is dropped.
+/// Runs `work`, and drops it on shutdown.
 ///
 /// # Errors
-/// Those of the work, or that it was ended.
+/// The work failed or was interrupted.
 pub(crate) async fn unless<T>(
-    told: &CancellationToken,
+    shutdown: &CancellationToken,
     work: impl Future<Output = Result<T, BackupError>>,
 ) -> Result<T, BackupError> {
-    let done = told.run_until_cancelled(work).await;
+    let done = shutdown.run_until_cancelled(work).await;
     done.unwrap_or_else(|| {
         let message = "interrupted by SIGTERM or SIGINT before finishing";
         Err(BackupError::new(Reason::BackupInterrupted, message))

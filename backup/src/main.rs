@@ -6,8 +6,9 @@
 //!   restore   store ▶ age ▶ zstd ▶ check against the entry ▶ the founding seat's agent
 //! ```
 //!
-//! Nothing is written to a disk on the way, unless the snapshot is to be tried or [rebuilt](restore::rebuild), and memory does not grow with it. What breaks off never looks whole:
-//! a snapshot without its entry does not exist, and the last bytes are passed on only when all others were right.
+//! Nothing is written to disk, unless the snapshot is verified or [rebuilt](restore::rebuild), and memory does not grow
+//! with its size. An interrupted transfer never looks complete: a snapshot without its entry does not exist, and the
+//! last bytes are sent only after all others have been verified.
 
 mod archiver;
 mod catalog;
@@ -45,7 +46,7 @@ fn main() -> ExitCode {
                 return ExitCode::SUCCESS;
             }
             let failure = BackupError::setting(error.to_string());
-            leave(Path::new(TERMINATION_LOG), &BackupResult::Failed(failure.to_failure()));
+            write_result(Path::new(TERMINATION_LOG), &BackupResult::Failed(failure.to_failure()));
             return ExitCode::FAILURE;
         }
     };
@@ -65,30 +66,30 @@ fn start(options: Invocation) -> Result<(), BackupError> {
         .build()
         .map_err(unusable)?;
     let done = runtime.block_on(run(options.command, Duration::from_secs(options.patience)));
-    // A thread that unpacks may wait for the store, which nothing drives any more.
+    // An unpacking thread may be waiting for the store, which the runtime no longer drives.
     runtime.shutdown_background();
     done
 }
 
 async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupError> {
-    let told = interrupt::listen().map_err(unusable)?;
+    let shutdown = interrupt::listen().map_err(unusable)?;
     match command {
         BackupCommand::Save(arguments) => {
-            let saved = commands::save::run(&arguments, patience, &told).await;
+            let saved = commands::save::run(&arguments, patience, &shutdown).await;
             conclude(&arguments.result.file, saved.map(BackupResult::Saved))
         }
-        BackupCommand::Archive(arguments) => archiver::run(arguments, patience, told).await,
+        BackupCommand::Archive(arguments) => archiver::run(arguments, patience, shutdown).await,
         BackupCommand::Restore(arguments) => {
-            let handed_in = unless(&told, commands::restore::run(&arguments, patience)).await;
-            conclude(&arguments.result.file, handed_in)
+            let uploaded = unless(&shutdown, commands::restore::run(&arguments, patience)).await;
+            conclude(&arguments.result.file, uploaded)
         }
         BackupCommand::Resolve(arguments) => {
-            let resolved = unless(&told, commands::resolve::run(&arguments, patience)).await;
+            let resolved = unless(&shutdown, commands::resolve::run(&arguments, patience)).await;
             conclude(&arguments.result.file, resolved)
         }
         BackupCommand::Install { folder } => commands::install::run(&folder),
         BackupCommand::Fetch(arguments) => {
-            let fetched = unless(&told, commands::fetch::run(&arguments, patience)).await?;
+            let fetched = unless(&shutdown, commands::fetch::run(&arguments, patience)).await?;
             let source = SnapshotSource {
                 source: arguments.file.display().to_string(),
                 ..fetched
@@ -97,8 +98,8 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             Ok(())
         }
         BackupCommand::List(arguments) => {
-            let table = unless(&told, commands::list::run(&arguments, patience)).await?;
-            // A reader that has seen enough is no failure.
+            let table = unless(&shutdown, commands::list::run(&arguments, patience)).await?;
+            // A broken pipe is not a failure.
             _ = io::stdout().write_all(table.as_bytes());
             Ok(())
         }
@@ -109,19 +110,19 @@ fn unusable(error: io::Error) -> BackupError {
     BackupError::setting(format!("cannot start: {error}"))
 }
 
-/// Leaves the result for the operator.
+/// Writes the result for the operator.
 fn conclude(file: &Path, done: Result<BackupResult, BackupError>) -> Result<(), BackupError> {
     let (result, done) = match done {
         Ok(result) => (result, Ok(())),
         Err(error) => (BackupResult::Failed(error.to_failure()), Err(error)),
     };
-    leave(file, &result);
+    write_result(file, &result);
     done
 }
 
-/// Writes the last words of this process. Outside of a pod nobody waits for them.
-fn leave(file: &Path, result: &BackupResult) {
-    // Only the kubelet makes a termination log.
+/// Writes the termination message. Outside a pod nothing reads it, so a failure is only logged.
+fn write_result(file: &Path, result: &BackupResult) {
+    // Only the kubelet creates the termination log.
     let mut options = std::fs::OpenOptions::new();
     options
         .write(true)

@@ -1,5 +1,6 @@
-//! Takes the snapshots that segments are applied to: when the newest segments have none, when etcd's minor version has
-//! changed, and when users or roles have, which no watch shows. The watch goes on meanwhile, so the segments reach across the snapshot.
+//! Takes the base snapshots that segments are applied to. A base is needed when the newest segments have none, when
+//! etcd's minor version changes, and when users or roles change, which a watch does not show. The watch continues
+//! meanwhile, so the segments span the snapshot.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -19,7 +20,7 @@ use crate::etcd;
 use crate::interrupt::unless;
 use crate::store::SnapshotStore;
 
-/// The pause after a failure, and between checks of the pace.
+/// The delay after a failure, and between checks of the rate limit.
 const PAUSE: Duration = Duration::from_secs(2);
 
 struct Bases {
@@ -39,9 +40,9 @@ struct SeenAuth {
     at: Instant,
 }
 
-/// Returns when the process is told to end.
+/// Runs until shutdown.
 pub(super) async fn run(ctx: Rc<Context>, pace: Pace, saved_auth: Option<u64>, saved_version: Option<String>) {
-    let told = ctx.told.clone();
+    let shutdown = ctx.shutdown.clone();
     let mut bases = Bases {
         ctx,
         pace,
@@ -49,12 +50,13 @@ pub(super) async fn run(ctx: Rc<Context>, pace: Pace, saved_auth: Option<u64>, s
         saved_version,
         seen_auth: None,
     };
-    while let Some((watching, auth)) = told.run_until_cancelled(bases.due()).await {
+    while let Some((watching, auth)) = shutdown.run_until_cancelled(bases.due()).await {
         bases.take(&watching, auth).await;
     }
 }
 
-/// The watch, if a base of its member can be of use now: the store takes segments, so it is likely to take a snapshot.
+/// The current watch, if a base of its member is useful now: the store accepts segments, so it will probably accept a
+/// snapshot.
 fn usable(progress: &Progress) -> Option<&Watching> {
     let is_storing = |watching: &&Watching| progress.stored.is_some_and(|it| it.timeline == watching.timeline);
     let has_room = upload::has_room(progress) && !progress.is_failing(Part::Store);
@@ -66,7 +68,8 @@ fn is_missing(progress: &Progress) -> bool {
 }
 
 impl Bases {
-    /// True if the newest segments have no base that the watched member's version can read, or wrote.
+    /// Whether the newest segments have no base, or their base is from another minor version than the watched member
+    /// runs.
     fn lacks_base(&self, progress: &Progress) -> bool {
         let minor = |text: &str| text.parse().ok().map(|it: Version| it.minor_version());
         let running = progress.watching.as_ref().and_then(|it| minor(&it.member.version));
@@ -147,12 +150,12 @@ impl Bases {
                 ctx.progress
                     .send_modify(|it| it.add_base(Position { timeline, revision }, Instant::now()));
             }
-            Err(_) if ctx.told.is_cancelled() => {}
+            Err(_) if ctx.shutdown.is_cancelled() => {}
             Err(error) => {
                 let is_etcd = [Reason::NoMemberAnswers, Reason::SnapshotFailed].contains(&error.reason);
                 ctx.progress.send_modify(|it| it.store_errors += u64::from(!is_etcd));
                 ctx.report(Part::Base, Some(format!("cannot take a base snapshot: {error}")));
-                ctx.told.run_until_cancelled(sleep(PAUSE)).await;
+                ctx.shutdown.run_until_cancelled(sleep(PAUSE)).await;
             }
         }
     }
@@ -181,12 +184,16 @@ async fn snapshot(
             file: TERMINATION_LOG.into(),
         },
     };
-    let choice = unless(&ctx.told, etcd::choose(&arguments.endpoints, &arguments.certificates)).await?;
-    // The member gets another history only by a restart, which ends the watch.
+    let choice = unless(
+        &ctx.shutdown,
+        etcd::choose(&arguments.endpoints, &arguments.certificates),
+    )
+    .await?;
+    // A member's history can change only through a restart, which closes the watch.
     let since = ctx.progress.borrow().watching.as_ref().map(|it| it.since);
     if !choice.is_current || choice.source.status.cluster != watching.member.cluster || since != Some(watching.since) {
         let message = format!("{} has restarted or lost its quorum", watching.member.url);
         return Err(BackupError::new(Reason::NoMemberAnswers, message));
     }
-    save::take(store, choice, auth, &arguments, ctx.patience, &ctx.told).await
+    save::take(store, choice, auth, &arguments, ctx.patience, &ctx.shutdown).await
 }

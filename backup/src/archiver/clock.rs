@@ -1,4 +1,5 @@
-//! The archiver's time. Stamps come from the wall clock and never decrease; all durations come from the monotonic clock.
+//! The archiver's clock. Timestamps come from the wall clock and never decrease. Durations come from the monotonic
+//! clock.
 
 use std::cell::Cell;
 use std::time::Instant;

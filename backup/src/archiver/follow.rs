@@ -1,4 +1,5 @@
-//! Follows etcd with one watch after another, and queues the recorder's segments. The open segment is closed whenever a watch ends.
+//! Follows etcd with one watch after another, and queues the recorder's segments. The open segment is closed whenever a
+//! watch stops.
 
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
@@ -17,9 +18,9 @@ use super::{Context, pauses};
 use crate::formats::segment::TimelineId;
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
-/// A watch that has lasted this long is replaced without a pause.
+/// A watch that has lasted this long is replaced without a backoff.
 const STEADY: Duration = Duration::from_secs(5);
-/// After SIGTERM, the time for the revisions that were committed before it.
+/// After SIGTERM, how long to wait for the revisions that were committed before it.
 const LAST_CALL: Duration = Duration::from_secs(3);
 
 /// Why a watch ended.
@@ -27,8 +28,8 @@ enum End {
     Broke(Break),
     /// The buffer is full.
     Full,
-    /// The process was told to end.
-    Told,
+    /// The process is shutting down.
+    Shutdown,
 }
 
 struct Follower<'a> {
@@ -42,7 +43,7 @@ struct Follower<'a> {
     failed: Option<Url>,
 }
 
-/// Returns when the process is told to end, and the last segment is queued.
+/// Runs until shutdown, and returns once the last segment is queued.
 pub(super) async fn run(ctx: &Context, head: Option<Head>, newest: Option<TimelineId>, queue: UnboundedSender<Queued>) {
     let mut follower = Follower {
         ctx,
@@ -53,7 +54,7 @@ pub(super) async fn run(ctx: &Context, head: Option<Head>, newest: Option<Timeli
     };
     let mut recorder = head.map(|head| follower.recorder(head));
     let (mut checkpoints, mut backoff) = (Checkpoints::default(), pauses(LONGEST_PAUSE));
-    while let Some((member, mut first)) = ctx.told.run_until_cancelled(follower.connect()).await {
+    while let Some((member, mut first)) = ctx.shutdown.run_until_cancelled(follower.connect()).await {
         let before = follower.newest;
         let continued = follower.continue_in(recorder.take(), member.cluster, first);
         if follower.newest != before {
@@ -64,10 +65,10 @@ pub(super) async fn run(ctx: &Context, head: Option<Head>, newest: Option<Timeli
         let recorder = recorder.insert(continued);
         let end = follower.watch(recorder, &mut checkpoints, &member, first).await;
         ctx.progress.send_modify(|it| it.watching = None);
-        // Its failure has been reported, and the recorder set back.
+        // A failure has already been reported, and the recorder reset.
         _ = follower.close(recorder).await;
         match end {
-            End::Told => return,
+            End::Shutdown => return,
             End::Full => {
                 let cause = "the store is too slow or down and the buffer is full, so the watch is paused";
                 ctx.report(Part::Watch, Some(cause.to_owned()));
@@ -112,7 +113,8 @@ impl Follower<'_> {
         Recorder::new(head, settings, Instant::now())
     }
 
-    /// The recorder for a watch of this cluster: the same one, or one that starts at the present revision and needs a base.
+    /// The recorder for a watch of this cluster: the existing one, or a new one that starts at the current revision and
+    /// needs a base.
     fn continue_in(&mut self, recorder: Option<Recorder>, cluster: HexId, first: Read) -> Recorder {
         let (revision, broken) = (first.revision, self.broken.take());
         let timeline = match recorder {
@@ -177,18 +179,18 @@ impl Follower<'_> {
         watching: &Watching,
     ) -> Result<Infallible, End> {
         let ctx = self.ctx;
-        let (mut told_at, mut bases) = (None::<Instant>, ctx.progress.borrow().bases);
+        let (mut shutdown_at, mut bases) = (None::<Instant>, ctx.progress.borrow().bases);
         loop {
-            let (due, last_call) = (recorder.due(), told_at.map(|at| at + LAST_CALL));
+            let (due, last_call) = (recorder.due(), shutdown_at.map(|at| at + LAST_CALL));
             tokio::select! {
                 biased;
-                () = ctx.told.cancelled(), if told_at.is_none() => told_at = Some(Instant::now()),
-                () = until(last_call) => return Err(End::Told),
+                () = ctx.shutdown.cancelled(), if shutdown_at.is_none() => shutdown_at = Some(Instant::now()),
+                () = until(last_call) => return Err(End::Shutdown),
                 () = until(due) => self.close(recorder).await?,
                 Some(input) = inputs.recv() => self.take(recorder, input, watching).await?,
             }
-            if told_at.is_some_and(|told| recorder.proof().is_some_and(|proof| proof.at.instant >= told)) {
-                return Err(End::Told);
+            if shutdown_at.is_some_and(|shutdown| recorder.proof().is_some_and(|proof| proof.at.instant >= shutdown)) {
+                return Err(End::Shutdown);
             }
             // A base can be restored once the segments reach past it.
             let now = ctx.progress.borrow().bases;
@@ -233,7 +235,8 @@ impl Follower<'_> {
         });
     }
 
-    /// Closes the open segment and queues it. If it cannot be encoded, the recorder is set back to fetch its revisions again.
+    /// Closes the open segment and queues it. If encoding fails, the recorder is reset so that it fetches those
+    /// revisions again.
     async fn close(&self, recorder: &mut Recorder) -> Result<(), End> {
         let before = recorder.head();
         let Some(closed) = recorder.close(Instant::now()) else {

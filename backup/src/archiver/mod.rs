@@ -1,4 +1,4 @@
-//! `archive`: follows a watch, and writes what it shows as segments. docs/design/continuous-backup.md has the rules.
+//! `archive`: follows a watch, and writes its revisions as segments. docs/design/continuous-backup.md has the rules.
 //!
 //! ```text
 //!   source ▶ follow (recorder) ▶ queue ▶ upload ▶ store      bases ▶ store      upkeep ▶ store      server
@@ -35,25 +35,25 @@ use crate::store::SnapshotStore;
 use clock::Clock;
 use progress::{Part, Progress};
 
-/// The time for the last uploads after SIGTERM. The kubelet waits 30 s by default.
+/// Timeout for the last uploads after SIGTERM. The kubelet waits 30 s by default.
 const FLUSH: Duration = Duration::from_secs(20);
 
-/// What the tasks share.
+/// The state that the tasks share.
 struct Context {
     arguments: ArchiveArguments,
     patience: Duration,
-    told: CancellationToken,
+    shutdown: CancellationToken,
     clock: Clock,
     progress: watch::Sender<Progress>,
 }
 
 impl Context {
-    /// Opens the store with its present settings.
+    /// Opens the store with its current settings.
     fn store(&self) -> Result<SnapshotStore, BackupError> {
         SnapshotStore::open(&self.arguments.store, self.patience)
     }
 
-    /// Makes sure that the store has the window of this schedule, and of the others that it knows of. Returns its own.
+    /// Records the windows of this schedule and of the other known schedules in the store. Returns this schedule's.
     async fn promise(&self, store: &SnapshotStore) -> Result<Promise, BackupError> {
         let (arguments, instance) = (&self.arguments, self.arguments.instance.as_deref());
         let own = Promise::new(instance, arguments.schedule.as_deref(), arguments.window);
@@ -64,7 +64,7 @@ impl Context {
         store.promise(&arguments.cluster, &own, &others).await.map(|()| own)
     }
 
-    /// Notes why a part fails, or that it works. A failure that repeats is logged once a minute.
+    /// Records why a part fails, or with `None` that it works. A repeated failure is logged once a minute.
     fn report(&self, part: Part, trouble: Option<String>) {
         self.progress.send_modify(|it| it.report(part, trouble, Instant::now()));
     }
@@ -79,20 +79,20 @@ impl Context {
     }
 }
 
-/// The pauses between attempts, without end.
+/// An endless exponential backoff.
 fn pauses(longest: Duration) -> impl Iterator<Item = Duration> {
     let pauses = ExponentialBuilder::new().with_min_delay(Duration::from_millis(100));
     pauses.with_max_delay(longest).without_max_times().build()
 }
 
-/// Carries the command out, until the process is told to end.
+/// Runs the archiver until shutdown.
 ///
 /// # Errors
-/// The address cannot be listened on, or the last revisions could not be written.
+/// The listen address cannot be bound, or the last revisions could not be written.
 pub(crate) async fn run(
     arguments: ArchiveArguments,
     patience: Duration,
-    told: CancellationToken,
+    shutdown: CancellationToken,
 ) -> Result<(), BackupError> {
     let listener = match arguments.listen {
         Some(address) => Some(server::listen(address).await?),
@@ -105,13 +105,13 @@ pub(crate) async fn run(
         clock: Clock::default(),
         arguments,
         patience,
-        told,
+        shutdown,
     });
     let work = async {
         if let Some(listener) = listener {
             spawn_local(server::serve(Rc::clone(&ctx), listener));
         }
-        match ctx.told.run_until_cancelled(start::read(&ctx)).await {
+        match ctx.shutdown.run_until_cancelled(start::read(&ctx)).await {
             Some(start) => archive(&ctx, start).await,
             None => Ok(()),
         }
@@ -130,7 +130,7 @@ async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupErr
     ));
     spawn_local(upkeep::run(Rc::clone(ctx)));
     follow::run(ctx, start.head, start.newest, queue).await;
-    // A base that is under way has been told, too, and aborts its upload.
+    // A base in progress sees the shutdown too, and aborts its upload.
     _ = tokio::time::timeout(FLUSH, futures::future::join(uploads, bases)).await;
     let progress = ctx.progress.borrow();
     if progress.queued == 0 && !progress.is_failing(Part::Store) {

@@ -1,14 +1,14 @@
-//! Spaces base snapshots out. Each is a load on etcd and on the store, and an archiver that flaps must not multiply it.
+//! Rate-limits base snapshots. Each one loads etcd and the store, and a flapping archiver must not multiply that load.
 
 use std::time::{Duration, Instant};
 
 use muster_api::HexId;
 
-/// How long a base counts.
+/// How long a base counts against the limit.
 const MEMORY: Duration = Duration::from_secs(60 * 60);
-/// Bases in that time that need no pause.
+/// The number of bases in that time that are not delayed.
 const FREE: usize = 4;
-/// The pause after those. It doubles with each further base.
+/// The delay after those. It doubles with each further base.
 const SHORTEST: Duration = Duration::from_secs(10);
 const LONGEST: Duration = Duration::from_secs(15 * 60);
 

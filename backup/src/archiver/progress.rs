@@ -1,4 +1,4 @@
-//! How far the archiver has come, and what stands in its way. Readiness and metrics are made from this.
+//! Tracks the archiver's progress and failures. Readiness and metrics are derived from them.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use super::source::Member;
 use crate::formats::segment::TimelineId;
 
-/// The lag up to which the archiver is ready, beside three intervals.
+/// The archiver is ready while its lag is less than this plus three intervals.
 const TOLERATED: Duration = Duration::from_secs(60);
 /// How often a lasting failure is logged.
 const REMINDER: Duration = Duration::from_secs(60);
@@ -25,7 +25,7 @@ pub(super) enum Part {
 pub(super) struct Watching {
     pub(super) timeline: TimelineId,
     pub(super) member: Member,
-    /// Tells one watch from another.
+    /// Identifies the watch.
     pub(super) since: Instant,
 }
 
@@ -39,9 +39,9 @@ pub(super) struct Position {
 /// Whether the newest segments have a snapshot to be applied to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Base {
-    /// One of this revision or a later one is needed.
+    /// A base at this revision or a later one is needed.
     Missing(Position),
-    /// It was complete at this moment, so it has no later revision.
+    /// The base was complete at this instant, so it has no later revision.
     Since(Instant),
 }
 
@@ -58,16 +58,16 @@ pub(super) struct Progress {
     revision: i64,
     /// All revisions up to this moment are restorable.
     safe_at: Instant,
-    /// This process has seen that for itself.
+    /// Whether this process has confirmed that itself, and has not only inherited it.
     is_proven: bool,
-    /// The causes, and when each was logged.
+    /// The cause of each failure, and when it was last logged.
     troubles: BTreeMap<Part, (String, Instant)>,
     /// Bytes of the segments that wait for the store.
     pub(super) queued: usize,
     /// Bytes of the open segment.
     pub(super) open: usize,
     pub(super) gaps: usize,
-    /// The end of the latest gap in seconds since 1970; 0 for none.
+    /// The end of the latest gap as a Unix time, or 0 if there is none.
     pub(super) last_gap: i64,
     pub(super) segments: u64,
     pub(super) bases: u64,
@@ -96,12 +96,13 @@ impl Progress {
         }
     }
 
-    /// Notes how far an earlier process came, so that a restart does not hide the lag.
+    /// Takes over the progress of an earlier process, so that a restart does not hide the lag.
     pub(super) fn inherit(&mut self, revision: i64, safe_at: Instant) {
         (self.revision, self.safe_at) = (revision, safe_at);
     }
 
-    /// Notes that the cluster had no revision after `position` at a moment. That counts once the store has the position and a base.
+    /// Records that the cluster had no revision after `position` at `at`. This counts only if the store has the
+    /// position and a base.
     pub(super) fn confirm(&mut self, position: Position, at: Instant) {
         let has_base = matches!(self.base, Base::Since(since) if since <= at);
         if has_base && self.stored == Some(position) && !self.is_failing(Part::Store) {
@@ -109,7 +110,7 @@ impl Progress {
         }
     }
 
-    /// Notes a complete base. It is not the missing one if there has been another gap since it began.
+    /// Records a complete base. It does not satisfy the need for one if another gap has occurred since it began.
     pub(super) fn add_base(&mut self, position: Position, now: Instant) {
         self.bases += 1;
         if let Base::Missing(needed) = self.base
@@ -136,7 +137,7 @@ impl Progress {
         now.duration_since(self.safe_at)
     }
 
-    /// The state in words; an error if the archiver is not ready.
+    /// Describes the state. Returns it as an error if the archiver is not ready.
     pub(super) fn readiness(&self, now: Instant) -> Result<String, String> {
         let (lag, revision) = (self.lag(now), self.revision);
         let state = format!(

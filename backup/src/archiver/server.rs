@@ -16,9 +16,9 @@ use super::progress::Progress;
 use super::{Context, upload};
 use crate::error::BackupError;
 
-/// How long a catalog is reused at least.
+/// The minimum time for which a catalog is cached.
 const CACHED: Duration = Duration::from_secs(2);
-/// It is also reused for this many times as long as it took, so that no client can keep a large store busy.
+/// A catalog is also cached for this multiple of its listing time, so that no client can keep a large store busy.
 const REST: u32 = 4;
 
 type CatalogRequest = oneshot::Sender<Answer>;

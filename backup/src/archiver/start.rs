@@ -1,4 +1,4 @@
-//! What an archiver learns from the store when it starts. It keeps no state anywhere else.
+//! Reads the archiver's state from the store at startup. The archiver keeps no state anywhere else.
 
 use std::time::{Duration, Instant};
 
@@ -20,14 +20,14 @@ pub(super) struct Start {
     pub(super) head: Option<Head>,
     /// The newest timeline, even if it cannot be resumed.
     pub(super) newest: Option<TimelineId>,
-    /// As of that timeline's last base.
+    /// The auth revision of that timeline's last base.
     pub(super) auth_revision: Option<u64>,
     /// The etcd version of that base.
     pub(super) base_version: Option<String>,
     pub(super) pace: Pace,
 }
 
-/// Reads the store until it answers.
+/// Reads the state, retrying until the store responds.
 pub(super) async fn read(ctx: &Context) -> Start {
     let mut pauses = pauses(LONGEST_PAUSE);
     loop {

@@ -1,4 +1,4 @@
-//! Looks at the whole archive now and then: prunes it, counts its gaps, and notices if something that it needs was deleted.
+//! Periodically prunes the archive, counts its gaps, and detects the deletion of objects that it needs.
 
 use std::rc::Rc;
 use std::time::Duration;

@@ -11,15 +11,16 @@ use crate::error::BackupError;
 use crate::formats::segment::EncodedSegment;
 use crate::store::SnapshotStore;
 
-/// Bytes that may wait for the store. With the open segment, the watch and a base, the process stays within 96 MiB.
+/// The most bytes that may be queued for the store. With the open segment, the watch and a base, the process stays
+/// within 96 MiB.
 const BUFFER: usize = 32 << 20;
 /// The same while a base holds three parts of 8 MiB.
 const BUFFER_BESIDE_BASE: usize = 16 << 20;
-/// What a segment takes beside its data.
+/// The memory of a segment in addition to its data.
 const OVERHEAD: usize = 1 << 10;
 /// The timeout of a request. A segment is small, and all later ones wait for it.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// Bytes that may take that long. The timeout includes the time to send a request.
+/// The bytes that are allowed per [`PATIENCE`]. The timeout includes the time to send a request.
 const BYTES_IN_PATIENCE: usize = 256 << 10;
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
@@ -89,8 +90,8 @@ pub(super) async fn run(ctx: Rc<Context>, mut queue: UnboundedReceiver<Queued>) 
     }
 }
 
-/// Keeps the open store only if it works, because its credentials may have been rotated, and while its timeout is long enough.
-/// A longer one is kept only for segments that are large too.
+/// Writes a segment. The open store is reused only if it worked, because its credentials may have been rotated, and
+/// only while its timeout is long enough. A longer timeout is reused only for large segments.
 async fn write(
     ctx: &Context,
     kept: &mut Option<(bool, Duration, SnapshotStore)>,

@@ -1,7 +1,7 @@
-//! What a store has of one cluster, from its listing alone. Nothing here does I/O.
+//! The contents of a store for one cluster, derived from the listing alone. Nothing here does I/O.
 //!
-//! A [`History`] has every segment. It makes the [`Catalog`], which says what a target means; it plans the way to that point; and
-//! it says what pruning and retention may delete.
+//! A [`History`] has every segment. It builds the [`Catalog`], which resolves a target to a point; it plans which base
+//! and segments reach that point; and it decides what pruning and retention may delete.
 
 #[cfg(test)]
 mod histories;
@@ -37,9 +37,9 @@ pub(crate) struct History {
     pub(crate) snapshots: Vec<SavedSnapshot>,
     /// Sorted.
     pub(crate) segments: Vec<SegmentName>,
-    /// Objects with another size than their name says. They count as missing.
+    /// Objects whose size differs from the size in their name. They count as missing.
     pub(crate) truncated: Vec<SegmentName>,
-    /// Those of all schedules that have archived this name.
+    /// The promises of all schedules that have archived this cluster name.
     pub(crate) promises: Vec<Promise>,
 }
 
@@ -108,7 +108,7 @@ fn timeline(runs: &[Run<'_>], truncated: &[SegmentName]) -> Timeline {
     }
 }
 
-/// A [`Point`] to compute with.
+/// A [`Point`] with a parsed time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Moment {
     revision: i64,

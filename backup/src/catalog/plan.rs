@@ -1,4 +1,4 @@
-//! From a point in a timeline to the snapshots and segments that reach it.
+//! Chooses the base snapshots and the segments that restore a point in a timeline.
 
 use std::fmt::Display;
 
@@ -13,12 +13,13 @@ use super::{History, Moment, Run};
 use crate::error::BackupError;
 use crate::formats::segment::{Segment, SegmentName, TimelineId};
 
-/// The way to one revision.
+/// The bases and segments that reach one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Plan {
     pub(crate) timeline: TimelineId,
     pub(crate) revision: i64,
-    /// The best first, and at least one. A name's revision is a lower bound: take the next if the file is past the target.
+    /// The best first; never empty. The revision in a base's name is a lower bound, so use the next base if the file is
+    /// past the target.
     pub(crate) bases: Vec<SavedSnapshot>,
     segments: Vec<SegmentName>,
 }
@@ -31,7 +32,8 @@ impl Plan {
     }
 }
 
-/// The search for the revision of a time. Names do not tell it: read [`Self::next`] and give it to [`Self::take`], until that answers.
+/// Finds the revision of a time, which segment names do not show. Read [`Self::next`] and pass it to [`Self::take`]
+/// until that returns a revision.
 #[derive(Debug, Clone)]
 pub(crate) struct TimeSearch {
     time: Timestamp,
@@ -39,15 +41,15 @@ pub(crate) struct TimeSearch {
     before: Moment,
     /// The earliest later point that was seen.
     later: Moment,
-    /// Segments that end at the time or later, the first one last.
+    /// The segments that end at or after the time, in reverse order.
     unread: Vec<SegmentName>,
 }
 
 impl TimeSearch {
-    /// The segment to read.
+    /// The next segment to read.
     ///
     /// # Errors
-    /// None can tell: the time is inside a catch-up.
+    /// No segment can determine the revision, because the time is inside a catch-up.
     pub(crate) fn next(&mut self) -> Result<SegmentName, BackupError> {
         let next = self.unread.pop().filter(|name| name.after <= self.before.revision);
         next.ok_or_else(|| {

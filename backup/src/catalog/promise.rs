@@ -1,4 +1,5 @@
-//! What a continuous schedule promises. It is in the store, so that the archivers of other schedules keep it too.
+//! The restore window that a continuous schedule promises. It is recorded in the store, so that the archivers of other
+//! schedules honour it too.
 
 use std::fmt;
 use std::time::Duration;

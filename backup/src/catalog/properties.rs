@@ -1,4 +1,4 @@
-//! Random lives of a cluster and its archiver, with the truth beside them.
+//! Property tests over random histories of a cluster and its archiver, compared with the truth.
 
 use std::collections::BTreeMap;
 
@@ -85,7 +85,7 @@ impl Life {
             time: at(time),
             revision: segment.last(),
         }];
-        // A lost idle marker after a gap would take the only sign of that gap with it.
+        // Losing an idle marker after a gap would lose the only evidence of that gap.
         if random.random_bool(0.95) || segment.revisions.is_empty() {
             self.content.insert(name(id, &segment), segment);
         }

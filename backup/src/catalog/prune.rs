@@ -1,4 +1,4 @@
-//! What the window no longer needs, and which snapshots it needs although retention would delete them.
+//! Selects expired segments, and protects the base snapshots that the window needs from retention.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +11,10 @@ use super::run::{Base, Run};
 use super::{History, Promise};
 use crate::formats::segment::{SegmentName, TimelineId};
 
-/// What can be deleted.
+/// The objects that can be deleted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Expired {
-    /// The oldest of each timeline first, so that a deletion which breaks off leaves no hole.
+    /// The oldest of each timeline first, so that an interrupted deletion leaves no hole.
     pub(crate) segments: Vec<SegmentName>,
     /// Only snapshots that the archiver took.
     pub(crate) bases: Vec<SavedSnapshot>,
@@ -31,14 +31,14 @@ pub(crate) struct Pruner<'a> {
 }
 
 impl Pruner<'_> {
-    /// True if whoever can read the run's segments can also read this base.
+    /// Whether every key that decrypts the run's segments also decrypts this base.
     fn opens_with_segments(&self, run: &Run<'_>, base: &Base<'_>) -> bool {
         let is_own =
             self.timeline == Some(run.timeline) && base.snapshot.schedule.as_ref() == Some(&self.promise.schedule);
         !base.snapshot.encrypted || TimelineId::of_base(base.snapshot).is_some() || is_own
     }
 
-    /// The place of the newest base that makes all earlier ones needless for the points from `start` on.
+    /// The index of the newest base that makes all earlier ones unnecessary for the points from `start` on.
     fn oldest_needed(&self, run: &Run<'_>, start: Timestamp) -> Option<usize> {
         let minor = |base: &Base<'_>| {
             base.snapshot
@@ -57,8 +57,8 @@ impl Pruner<'_> {
 }
 
 impl History {
-    /// What an archiver may delete: what the longest window of its `EtcdCluster`'s schedules does not need. That window ends at
-    /// the last segment if that is before `now`, so a cluster that is down loses nothing.
+    /// Selects what the longest window among the schedules of the pruner's `EtcdCluster` does not need. That window
+    /// ends at the last segment if that is before `now`, so a cluster that is down loses nothing.
     pub(crate) fn expired(&self, pruner: Pruner<'_>, now: Timestamp) -> Expired {
         let (instance, own) = (pruner.instance, pruner.promise);
         let others = self
@@ -72,7 +72,8 @@ impl History {
         let Some(start) = newest.and_then(|newest| newest.min(now).checked_sub(window).ok()) else {
             return Expired::default();
         };
-        // Data go only when later data have been restorable for a whole window: the time to notice that those are the wrong ones.
+        // Data is deleted only after later data has been restorable for a full window, which leaves time to notice that
+        // the later data is wrong.
         let settled = runs.iter().filter(|run| run.start().is_some_and(|it| it.time <= start));
         let replaced_before = settled.map(|run| run.end.time.min(start)).max();
         let is_replaced = |time: Timestamp| replaced_before.is_some_and(|before| time < before);
@@ -124,7 +125,7 @@ impl History {
     }
 }
 
-/// False for a snapshot of a single backup, which its owner may delete at any time.
+/// False for the snapshot of a one-off backup, which its owner may delete at any time.
 fn is_dependable(base: &Base<'_>) -> bool {
     base.snapshot.schedule.is_some()
 }

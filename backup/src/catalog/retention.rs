@@ -1,4 +1,4 @@
-//! The snapshots of a schedule that are kept.
+//! Applies a schedule's retention policy to its snapshots.
 
 use std::collections::BTreeSet;
 
@@ -21,11 +21,13 @@ pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now:
     deletable
 }
 
-/// The snapshots of `new`'s schedule that nothing keeps, the oldest first. Doubtful ones are worth nothing once `new` has all writes, and
-/// take no place of another one. `new` stays, and so does one whose time cannot be read,
-/// or is later: a clock was wrong, and it must take no other's place. Snapshots of an earlier cluster of the same name may be
-/// the last that are left of it. A cluster whose volumes were copied or rolled back has the same cluster ID as the original,
-/// so snapshots of another EtcdCluster stay, too, and so do those with writes that `new` lacks.
+/// The snapshots of `new`'s schedule that no rule keeps, oldest first. Doubtful snapshots are worthless once `new` has
+/// all writes, and never displace another snapshot.
+///
+/// These are always kept: `new` itself. A snapshot whose time is unparsable or later than `new`'s: a clock was wrong,
+/// and it must not displace another. Snapshots of an earlier cluster with the same name, which may be all that is left
+/// of it. Snapshots of another EtcdCluster, and those with writes that `new` lacks: a cluster whose volumes were copied
+/// or rolled back has the same cluster ID as the original.
 fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
     let ours = |entry: &SavedSnapshot| {
         // Entries of format version 2 name no instance.
@@ -54,7 +56,7 @@ fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> 
     rest
 }
 
-/// The places of the times that are kept. The newest is first.
+/// The indexes of the `times` to keep. `times` is sorted newest first.
 fn kept(times: &[Timestamp], keep: Keep) -> BTreeSet<usize> {
     let periods = [
         (keep.hourly, "%Y-%m-%d %H"),
@@ -145,7 +147,7 @@ mod tests {
             instance: None,
         };
         let entry = |hour: u32, schedule: Option<&str>| of_cluster(hour, schedule, 1);
-        // A clock that was wrong: the newest by its time is not the new one.
+        // A clock was wrong, so the snapshot with the latest time is not the new one.
         let new = entry(5, Some("a"));
         let entries = vec![
             entry(3, Some("a")),

@@ -1,4 +1,4 @@
-//! Single situations: forks, gaps, disasters and pruning.
+//! Tests of individual situations: forks, gaps, disasters and pruning.
 
 use k8s_openapi::jiff::SignedDuration;
 use muster_api::backup::RestoreTarget;
@@ -199,7 +199,7 @@ fn the_end_is_never_that_of_an_empty_cluster_or_a_copy() {
 }
 
 #[test]
-fn old_data_go_only_after_newer_data_were_restorable_for_a_window() {
+fn old_data_is_pruned_only_after_newer_data_was_restorable_for_a_window() {
     let window = SignedDuration::from_secs(100);
     let mut history = history(10, 100);
     assert_eq!(

@@ -1,4 +1,4 @@
-//! `fetch`: a saved snapshot becomes a file, which appears under its name only when it is whole.
+//! `fetch`: downloads a snapshot to a file, which appears at its path only when it is complete.
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -13,10 +13,10 @@ use crate::restore::rebuild::{Rebuild, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::store::SnapshotStore;
 
-/// Carries the command out.
+/// Runs the command.
 ///
 /// # Errors
-/// There is such a file, it cannot be written, or the store does not give the snapshot.
+/// The file exists or cannot be written, or the snapshot cannot be read from the store.
 pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Result<SnapshotSource, BackupError> {
     let path = &arguments.file;
     let unwritten = |error: io::Error| BackupError::setting(format!("cannot write {}: {error}", path.display()));

@@ -1,14 +1,14 @@
-//! `install`: this program and `age` are copied to where a container with etcd's image can run them.
+//! `install`: copies this program and `age` to where a container with etcd's image can run them.
 
 use std::path::Path;
 
 use crate::error::BackupError;
 use crate::formats::age;
 
-/// Carries the command out.
+/// Runs the command.
 ///
 /// # Errors
-/// A program is not there, or the folder cannot be written.
+/// A program is missing, or the folder cannot be written.
 pub(crate) fn run(folder: &Path) -> Result<(), BackupError> {
     let own = std::env::current_exe()
         .map_err(|error| BackupError::setting(format!("cannot locate muster-backup: {error}")))?;

@@ -10,7 +10,7 @@ use crate::cli::{ListArguments, ListOutput};
 use crate::error::BackupError;
 use crate::store::SnapshotStore;
 
-/// Carries the command out, and returns its output.
+/// Runs the command and returns its output.
 ///
 /// # Errors
 /// The store refuses.

@@ -1,4 +1,4 @@
-//! `resolve`: what `--latest-of` and `--until` stand for now, so that every attempt of a restore can name the same data.
+//! `resolve`: resolves `--latest-of` and `--until`, so that every attempt of a restore uses the same data.
 
 use std::io::{self, Write as _};
 use std::time::Duration;
@@ -10,10 +10,10 @@ use crate::error::BackupError;
 use crate::restore::rebuild::{Destination, Route, Wanted};
 use crate::store::SnapshotStore;
 
-/// Carries the command out.
+/// Runs the command.
 ///
 /// # Errors
-/// The store has nothing, or more than one thing, that they could stand for.
+/// Nothing in the store matches, or the match is ambiguous.
 pub(crate) async fn run(arguments: &ResolveArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let (text, result) = match Wanted::of(Some(&arguments.latest_of), &arguments.point) {

@@ -1,8 +1,8 @@
-//! `restore`: a saved snapshot goes to the seat that founds a new cluster from it.
+//! `restore`: uploads a saved snapshot to the seat that bootstraps a new cluster from it.
 //!
 //! ```text
 //!   GET   200 it waits for a snapshot   409 not yet   410 the cluster is formed
-//!   PUT   200 it has the snapshot       400 it does not take this one
+//!   PUT   200 it has the snapshot       400 it rejects this one
 //! ```
 
 use std::time::Duration;
@@ -23,32 +23,32 @@ use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
 use crate::store::{SnapshotStore, is_own};
 
-/// Pause before the seat is asked again.
+/// Interval between requests to the seat.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Transfers that are begun after a first one that broke.
+/// The number of retries after a failed transfer.
 const MORE_ATTEMPTS: usize = 4;
-/// Time that a seat gets to write what it has got to its disk.
+/// Timeout for the seat to write the received snapshot to its disk.
 const WRITTEN: Duration = Duration::from_secs(600);
 
-/// The cause for which a seat does not have the snapshot.
-enum Setback {
-    /// Somebody else is sending one, or a broken connection still counts as somebody.
+/// Why an upload failed.
+enum UploadError {
+    /// Another upload is in progress, or a broken connection still counts as one.
     Busy,
     /// Another attempt may succeed.
-    Passing(BackupError),
-    /// None will.
-    Lasting(BackupError),
+    Transient(BackupError),
+    /// No retry can succeed.
+    Permanent(BackupError),
 }
 
-/// Carries the command out. It waits for the seat for as long as that takes.
+/// Runs the command. It waits for the seat indefinitely.
 ///
 /// # Errors
-/// The seat does not take the snapshot, or the store does not give it.
+/// The seat rejects the snapshot, or the snapshot cannot be read from the store.
 pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
     if !arguments.users_from.is_empty() {
-        // The users are to be those of now, however long the seat takes.
+        // Wait first, so that the users are current however long the seat takes.
         wait_for(&seat, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
@@ -66,14 +66,14 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     let mut left = MORE_ATTEMPTS;
     loop {
         wait_for(&seat, patience).await?;
-        match hand_in(&seat, &store, &snapshot, &source, arguments, patience).await {
+        match upload(&seat, &store, &snapshot, &source, arguments, patience).await {
             Ok(()) => return Ok(result),
-            Err(Setback::Busy) => tracing::info!("the agent is receiving another snapshot"),
-            Err(Setback::Passing(error)) if left > 0 => {
+            Err(UploadError::Busy) => tracing::info!("the agent is receiving another snapshot"),
+            Err(UploadError::Transient(error)) if left > 0 => {
                 tracing::warn!("{error}; retrying");
                 left -= 1;
             }
-            Err(Setback::Passing(error) | Setback::Lasting(error)) => return Err(error),
+            Err(UploadError::Transient(error) | UploadError::Permanent(error)) => return Err(error),
         }
         tokio::time::sleep(PAUSE).await;
     }
@@ -116,9 +116,9 @@ async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64
     history.catalog().highest_revision()
 }
 
-/// Waits until the seat wants a snapshot.
+/// Waits until the seat is ready for a snapshot.
 async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupError> {
-    let mut said = String::new();
+    let mut logged = String::new();
     loop {
         let asked = async {
             let mut connection = seat.connect().await?;
@@ -129,51 +129,52 @@ async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupE
         let asked = tokio::time::timeout(patience, asked).await;
         let why = match asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs())))) {
             Ok((StatusCode::OK, _)) => return Ok(()),
-            Ok((StatusCode::GONE, words)) => return Err(not_taken(&words)),
-            Ok((status, words)) => format!("{status}: {words}"),
+            Ok((StatusCode::GONE, message)) => return Err(not_accepted(&message)),
+            Ok((status, message)) => format!("{status}: {message}"),
             Err(Broken(why)) => why,
         };
-        // Once for each cause: this may take as long as a volume, or an image.
-        if why != said {
+        // Log each cause once: this may last as long as provisioning a volume or pulling an image.
+        if why != logged {
             tracing::info!("waiting for the first member's agent: {why}");
-            said = why;
+            logged = why;
         }
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-/// Sends the snapshot. The seat never gets the last bytes of one that is damaged.
-async fn hand_in(
+/// Uploads the snapshot. The seat never receives the last bytes of a damaged one.
+async fn upload(
     seat: &FoundingSeat,
     store: &SnapshotStore,
     snapshot: &Payload,
     source: &SnapshotSource,
     arguments: &RestoreArguments,
     patience: Duration,
-) -> Result<(), Setback> {
-    let broken = |Broken(why)| Setback::Passing(not_taken(&format!("the connection to the agent failed: {why}")));
+) -> Result<(), UploadError> {
+    let broken =
+        |Broken(why)| UploadError::Transient(not_accepted(&format!("the connection to the agent failed: {why}")));
     let mut connection = seat.connect().await.map_err(broken)?;
     let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
     let body: Body = body.boxed();
     let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some((snapshot, source)), body));
-    // It owns the sender: a body of unknown length ends when that is dropped.
+    // The closure owns the sender, because a body of unknown length ends when the sender is dropped.
     let feed = snapshot.pass_on(store, arguments.store.settings.as_deref(), async move |part| {
         let sent = tokio::time::timeout(patience, parts.send_data(part)).await;
         match sent {
             Ok(Ok(())) => Ok(()),
-            _ => Err(not_taken("the agent stopped reading the snapshot")),
+            _ => Err(not_accepted("the agent stopped reading the snapshot")),
         }
     });
-    // A seat that refuses may say so before it has read all.
+    // A seat may reject the snapshot before it has read all of it.
     let answer = tokio::select! {
         biased;
         answer = &mut answer => answer,
         fed = feed => {
             if let Err(error) = fed {
                 return Err(match error.reason {
-                    // The answer, if there is one, says why.
-                    Reason::SnapshotNotTaken | Reason::StoreSilent => Setback::Passing(error),
-                    _ => Setback::Lasting(error),
+                    // The response, if there is one, gives the cause.
+                    Reason::SnapshotNotTaken | Reason::StoreSilent => UploadError::Transient(error),
+                    _ => UploadError::Permanent(error),
                 });
             }
             let answer = tokio::time::timeout(WRITTEN, answer).await;
@@ -182,14 +183,14 @@ async fn hand_in(
     };
     match answer.map_err(broken)? {
         (StatusCode::OK, _) => Ok(()),
-        (StatusCode::CONFLICT, _) => Err(Setback::Busy),
-        (StatusCode::BAD_REQUEST | StatusCode::GONE, words) => Err(Setback::Lasting(not_taken(&words))),
-        (status, words) => Err(Setback::Passing(not_taken(&format!(
-            "the agent returned {status}: {words}"
+        (StatusCode::CONFLICT, _) => Err(UploadError::Busy),
+        (StatusCode::BAD_REQUEST | StatusCode::GONE, message) => Err(UploadError::Permanent(not_accepted(&message))),
+        (status, message) => Err(UploadError::Transient(not_accepted(&format!(
+            "the agent returned {status}: {message}"
         )))),
     }
 }
 
-fn not_taken(why: &str) -> BackupError {
+fn not_accepted(why: &str) -> BackupError {
     BackupError::new(Reason::SnapshotNotTaken, why)
 }

@@ -1,4 +1,5 @@
-//! `save`: a snapshot goes from a member into the store. Its entry is written last, and only if all before it was right.
+//! `save`: streams a snapshot from a member into the store. Its entry is written last, and only if every earlier step
+//! succeeded.
 
 use std::time::{Duration, Instant};
 
@@ -17,17 +18,17 @@ use crate::formats::age::{Inlet, Passage};
 use crate::interrupt::unless;
 use crate::store::SnapshotStore;
 
-/// Carries the command out.
+/// Runs the command.
 ///
 /// # Errors
-/// There is no new snapshot in the store.
+/// No snapshot was saved.
 pub(crate) async fn run(
     arguments: &SaveArguments,
     patience: Duration,
-    told: &CancellationToken,
+    shutdown: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    with_or_without_checksums(&store, async |store| save(store, arguments, patience, told).await).await
+    with_or_without_checksums(&store, async |store| save(store, arguments, patience, shutdown).await).await
 }
 
 /// Saves a snapshot, and again without checksums if the store rejects them.
@@ -42,7 +43,7 @@ pub(crate) async fn with_or_without_checksums(
         (Err(error), Some(plain)) if error.rejected => (error, plain),
         (saved, _) => return saved,
     };
-    // From the start, as some stores take a checksum for a small file and none for a part.
+    // Start over, because some stores accept a checksum for a small object but not for a part.
     tracing::warn!("trying again without checksums, which AWS_CHECKSUM_ALGORITHM=none does at once: {first}");
     let saved = save(&plain).await;
     saved.map_err(|second| match second.rejected {
@@ -55,31 +56,32 @@ async fn save(
     store: &SnapshotStore,
     arguments: &SaveArguments,
     patience: Duration,
-    told: &CancellationToken,
+    shutdown: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
-    let choice = unless(told, choose(arguments, patience)).await?;
-    let mut snapshot = take(store, choice, None, arguments, patience, told).await?;
-    // The snapshot is there, whatever comes: a pod that is told to end says so in time.
+    let choice = unless(shutdown, choose(arguments, patience)).await?;
+    let mut snapshot = take(store, choice, None, arguments, patience, shutdown).await?;
+    // The snapshot is saved whatever happens next, and a terminating pod must still report that in time.
     let mut pruned = vec![];
     tokio::select! {
         () = tidy(store, &snapshot, arguments, &mut pruned) => {}
-        () = told.cancelled() => {}
+        () = shutdown.cancelled() => {}
     }
     snapshot.pruned = pruned;
     Ok(snapshot)
 }
 
-/// Takes a snapshot of the chosen member, and writes its entry. The archiver has the `auth_revision` noted in that.
+/// Takes a snapshot of the chosen member, and writes its entry. The archiver passes `auth_revision` to be recorded
+/// there.
 ///
 /// # Errors
-/// There is no new snapshot in the store.
+/// No snapshot was saved.
 pub(crate) async fn take(
     store: &SnapshotStore,
     choice: SourceChoice,
     auth_revision: Option<u64>,
     arguments: &SaveArguments,
     patience: Duration,
-    told: &CancellationToken,
+    shutdown: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
     let begin = Instant::now();
     let SourceChoice {
@@ -94,7 +96,7 @@ pub(crate) async fn take(
     tracing::info!("taking snapshot {} from {}", taken.key, source.url);
     let saved = async {
         let (received, stored_size, verified) =
-            transfer(store, &taken.key, &source, trial, arguments, patience, told).await?;
+            transfer(store, &taken.key, &source, trial, arguments, patience, shutdown).await?;
         let snapshot = SavedSnapshot {
             key: taken.key.clone(),
             taken_at: format!("{:.0}", taken.at),
@@ -127,15 +129,15 @@ pub(crate) async fn take(
     Ok(snapshot)
 }
 
-/// Finds the member that gives the snapshot, and checks its data.
+/// Chooses the member to take the snapshot from, and compares its data with another member's.
 async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceChoice, BackupError> {
     let choice = etcd::choose(&arguments.endpoints, &arguments.certificates).await?;
     etcd::compare(&choice.source, &choice.others, patience).await?;
     Ok(choice)
 }
 
-/// Brings the data into the store, and returns what they were, how many bytes they take there, and whether they were verified.
-/// The store is told to forget what broke off.
+/// Streams the snapshot into the store. Returns its size and hash, its stored size, and whether it was verified. A
+/// failed upload is aborted.
 async fn transfer(
     store: &SnapshotStore,
     key: &str,
@@ -143,7 +145,7 @@ async fn transfer(
     mut trial: Option<Trial>,
     arguments: &SaveArguments,
     patience: Duration,
-    told: &CancellationToken,
+    shutdown: &CancellationToken,
 ) -> Result<(Received, u64, bool), BackupError> {
     let encrypted = !arguments.recipients.is_empty();
     let passage = Passage::encrypt(&arguments.recipients)?;
@@ -153,9 +155,9 @@ async fn transfer(
         let copy = |part: &[u8]| trial.as_mut().map_or(Ok(()), |trial| trial.add(part));
         etcd::receive(source, packed, copy, patience).await
     };
-    let moved = unless(told, passage.run(fill, async |outlet| upload.send(outlet).await)).await;
+    let moved = unless(shutdown, passage.run(fill, async |outlet| upload.send(outlet).await)).await;
     let good = match (moved, trial) {
-        (Ok((received, ())), Some(trial)) => unless(told, trial.run(source, patience))
+        (Ok((received, ())), Some(trial)) => unless(shutdown, trial.run(source, patience))
             .await
             .map(|verified| (received, verified)),
         (moved, _) => moved.map(|(received, ())| (received, false)),
@@ -165,7 +167,7 @@ async fn transfer(
             let sent = upload.finish().await?;
             store.check_size(key, encrypted, &sent).await?;
             if arguments.verify.is_some() {
-                unless(told, store.check_data(key, encrypted, &sent)).await?;
+                unless(shutdown, store.check_data(key, encrypted, &sent)).await?;
             }
             Ok((received, sent.size, verified))
         }
@@ -176,8 +178,8 @@ async fn transfer(
     }
 }
 
-/// Deletes what retention no longer keeps, and the remains of failed runs, and notes the keys that are `gone` as it goes. A snapshot
-/// that may lack writes takes no other's place.
+/// Applies retention and deletes the leftovers of failed runs, adding each deleted key to `gone` at once. A snapshot
+/// that may lack writes never displaces another.
 async fn tidy(store: &SnapshotStore, new: &SavedSnapshot, arguments: &SaveArguments, gone: &mut Vec<String>) {
     store.sweep(&arguments.cluster).await;
     if arguments.keep == Keep::default() || new.doubtful {

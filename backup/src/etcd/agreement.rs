@@ -1,26 +1,26 @@
-//! The comparison of two members' data. etcd does not make it by itself in most clusters, and a member whose data are wrong
-//! must not become the only backup.
+//! Compares the data of two members. In most clusters etcd does not do that itself, and a corrupt member must not
+//! become the only backup.
 
 use std::time::Duration;
 
 use futures::future::try_join;
 use muster_api::Reason;
 
-use super::{LiveMember, words};
+use super::{LiveMember, error_message};
 use crate::error::BackupError;
 
-/// Bytes of the largest database that is compared, which takes etcd about half a second. It changes nothing meanwhile (`hashByRev` in
-/// etcd's `kvstore.go` holds the lock that writes need), and clients of that member wait.
+/// The size of the largest database that is compared, which takes etcd about 0.5 s. Writes to that member block
+/// meanwhile: `hashByRev` in etcd's `kvstore.go` holds the lock that they need.
 const LARGEST: u64 = 256 << 20;
-/// Comparisons at most, if one fails for the moment: a member is behind, or only one has compacted its history.
+/// The most attempts after transient failures: a member is lagging, or only one has compacted its history.
 const ATTEMPTS: usize = 5;
-/// Pause before the next one.
+/// The delay between attempts.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// Checks that another member has the same data as the source. Goes on if there is none that can say.
+/// Checks that another member has the same data as the source. Succeeds if no member can be compared.
 ///
 /// # Errors
-/// The data differ.
+/// The data differs.
 pub(crate) async fn compare(source: &LiveMember, others: &[LiveMember], patience: Duration) -> Result<(), BackupError> {
     for other in others {
         match agree(source, other, patience).await {
@@ -42,10 +42,10 @@ pub(crate) async fn compare(source: &LiveMember, others: &[LiveMember], patience
     Ok(())
 }
 
-/// True if both have the same data up to the source's present revision.
+/// Whether both members have the same data up to the source's current revision.
 ///
 /// # Errors
-/// Nobody knows; the error says why.
+/// The comparison was impossible, for the returned reason.
 pub(crate) async fn agree(source: &LiveMember, other: &LiveMember, patience: Duration) -> Result<bool, String> {
     if source.status.size > LARGEST {
         return Err("the database is too large to hash without blocking clients".to_owned());
@@ -57,16 +57,16 @@ pub(crate) async fn agree(source: &LiveMember, other: &LiveMember, patience: Dur
         }
         let compared = tokio::time::timeout(patience, hashes(source, other)).await;
         match compared.map_err(|_| format!("timed out after {} s", patience.as_secs()))? {
-            // The hash covers what came after the last compaction, so it must be the same one.
+            // A hash covers the revisions after the last compaction, so both must have compacted at the same revision.
             Ok([mine, theirs]) if mine.0 == theirs.0 => return Ok(mine.1 == theirs.1),
             Ok(_) => "only one of them has compacted its history".clone_into(&mut why),
-            Err(error) => why = words(&error),
+            Err(error) => why = error_message(&error),
         }
     }
     Err(why)
 }
 
-/// The compacted revision and the hash of both members, at the source's present revision.
+/// The compacted revision and the hash of both members, at the source's current revision.
 async fn hashes(source: &LiveMember, other: &LiveMember) -> Result<[(i64, u32); 2], etcd_client::Error> {
     let status = source.client.clone().status().await?;
     let revision = status.header().map_or(0, etcd_client::ResponseHeader::revision);

@@ -1,4 +1,5 @@
-//! The cluster whose data are saved: which member gives them, and whether others have the same.
+//! Access to the cluster that is backed up: which member provides the snapshot, and whether the others have the same
+//! data.
 
 mod agreement;
 mod key_value;
@@ -11,8 +12,8 @@ pub(crate) use key_value::KeyValue;
 pub(crate) use snapshot::{Received, receive};
 pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, tls};
 
-/// A failed request to etcd in its own words, without what gRPC has to say around them.
-fn words(error: &etcd_client::Error) -> String {
+/// etcd's error message, without the gRPC details around it.
+fn error_message(error: &etcd_client::Error) -> String {
     match error {
         etcd_client::Error::GRpcStatus(status) if !status.message().is_empty() => status.message().to_owned(),
         other => other.to_string(),

@@ -1,4 +1,4 @@
-//! A member's snapshot as it comes, with the check of the hash that etcd ends it with.
+//! Receives a member's snapshot, and verifies its trailing hash.
 
 use std::time::Duration;
 
@@ -6,22 +6,22 @@ use muster_api::Reason;
 use muster_bolt::snapshot_hash::SnapshotHash;
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-use super::{LiveMember, words};
+use super::{LiveMember, error_message};
 use crate::error::BackupError;
 
-/// A whole snapshot.
+/// A complete snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Received {
-    /// Bytes, the hash at the end included.
+    /// The size in bytes, including the trailing hash.
     pub(crate) size: u64,
-    /// SHA-256 of all of them, in hexadecimal.
+    /// The SHA-256 of all those bytes, in hexadecimal.
     pub(crate) sha256: String,
 }
 
 /// Takes a snapshot of the member's data, passes each part to `copy`, writes it to `sink`, and closes `sink`.
 ///
 /// # Errors
-/// The member stops sending, what it sent is not whole, or `sink` takes no more.
+/// The member stops sending, the snapshot is incomplete, or a write to `sink` fails.
 pub(crate) async fn receive(
     source: &LiveMember,
     mut sink: impl AsyncWrite + Unpin,
@@ -30,7 +30,7 @@ pub(crate) async fn receive(
 ) -> Result<Received, BackupError> {
     let failed = |why: String| BackupError::new(Reason::SnapshotFailed, format!("{}: {why}", source.url));
     let silent = |_| failed(format!("no snapshot data received for {} s", patience.as_secs()));
-    let refused = |error: etcd_client::Error| failed(words(&error));
+    let refused = |error: etcd_client::Error| failed(error_message(&error));
     let closed = |error: std::io::Error| failed(format!("cannot forward the snapshot: {error}"));
     let mut client = source.client.maintenance_client();
     let begun = tokio::time::timeout(patience, client.snapshot()).await;

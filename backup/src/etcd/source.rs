@@ -1,4 +1,4 @@
-//! The choice of the member that gives the snapshot.
+//! Chooses the member to take a snapshot from.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -8,14 +8,14 @@ use futures::future::join_all;
 use muster_api::{HexId, Reason};
 use url::Url;
 
-use super::words;
+use super::error_message;
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
 
-/// Time for a member's Status. One that takes longer is no good source.
+/// Timeout for a member's Status. A member that takes longer is not a good source.
 const STATUS: Duration = Duration::from_secs(5);
 
-/// A member that answers.
+/// A member that responds.
 #[derive(Clone)]
 pub(crate) struct LiveMember {
     pub(crate) url: String,
@@ -23,7 +23,7 @@ pub(crate) struct LiveMember {
     pub(crate) status: SourceStatus,
 }
 
-/// A member's Status, as far as it matters here.
+/// The relevant fields of a member's Status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SourceStatus {
     pub(crate) cluster: HexId,
@@ -39,15 +39,15 @@ pub(crate) struct SourceStatus {
 }
 
 impl SourceStatus {
-    /// The place in the line of those who may give the snapshot: the first one does. A learner may not have all data yet, the
-    /// leader has enough to do, and of the others, the one that has applied most is the least behind.
+    /// The sort key among candidates; the lowest wins. A learner may not have all the data yet, and the leader is busy.
+    /// Among the others, the one with the highest applied index lags least.
     fn place(&self) -> (bool, bool, Reverse<u64>) {
         (self.learner, self.leads, Reverse(self.applied))
     }
 }
 
 impl LiveMember {
-    /// The revision after a linearizable read, which a member that is behind or cut off does not answer.
+    /// The revision from a linearizable read, which a lagging or partitioned member does not answer.
     async fn confirmed_revision(&self) -> Option<i64> {
         let options = GetOptions::new().with_keys_only().with_limit(1);
         let mut client = self.client.clone();
@@ -55,10 +55,10 @@ impl LiveMember {
         Some(answer.ok()?.ok()?.header()?.revision())
     }
 
-    /// The revision that the member has by itself.
+    /// The member's local revision.
     ///
     /// # Errors
-    /// It no longer answers.
+    /// The member no longer responds.
     async fn own_revision(&self) -> Result<i64, BackupError> {
         let mut client = self.client.clone();
         let status = tokio::time::timeout(STATUS, client.status()).await;
@@ -72,7 +72,7 @@ impl LiveMember {
     }
 }
 
-/// The member that gives the snapshot, and the others that answer.
+/// The member to take the snapshot from, and the other members that respond.
 pub(crate) struct SourceChoice {
     pub(crate) source: LiveMember,
     pub(crate) others: Vec<LiveMember>,
@@ -81,11 +81,11 @@ pub(crate) struct SourceChoice {
     pub(crate) is_current: bool,
 }
 
-/// Chooses the member that gives the snapshot: the first one in line that has all writes. Without a quorum none can know that. Then it
-/// is the one that has applied most, the leader of old too, since its data are all the more worth to be saved.
+/// Chooses the best candidate that has all writes. Without a quorum, no member can confirm that. The member with the
+/// highest applied index is then chosen, even a former leader, because saving its data matters all the more.
 ///
 /// # Errors
-/// No voter answers, or the certificate cannot be used.
+/// No voter responds, or the certificate cannot be used.
 pub(crate) async fn choose(
     endpoints: &[Url],
     certificates: &CertificateArguments,
@@ -119,10 +119,10 @@ pub(crate) async fn choose(
     })
 }
 
-/// Asks all members for their Status, and returns those that answer: first the one to take the snapshot from.
+/// Requests the Status of all members, and returns those that respond, the best candidate first.
 ///
 /// # Errors
-/// No voter answers, or the certificate cannot be used.
+/// No voter responds, or the certificate cannot be used.
 async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<Vec<LiveMember>, BackupError> {
     let tls = tls(certificates)?;
     let asked = endpoints.iter().map(|url| ask(url.as_str(), tls.clone()));
@@ -149,10 +149,10 @@ async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<
     Ok(live)
 }
 
-/// Asks the member at a URL for its Status.
+/// Requests the Status of the member at a URL.
 ///
 /// # Errors
-/// There is none that answers; the error says why.
+/// No member responds, for the returned reason.
 pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember, String> {
     let url = url.trim_end_matches('/').to_owned();
     let mut options = ConnectOptions::new().with_connect_timeout(STATUS);
@@ -166,7 +166,7 @@ pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember
     };
     let answer = tokio::time::timeout(STATUS, work).await;
     let answer = answer.map_err(|_| format!("{url}: timed out after {} s", STATUS.as_secs()))?;
-    let (client, status) = answer.map_err(|error| format!("{url}: {}", words(&error)))?;
+    let (client, status) = answer.map_err(|error| format!("{url}: {}", error_message(&error)))?;
     let header = status
         .header()
         .ok_or_else(|| format!("{url}: the response has no header"))?;
@@ -217,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_source_is_the_follower_that_is_least_behind_and_no_learner() {
+    fn the_source_is_the_least_lagging_follower_and_never_a_learner() {
         let status = |applied, leads, learner| SourceStatus {
             cluster: HexId(1),
             version: "3.6.16".to_owned(),

@@ -1,6 +1,6 @@
-//! The trial of a new snapshot: etcd starts with it in a scratch folder, and has to have the data of the member that gave it.
+//! Verifies a new snapshot: starts etcd from it in a scratch folder, and compares the data with the source member's.
 //!
-//! It is made of what the member sent, since only the owner of a secret key can read an encrypted snapshot in the store.
+//! Verification uses the bytes that the member sent, because reading an encrypted snapshot back needs the private key.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -22,25 +22,25 @@ use tokio::process::{Child, Command};
 use crate::error::BackupError;
 use crate::etcd::{self, LiveMember};
 
-/// Pause between two questions whether etcd serves.
+/// Interval between checks whether etcd is serving.
 const PAUSE: Duration = Duration::from_millis(200);
 /// The user that etcd always has while authentication is enabled, with the role of the same name.
 const ROOT: &str = "root";
 const HOST: &str = "127.0.0.1";
 
-/// A scratch folder with the snapshot, as far as it has come.
+/// A scratch folder with the part of the snapshot that has arrived.
 pub(crate) struct Trial {
     scratch: TempDir,
     snapshot: File,
-    /// The revision that the snapshot has at least.
+    /// The snapshot's minimum revision.
     revision: i64,
 }
 
 impl Trial {
-    /// Prepares the trial of a snapshot that has at least this revision, in this folder.
+    /// Prepares to verify, in `folder`, a snapshot that has at least `revision`.
     ///
     /// # Errors
-    /// It cannot be written, or the image lacks a program.
+    /// The folder cannot be written, or the image lacks a program.
     pub(crate) fn new(folder: &Path, revision: i64) -> Result<Self, BackupError> {
         if let Some(name) = [ETCDUTL, "etcd"].into_iter().find(|name| find(name).is_none()) {
             return Err(BackupError::setting(format!(
@@ -59,19 +59,19 @@ impl Trial {
         begun.map_err(|error| unwritten(&error))
     }
 
-    /// Adds what has come.
+    /// Appends a part of the snapshot.
     ///
     /// # Errors
-    /// The folder takes no more.
+    /// The write failed.
     pub(crate) fn add(&mut self, part: &[u8]) -> Result<(), BackupError> {
         self.snapshot.write_all(part).map_err(|error| unwritten(&error))
     }
 
-    /// Starts etcd with the snapshot, and compares its data with the member that gave it. Nobody knows how long etcd reads a large
-    /// snapshot, so there is no limit but that of the Job. Returns whether the data could be compared.
+    /// Starts etcd from the snapshot, and compares its data with the source member's. Loading a large snapshot can take
+    /// any time, so only the Job's deadline limits it. Returns whether the data could be compared.
     ///
     /// # Errors
-    /// etcd does not start, or has other data.
+    /// etcd does not start, or its data differs.
     pub(crate) async fn run(self, source: &LiveMember, patience: Duration) -> Result<bool, BackupError> {
         let dropped = unwanted_variables().join(", ");
         if !dropped.is_empty() {
@@ -80,7 +80,7 @@ impl Trial {
         let (snapshot, data) = (self.path("snapshot.db"), self.path("data"));
         let status = etcdutl(&["status", &snapshot, "--write-out=json"]).await?;
         let status: Value = serde_json::from_slice(&status).unwrap_or_default();
-        // etcdutl finds none in an empty database, and etcd begins with 1.
+        // etcdutl finds no revision in an empty database, where etcd starts at 1.
         match status["revision"].as_i64().map(|revision| revision.max(1)) {
             Some(revision) if revision >= self.revision => {}
             other => {
@@ -92,7 +92,7 @@ impl Trial {
             }
         }
         etcdutl(&["restore", &snapshot, "--data-dir", &data]).await?;
-        // The room is etcd's now.
+        // Free the space for etcd.
         std::fs::remove_file(&snapshot).map_err(|error| unwritten(&error))?;
         let url = free_address().map_err(|error| failed(&format!("no free port for etcd: {error}")))?;
         let tls = self.certify_root()?;
@@ -111,8 +111,8 @@ impl Trial {
         }
     }
 
-    /// Writes a self-signed certificate that etcd serves with and trusts. It makes this process `root`, because a snapshot
-    /// with authentication enabled shows its data to nobody else.
+    /// Writes a self-signed certificate that etcd serves with and trusts. It authenticates this process as `root`,
+    /// because no other user can read all the data of a snapshot with authentication enabled.
     fn certify_root(&self) -> Result<TlsOptions, BackupError> {
         let sign = || {
             let (mut params, key) = (CertificateParams::new([HOST.to_owned()])?, KeyPair::generate()?);
@@ -155,22 +155,22 @@ impl Trial {
     /// Waits until etcd serves at this URL.
     ///
     /// # Errors
-    /// It ended before.
+    /// etcd exited first.
     async fn serving(&self, etcd: &mut Child, url: &str, tls: TlsOptions) -> Result<LiveMember, BackupError> {
         loop {
             if let Ok(member) = etcd::ask(url, Some(tls.clone())).await {
                 return Ok(member);
             }
             if let Ok(Some(status)) = etcd.try_wait() {
-                let words = std::fs::read(self.path("log")).unwrap_or_default();
-                return Err(failed(&format!("etcd exited ({status}): {}", last_line(&words))));
+                let text = std::fs::read(self.path("log")).unwrap_or_default();
+                return Err(failed(&format!("etcd exited ({status}): {}", last_line(&text))));
             }
             tokio::time::sleep(PAUSE).await;
         }
     }
 }
 
-/// Has `etcdutl snapshot` do something, and returns what it prints.
+/// Runs `etcdutl snapshot`, and returns its standard output.
 async fn etcdutl(arguments: &[&str]) -> Result<Vec<u8>, BackupError> {
     let mut command = program("etcdutl");
     let output = command
@@ -192,7 +192,7 @@ fn find(name: &str) -> Option<PathBuf> {
     image::candidates(name, Some(Path::new(PROGRAMS)), &path).find(is_executable)
 }
 
-/// A program of etcd's image. It ends with this one.
+/// A command for a program of etcd's image. The child is killed on drop.
 fn program(name: &str) -> Command {
     let mut command = Command::new(find(name).unwrap_or_else(|| name.into()));
     command.kill_on_drop(true);
@@ -210,13 +210,13 @@ fn unwanted_variables() -> Vec<String> {
         .collect()
 }
 
-/// The line in which a program says why it fails.
-fn last_line(words: &[u8]) -> String {
-    let words = String::from_utf8_lossy(words);
-    words.trim().lines().next_back().unwrap_or_default().to_owned()
+/// The last line of a program's output, which has its error.
+fn last_line(text: &[u8]) -> String {
+    let text = String::from_utf8_lossy(text);
+    text.trim().lines().next_back().unwrap_or_default().to_owned()
 }
 
-/// A URL of this host at which nobody listens.
+/// A URL on this host with a free port.
 fn free_address() -> io::Result<String> {
     let listener = TcpListener::bind((HOST, 0))?;
     Ok(format!("https://{}", listener.local_addr()?))

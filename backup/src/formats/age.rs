@@ -1,4 +1,4 @@
-//! Encryption by the program `age`, as a child between two pipes. The crate of that name would bring a hundred others.
+//! Encrypts and decrypts by piping through the program `age`. The crate of that name would add a hundred dependencies.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -11,24 +11,24 @@ use tokio::task::JoinHandle;
 
 use crate::error::BackupError;
 
-/// The setting with the secret keys.
+/// The setting that holds the private keys.
 pub(crate) const IDENTITY: &str = "age-identity";
 
 /// The name of the program.
 pub(crate) const PROGRAM: &str = "age";
-/// Bytes between the two ends where nothing is encrypted.
+/// The size of the pipe, in bytes, if there is no encryption.
 const BUFFER: usize = 64 << 10;
-/// Time in which a child that has failed ends.
-const LAST_WORDS: Duration = Duration::from_secs(1);
-/// Bytes of its words that are passed on.
+/// Timeout for a failed child to exit.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The most bytes of its standard error that are reported.
 const LONGEST: u64 = 1000;
 
-/// The end of a passage to write to.
+/// The write end of a [`Passage`].
 pub(crate) type Inlet = Box<dyn AsyncWrite + Send + Unpin>;
-/// The end to read from.
+/// The read end of a [`Passage`].
 pub(crate) type Outlet = Box<dyn AsyncRead + Send + Unpin>;
 
-/// The way of a snapshot through `age`, or past it.
+/// A pipe through `age`, or a plain pipe if there is no encryption.
 pub(crate) struct Passage {
     inlet: Inlet,
     outlet: Outlet,
@@ -38,13 +38,13 @@ pub(crate) struct Passage {
 /// The running program.
 pub(crate) struct Age {
     child: Child,
-    words: JoinHandle<String>,
+    error_text: JoinHandle<String>,
     /// The reason for a failure of the child.
     reason: Reason,
 }
 
 impl Passage {
-    /// A way that changes nothing.
+    /// A pipe that does not change the data.
     fn plain() -> Self {
         let (inlet, outlet) = tokio::io::duplex(BUFFER);
         Self {
@@ -54,10 +54,10 @@ impl Passage {
         }
     }
 
-    /// Encrypts for these public keys; for none, nothing.
+    /// Encrypts for these public keys. Without any, the data is unchanged.
     ///
     /// # Errors
-    /// There is no program `age`.
+    /// The program `age` is missing.
     pub(crate) fn encrypt(recipients: &[String]) -> Result<Self, BackupError> {
         if recipients.is_empty() {
             return Ok(Self::plain());
@@ -66,10 +66,10 @@ impl Passage {
         Self::start(flags.map(Into::into).collect(), Reason::InvalidBackup)
     }
 
-    /// Decrypts with the secret keys of the settings, if the snapshot is `encrypted`.
+    /// Decrypts with the private keys in `settings`, if the data is `encrypted`.
     ///
     /// # Errors
-    /// There is no program `age`, or there are no keys.
+    /// The program `age` or the keys are missing.
     pub(crate) fn decrypt(encrypted: bool, settings: Option<&Path>) -> Result<Self, BackupError> {
         if !encrypted {
             return Ok(Self::plain());
@@ -96,10 +96,10 @@ impl Passage {
         else {
             return Err(failed(&"its standard streams are not connected"));
         };
-        let words = tokio::spawn(async move {
-            let mut words = vec![];
-            _ = errors.take(LONGEST).read_to_end(&mut words).await;
-            String::from_utf8_lossy(&words)
+        let error_text = tokio::spawn(async move {
+            let mut error_text = vec![];
+            _ = errors.take(LONGEST).read_to_end(&mut error_text).await;
+            String::from_utf8_lossy(&error_text)
                 .split_whitespace()
                 .collect::<Vec<_>>()
                 .join(" ")
@@ -107,22 +107,27 @@ impl Passage {
         Ok(Self {
             inlet: Box::new(inlet),
             outlet: Box::new(outlet),
-            age: Some(Age { child, words, reason }),
+            age: Some(Age {
+                child,
+                error_text,
+                reason,
+            }),
         })
     }
 
-    /// Fills one end while the other is drained. Nobody is told that the data end before `fill` says so: what breaks off is never
-    /// taken for a whole.
+    /// Runs `fill` on the write end and `drain` on the read end concurrently. The reader sees the end of the data only
+    /// after `fill` has succeeded, so truncated data is never taken for complete.
     ///
     /// # Errors
-    /// Those of both. If `age` gave up, that is the cause, and the others only saw a pipe break.
+    /// `fill` or `drain` failed. If `age` failed, its error is returned, because the others only saw a broken pipe.
     pub(crate) async fn run<A, B>(
         self,
         fill: impl AsyncFnOnce(&mut Inlet) -> Result<A, BackupError>,
         drain: impl AsyncFnOnce(Outlet) -> Result<B, BackupError>,
     ) -> Result<(A, B), BackupError> {
         let Self { mut inlet, outlet, age } = self;
-        // After a failure the inlet stays open until `age` has been asked: it would take the early end for damage.
+        // After a failure, the write end stays open until `age` has been checked: it would report the early end as
+        // corruption.
         let mut fill = std::pin::pin!(async {
             match fill(&mut inlet).await {
                 Ok(filled) => {
@@ -137,16 +142,16 @@ impl Passage {
             (Ok(done), None) => Ok(done),
             (Ok(done), Some(age)) => age.finish().await.map(|()| done),
             (Err((error, _)), None) => Err(error),
-            (Err((error, _open)), Some(age)) => Err(age.complaint().await.unwrap_or(error)),
+            (Err((error, _open)), Some(age)) => Err(age.own_failure().await.unwrap_or(error)),
         }
     }
 }
 
 impl Age {
-    /// Waits for the end of a child that was given everything.
+    /// Waits for a child that has received all its input to exit.
     ///
     /// # Errors
-    /// It failed: what it wrote is not whole.
+    /// The child failed, so its output is incomplete.
     async fn finish(mut self) -> Result<(), BackupError> {
         match self.child.wait().await {
             Ok(status) if status.success() => Ok(()),
@@ -158,9 +163,10 @@ impl Age {
         }
     }
 
-    /// The words of a child that has given up. One that was cut off has none: it ends by a signal, or waits for more.
-    async fn complaint(mut self) -> Option<BackupError> {
-        let ended = tokio::time::timeout(LAST_WORDS, self.child.wait()).await;
+    /// The error of a child that failed by itself. One that was cut off has none: it is killed by a signal, or waits
+    /// for input.
+    async fn own_failure(mut self) -> Option<BackupError> {
+        let ended = tokio::time::timeout(EXIT_TIMEOUT, self.child.wait()).await;
         let status = ended
             .ok()?
             .ok()
@@ -169,15 +175,15 @@ impl Age {
     }
 
     async fn failure(self, status: &std::process::ExitStatus) -> BackupError {
-        let words = self.words.await.unwrap_or_default();
-        BackupError::new(self.reason, format!("age failed ({status}): {words}"))
+        let error_text = self.error_text.await.unwrap_or_default();
+        BackupError::new(self.reason, format!("age failed ({status}): {error_text}"))
     }
 }
 
-/// The file with the secret keys.
+/// The file with the private keys.
 ///
 /// # Errors
-/// There is none.
+/// The file is missing.
 pub(crate) fn identity(settings: Option<&Path>) -> Result<PathBuf, BackupError> {
     let identity = settings
         .map(|folder| folder.join(IDENTITY))

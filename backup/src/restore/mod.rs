@@ -1,4 +1,4 @@
-//! What `restore` and `fetch` share: reading or rebuilding a snapshot, and delivering it.
+//! The code that `restore` and `fetch` share: reading or rebuilding a snapshot, and delivering it.
 
 pub(crate) mod payload;
 pub(crate) mod rebuild;

@@ -17,10 +17,10 @@ pub(crate) enum Payload {
 }
 
 impl Payload {
-    /// The data that `--until` stands for.
+    /// The data that `--until` selects.
     ///
     /// # Errors
-    /// It cannot be reached or built.
+    /// The target cannot be reached, or the snapshot cannot be built.
     pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
         match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await? {
             (route, Destination::Point(point)) => rebuild.until(route, point, wanted).await.map(Self::Rebuilt),
@@ -28,10 +28,10 @@ impl Payload {
         }
     }
 
-    /// A stored snapshot, with the present users if those are to be kept.
+    /// A stored snapshot, with the running cluster's users if those are to be kept.
     ///
     /// # Errors
-    /// It is too new, or cannot be given those users.
+    /// The snapshot is too new, or the users cannot be added.
     pub(crate) async fn of(rebuild: &Rebuild<'_>, snapshot: ChosenSnapshot) -> Result<Self, BackupError> {
         snapshot.is_readable_for(rebuild.etcd_version)?;
         match rebuild.users {
@@ -48,7 +48,7 @@ impl Payload {
         }
     }
 
-    /// Its bytes, if they are known in advance.
+    /// Its size in bytes, if that is known in advance.
     pub(crate) fn size(&self) -> Option<u64> {
         match self {
             Self::Stored(snapshot) => snapshot.size(),
@@ -56,7 +56,8 @@ impl Payload {
         }
     }
 
-    /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it. The last part comes only if every check has passed.
+    /// Streams the snapshot to `sink`, as `etcdctl snapshot save` writes it. The last part is sent only if every check
+    /// has passed.
     ///
     /// # Errors
     /// The store or the scratch files fail, the snapshot is corrupt, or `sink` fails.

@@ -22,7 +22,8 @@ use crate::store::{SnapshotStore, is_own};
 /// A snapshot in a store.
 #[derive(Debug, Clone)]
 pub(crate) enum ChosenSnapshot {
-    /// It has an entry. With the last point in the store, if the newest data was asked for and that point is later.
+    /// A snapshot with an entry. The point is the last one in the store, if the newest data was requested and that
+    /// point is later.
     Own(Box<SavedSnapshot>, Option<Point>),
     /// It is an object without an entry, in any format that [`unpack`] knows.
     Foreign { object: ObjectMeta, skip_hash_check: bool },
@@ -58,7 +59,7 @@ impl ChosenSnapshot {
         }
     }
 
-    /// Notes how far the store goes beyond it.
+    /// Records how far the store reaches beyond the snapshot.
     ///
     /// # Errors
     /// The store refuses.
@@ -96,11 +97,12 @@ impl ChosenSnapshot {
         }
     }
 
-    /// Refuses a snapshot of a later minor version than the one that is to start with it: etcd makes the data all the same, and then
-    /// ends at each start, or cannot be upgraded any more.
+    /// Refuses a snapshot of a later minor version than the one that will start from it. etcd would restore the data
+    /// anyway, and then exit at every start, or could no longer be upgraded.
     ///
     /// # Errors
-    /// It is too new. The version of another tool's snapshot is left to the seat, which reads it from the database.
+    /// The snapshot is too new. The seat checks the version of another tool's snapshot, which it reads from the
+    /// database.
     pub(crate) fn is_readable_for(&self, version: Option<Version>) -> Result<(), BackupError> {
         let Self::Own(snapshot, _) = self else { return Ok(()) };
         let from = snapshot.etcd_version.parse::<Version>().ok();
@@ -116,7 +118,8 @@ impl ChosenSnapshot {
         }
     }
 
-    /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it. The last part comes only if every check has passed.
+    /// Streams the snapshot to `sink`, as `etcdctl snapshot save` writes it. The last part is sent only if every check
+    /// has passed.
     ///
     /// # Errors
     /// The store fails, the snapshot is corrupt, or `sink` fails.
@@ -146,7 +149,7 @@ impl ChosenSnapshot {
     }
 }
 
-/// The error of the store if that is the cause, so that a store which is silent is tried again.
+/// Returns the store's own error if that is the cause, so that an unresponsive store is retried.
 fn unusable(object: &ObjectMeta, error: &UnpackError) -> BackupError {
     let of_store = match error {
         UnpackError::Read(error) => error.get_ref().and_then(|cause| cause.downcast_ref::<BackupError>()),
@@ -179,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_goes_to_the_same_minor_version_or_a_later_one() {
+    fn a_snapshot_is_restored_only_by_the_same_minor_version_or_a_later_one() {
         let brought = |from: &str, to: Option<&str>| {
             let snapshot = SavedSnapshot {
                 key: "prod/db/1-12".into(),

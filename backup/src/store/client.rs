@@ -14,11 +14,11 @@ use super::settings::{AUTHORITIES, Setting, StoreSettings};
 use super::{endpoint, proxy};
 use crate::error::BackupError;
 
-/// Time for a connection to a store.
+/// Timeout for connecting to a store.
 const CONNECT: Duration = Duration::from_secs(10);
 
-/// Gives `object_store` its clients. The builder must have `allow_http` off: it then turns it on only for the metadata services
-/// of the node and the pod, which tells them from the store.
+/// Provides `object_store` with its clients. The builder must have `allow_http` off: `object_store` then turns it on
+/// only for the metadata services of the node and the pod, which distinguishes them from the store.
 #[derive(Debug, Clone)]
 pub(super) struct StoreConnector {
     /// For the store, and for the public services that issue its tokens.
@@ -74,7 +74,7 @@ impl StoreConnector {
             store = store.proxy(proxy);
         }
         let keys: Vec<ClientConfigKey> = settings.rest().map(|(key, _)| key).collect();
-        // The content type is no matter of the connection: `object_store` applies it.
+        // The content type is not a connection option, so `object_store` applies it.
         for key in keys.iter().filter(|key| **key != ClientConfigKey::DefaultContentType) {
             if let Some(setting) = settings.take(key.as_ref()) {
                 store = apply(store, *key, &setting)?;

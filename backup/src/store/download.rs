@@ -1,4 +1,4 @@
-//! A snapshot on its way out of a store: decrypted, decompressed, and checked while it passes.
+//! Downloads a snapshot, and decrypts, decompresses and verifies it as it streams.
 
 use std::path::Path;
 
@@ -14,14 +14,14 @@ use crate::error::BackupError;
 use crate::formats::age::{Inlet, Passage};
 use crate::store::{SnapshotStore, refusal};
 
-/// Bytes that are passed on at a time.
+/// The size of a part, in bytes.
 const PART: usize = 64 << 10;
 
-/// Gives `sink` the snapshot as `etcdctl snapshot save` writes it, in parts. The last part comes only when the whole was what
-/// the entry says: whoever gets all parts has a good snapshot.
+/// Streams the snapshot to `sink`, as `etcdctl snapshot save` writes it. The last part is sent only if the data matches
+/// the entry, so a receiver of all parts has a valid snapshot.
 ///
 /// # Errors
-/// The store stops, the data are not what the entry says, or `sink` fails.
+/// The store fails, the data does not match the entry, or `sink` fails.
 pub(crate) async fn pass_on(
     store: &SnapshotStore,
     settings: Option<&Path>,
@@ -42,7 +42,7 @@ pub(crate) async fn pass_on(
     sink(last).await
 }
 
-/// Passes on all parts but the last, which it returns if the whole was right.
+/// Sends all parts except the last, which it returns if the data matches the entry.
 async fn unpack(
     packed: impl AsyncRead + Unpin,
     snapshot: &SavedSnapshot,

@@ -1,4 +1,4 @@
-//! From an endpoint as people write it to the one that `object_store` needs.
+//! Normalizes an endpoint as users write it to the form that `object_store` needs.
 
 use url::Url;
 
@@ -7,10 +7,11 @@ use crate::error::BackupError;
 
 const VIRTUAL_HOSTED: &str = "aws_virtual_hosted_style_request";
 
-/// Gives the endpoint a scheme and takes its last slash. `https_only` is the setting that forbids plain HTTP, if one does.
+/// Adds a scheme to the endpoint and removes a trailing slash. `https_only` is the setting that forbids plain HTTP, if
+/// any.
 ///
 /// # Errors
-/// It is no URL, or is forbidden.
+/// The endpoint is not a URL, or is forbidden.
 pub(super) fn complete(settings: &mut StoreSettings, https_only: Option<&Setting>) -> Result<(), BackupError> {
     let Some(endpoint) = key(settings).and_then(|key| settings.get_mut(key)) else {
         return Ok(());
@@ -67,7 +68,7 @@ pub(super) fn add_bucket(settings: &mut StoreSettings, bucket: &str) -> Result<(
     Ok(())
 }
 
-/// The setting that counts.
+/// The key of the endpoint setting that takes precedence.
 fn key(settings: &StoreSettings) -> Option<&'static str> {
     ENDPOINTS.into_iter().find(|key| settings.get(key).is_some())
 }
@@ -75,7 +76,7 @@ fn key(settings: &StoreSettings) -> Option<&'static str> {
 fn parse(endpoint: &Setting) -> Result<Url, BackupError> {
     let scheme = if endpoint.value.contains("://") { "" } else { "https://" };
     let url = Url::parse(&format!("{scheme}{}", endpoint.value)).ok();
-    // `Url` takes some characters that a request does not.
+    // `Url` accepts some characters that an HTTP request does not.
     url.filter(|url| ["http", "https"].contains(&url.scheme()) && url.as_str().parse::<hyper::Uri>().is_ok())
         .ok_or_else(|| endpoint.invalid("must be a URL such as https://storage.example.com:9000"))
 }

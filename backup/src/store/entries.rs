@@ -1,4 +1,4 @@
-//! The entries: which snapshots a store has.
+//! Reads and writes entries, the metadata files that say which snapshots a store has.
 
 use backon::{ExponentialBuilder, Retryable as _};
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -18,11 +18,11 @@ use super::{
 
 use crate::error::BackupError;
 
-/// Entries that are read at a time.
+/// The number of concurrent reads.
 const AT_A_TIME: usize = 8;
 const UNWRITTEN: &str = "cannot write to the store";
 
-/// A name for a new snapshot, which nobody else takes.
+/// A reserved key for a new snapshot.
 #[derive(Debug, Clone)]
 pub(crate) struct TakenKey {
     pub(crate) key: String,
@@ -35,13 +35,15 @@ pub(crate) struct TakenKey {
 struct Entry<S> {
     #[serde(flatten)]
     snapshot: S,
-    /// Of the archiver's own snapshots, if authentication is enabled: it shows a change of users during a restart.
+    /// Set for the archiver's own snapshots if authentication is enabled. It reveals a change of users while the
+    /// archiver was down.
     #[serde(skip_serializing_if = "Option::is_none")]
     auth_revision: Option<u64>,
 }
 
 impl SnapshotStore {
-    /// Takes a key for a snapshot of `cluster`. Two runs in the same second would write the same files: one waits.
+    /// Reserves a key for a snapshot of `cluster`. Two runs in the same second would write the same files, so one
+    /// waits.
     ///
     /// # Errors
     /// The store cannot be written.
@@ -55,7 +57,7 @@ impl SnapshotStore {
                 None => self.create(begun, "begun".into()).await?,
             };
             if taken {
-                // A run that was quick may have used it and given it back.
+                // A fast run may already have used and released the key.
                 let used = self.has(&entry_path(&key)).await;
                 if used == Ok(false) {
                     return Ok(TakenKey { key, at });
@@ -67,7 +69,7 @@ impl SnapshotStore {
         }
     }
 
-    /// Gives a key back: its snapshot has an entry, or there is none.
+    /// Releases a key, once its snapshot has an entry or has failed.
     pub(crate) async fn release_key(&self, key: &str) {
         let path = begun_path(key);
         if let Err(error) = self.objects.delete(&path).await {
@@ -75,10 +77,10 @@ impl SnapshotStore {
         }
     }
 
-    /// Writes the entry: from now on there is this snapshot.
+    /// Writes the entry, which makes the snapshot exist.
     ///
     /// # Errors
-    /// The store refuses, or there is such an entry.
+    /// The store refuses, or the entry already exists.
     pub(crate) async fn write_entry(
         &self,
         snapshot: &SavedSnapshot,
@@ -91,7 +93,7 @@ impl SnapshotStore {
         let text = serde_json::to_vec_pretty(&entry).map_err(|error| BackupError::setting(error.to_string()))?;
         match self.create(entry_path(&snapshot.key), text).await? {
             true => Ok(()),
-            // A request whose answer was lost is made again, and finds itself.
+            // A request whose response was lost is retried, and then finds its own write.
             false if self.entry(&snapshot.key).await.as_ref() == Ok(snapshot) => Ok(()),
             false => Err(BackupError::new(
                 Reason::StoreRefused,
@@ -100,7 +102,7 @@ impl SnapshotStore {
         }
     }
 
-    /// Writes a small file if there is none of its name; false if there is.
+    /// Writes a small file unless it exists. Returns whether it was written.
     async fn create(&self, path: Path, text: Vec<u8>) -> Result<bool, BackupError> {
         if let Some(file) = self.file(&path) {
             return volume::write_new(file, &text).await.map_err(refusal(UNWRITTEN));
@@ -109,15 +111,15 @@ impl SnapshotStore {
             self.objects
                 .put_opts(&path, text.clone().into(), PutMode::Create.into())
         };
-        // The library does not ask again where a request may have been carried out. The callers here bear that.
+        // The library does not retry a request that may have been carried out. The callers here tolerate a repeat.
         let mut written = put.retry(ExponentialBuilder::default()).when(is_interrupted).await;
         let is_disabled = matches!(written, Err(object_store::Error::NotImplemented { .. }));
         if is_disabled || written.as_ref().is_err_and(is_rejected) {
-            // For a store that does not know conditions, the next best is to look first.
+            // If the store has no conditional writes, the next best is to check first.
             match self.has(&path).await {
                 Ok(true) => return Ok(false),
                 Ok(false) => written = self.objects.put(&path, text.into()).await,
-                // The cause is another one, and only the answer to the write has a body that names it.
+                // The cause is a different one, and only the response to the write has a body that names it.
                 Err(error) if error.rejected && !is_disabled => {}
                 Err(error) => return Err(error),
             }
@@ -163,7 +165,7 @@ impl SnapshotStore {
         }
     }
 
-    /// The revision of users and roles that an entry notes.
+    /// The auth revision that an entry records.
     ///
     /// # Errors
     /// The store refuses.
@@ -175,7 +177,7 @@ impl SnapshotStore {
         Ok(entry.ok().and_then(|entry| entry.auth_revision))
     }
 
-    /// Reads the entries of a cluster, or of all, the oldest first. One that cannot be read is left out, with a word.
+    /// Reads the entries of one cluster or of all, oldest first. An unreadable entry is skipped with a warning.
     ///
     /// # Errors
     /// The store refuses.
@@ -227,7 +229,7 @@ impl SnapshotStore {
         Ok(files)
     }
 
-    /// The catalog of a cluster, for a choice among its snapshots. Segments of a newer format do not stand in the way of that.
+    /// The catalog of a cluster, for choosing among its snapshots. Segments of a newer format do not prevent that.
     ///
     /// # Errors
     /// The store refuses.
@@ -258,10 +260,10 @@ impl SnapshotStore {
         }
     }
 
-    /// The snapshot that `--latest-of` stands for, and the last point in the store if that is after it.
+    /// The snapshot that `--latest-of` selects, and the last point in the store if that is later.
     ///
     /// # Errors
-    /// There is none, other data may be better, or the store refuses.
+    /// There is no snapshot, other data may be better, or the store refuses.
     pub(crate) async fn latest(&self, cluster: &str) -> Result<(SavedSnapshot, Option<Point>), BackupError> {
         let catalog = self.snapshot_catalog(cluster).await?;
         self.check_newest_entry(&catalog).await?;

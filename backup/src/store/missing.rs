@@ -1,4 +1,4 @@
-//! Whether an object that cannot be read is missing.
+//! Distinguishes a missing object from other read errors.
 
 use muster_api::Reason;
 use object_store::path::Path;
@@ -7,7 +7,7 @@ use object_store::{Error, ObjectStore as _};
 use super::{SnapshotStore, refusal};
 use crate::error::BackupError;
 
-/// Words by which stores say that the bucket is missing, and not the object.
+/// The error codes for a missing bucket, as opposed to a missing object.
 const NO_BUCKET: [&str; 2] = ["NoSuchBucket", "ContainerNotFound"];
 const DELETE_MARKERS: &str = "In a versioned bucket, which includes one with Object Lock, a delete marker may hide a snapshot: see \"Undelete a snapshot\" in docs/guides/backup-stores.md";
 
@@ -39,7 +39,7 @@ impl SnapshotStore {
         Ok(listed.objects.iter().all(|object| object.location != *path))
     }
 
-    /// The error for a snapshot that is not there, with the cause that nobody sees in a bucket.
+    /// The error for a missing snapshot. For a bucket it mentions delete markers, which a listing does not show.
     pub(crate) fn missing(&self, what: impl std::fmt::Display) -> BackupError {
         match self.folder {
             Some(_) => BackupError::new(Reason::BackupMissing, what.to_string()),

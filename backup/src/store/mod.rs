@@ -1,9 +1,9 @@
-//! A store of snapshots: an object store of a cloud, one that speaks S3, or a folder.
+//! A store of snapshots: a cloud object store, an S3-compatible one, or a folder.
 //!
 //! ```text
 //!   {namespace}/{cluster}/{time}-{revision}.json      the entry, written last: without it there is no snapshot
-//!   {namespace}/{cluster}/{time}-{revision}.db.zst    the data, compressed; with .age behind it, also encrypted
-//!   {namespace}/{cluster}/{time}-{revision}.begun     the name is taken; gone when the entry is there
+//!   {namespace}/{cluster}/{time}-{revision}.db.zst    the data, compressed; with the suffix .age, also encrypted
+//!   {namespace}/{cluster}/{time}-{revision}.begun     reserves the key; deleted once the entry exists
 //!   {namespace}/{cluster}/segments/{timeline}/…       the continuous backup
 //!   {namespace}/{cluster}/windows/…                   the window of each continuous schedule
 //! ```
@@ -39,9 +39,9 @@ use object_store::path::Path;
 pub(crate) use reader::SegmentReader;
 pub(crate) use refusal::refusal;
 
-/// The end of an entry's name.
+/// The extension of an entry.
 const ENTRY: &str = "json";
-/// The end of the name of a file that takes a key.
+/// The extension of the file that reserves a key.
 const BEGUN: &str = "begun";
 
 /// The folder of a cluster's segments.
@@ -54,9 +54,9 @@ const KEY_TIME: &str = "%Y%m%dT%H%M%SZ";
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotStore {
     objects: Arc<dyn ObjectStore>,
-    /// The same objects by requests without checksums, if these are only the default.
+    /// A client for the same objects that sends no checksums, if checksums are only on by default.
     without_checksums: Option<Arc<dyn ObjectStore>>,
-    /// The store has taken a segment only without a checksum.
+    /// Whether the store has accepted a segment only without a checksum.
     rejects_checksums: Arc<AtomicBool>,
     /// The folder itself, if the store is one.
     folder: Option<PathBuf>,
@@ -69,22 +69,22 @@ impl SnapshotStore {
     }
 }
 
-/// The place of a snapshot's entry.
+/// The path of a snapshot's entry.
 fn entry_path(key: &str) -> Path {
     Path::from(format!("{key}.{ENTRY}"))
 }
 
-/// The place of the file that takes a key.
+/// The path of the file that reserves a key.
 fn begun_path(key: &str) -> Path {
     Path::from(format!("{key}.{BEGUN}"))
 }
 
-/// The place of a snapshot's data.
+/// The path of a snapshot's data.
 fn data_path(key: &str, encrypted: bool) -> Path {
     Path::from(format!("{key}.db.zst{}", if encrypted { ".age" } else { "" }))
 }
 
-/// The key of the snapshot that a file belongs to, and the end of the file's name.
+/// Splits a path into the key of its snapshot and its extension.
 fn split(path: &Path) -> Option<(&str, &str)> {
     let name = path.filename()?;
     let (_, end) = name.split_once('.')?;

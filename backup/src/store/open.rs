@@ -1,4 +1,4 @@
-//! From a URL and settings to an open store.
+//! Opens a store from its URL and settings.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::error::BackupError;
 const NO_CHECKSUM: [&str; 4] = ["none", "disabled", "off", "false"];
 
 impl SnapshotStore {
-    /// Opens a store. Nobody is asked yet. A request fails after twice `patience` without an answer.
+    /// Opens a store, without sending a request. A request fails after twice `patience` without a response.
     ///
     /// # Errors
-    /// The URL or a setting cannot work.
+    /// The URL or a setting is invalid.
     pub(crate) fn open(arguments: &StoreArguments, patience: Duration) -> Result<Self, BackupError> {
         let (url, secret) = (&arguments.url, arguments.settings.as_deref());
         let invalid = |error: &dyn std::fmt::Display| BackupError::setting(format!("invalid store {url}: {error}"));
@@ -58,7 +58,7 @@ impl SnapshotStore {
                 let (mut builder, chosen) = cloud!(builder, AmazonS3ConfigKey, wanted, |it| adjust_s3(it, url));
                 if !chosen {
                     without_checksums = Some(below_prefix(builder.clone().build().map(boxed))?);
-                    // A bucket with Object Lock takes no write without one.
+                    // A bucket with Object Lock rejects writes without a checksum.
                     builder = builder.with_checksum_algorithm(Checksum::SHA256);
                 }
                 builder.build().map(boxed)

@@ -7,7 +7,7 @@ use super::{SnapshotStore, refusal};
 use crate::catalog::Promise;
 use crate::error::BackupError;
 
-/// Nothing reads it, but some stores take no empty object.
+/// Nothing reads the content, but some stores reject an empty object.
 const CONTENT: &[u8] = b"{}\n";
 
 fn folder(cluster: &str) -> Path {

@@ -1,4 +1,4 @@
-//! The proxy on the way to a store. Connections to etcd and to agents are made elsewhere, and know no proxy.
+//! The proxy for a store. Connections to etcd and to agents are made elsewhere, and never use a proxy.
 
 use std::net::SocketAddr;
 
@@ -8,10 +8,10 @@ use url::Url;
 use super::settings::{Setting, StoreSettings};
 use crate::error::BackupError;
 
-/// Takes the proxy settings out, and returns the proxies for `https://` and for `http://` that they name.
+/// Removes the proxy settings, and returns the proxies that they name for `https://` and for `http://`.
 ///
 /// # Errors
-/// One is no HTTP proxy.
+/// A setting is not an HTTP proxy.
 pub(super) fn take(settings: &mut StoreSettings) -> Result<Vec<Proxy>, BackupError> {
     let [all, https, http, own] = ["all_proxy", "https_proxy", "http_proxy", "proxy_url"].map(|key| settings.take(key));
     // Desktops set a SOCKS proxy there beside the others.
@@ -22,7 +22,7 @@ pub(super) fn take(settings: &mut StoreSettings) -> Result<Vec<Proxy>, BackupErr
     let excluded = NoProxy::from_string(&entries.map(exclusion).collect::<Vec<_>>().join(","));
     let mut proxies = vec![];
     for (setting, make) in [(https, Proxy::https as fn(Url) -> _), (http, Proxy::http)] {
-        // Of equals, the last counts.
+        // In a tie, the last one wins.
         let named = [&all, &setting, &own].into_iter().flatten();
         if let Some(setting) = named.max_by_key(|setting| setting.in_secret) {
             let proxy = make(address(setting)?).map_err(|_| no_proxy_url(setting))?;
@@ -45,7 +45,7 @@ fn no_proxy_url(setting: &Setting) -> BackupError {
     )
 }
 
-/// An entry of `NO_PROXY` as `reqwest` needs it, which knows no ports, no `*.`, and no `*` for addresses.
+/// Converts an entry of `NO_PROXY` for `reqwest`, which supports no ports, no `*.`, and no `*` for IP addresses.
 fn exclusion(entry: &str) -> String {
     if entry == "*" {
         return "*,0.0.0.0/0,::/0".to_owned();

@@ -14,10 +14,10 @@ use crate::formats::segment::{PackedSegment, Segment, SegmentName};
 
 /// The most segments that are downloaded and decrypted at a time.
 const AHEAD: usize = 16;
-/// The most stored bytes of those, unless it is a single one.
+/// The most stored bytes of those segments, unless there is only one.
 const AHEAD_BYTES: u64 = 32 << 20;
 
-/// Segments on their way out of a store.
+/// Reads segments from a store, in order.
 pub(crate) struct SegmentReader<'a> {
     store: &'a SnapshotStore,
     settings: Option<&'a Path>,

@@ -1,4 +1,4 @@
-//! From an object store's error to a reason.
+//! Converts an object store's error to a reason and a message.
 
 use std::error::Error;
 use std::io::ErrorKind;
@@ -9,10 +9,10 @@ use object_store::client::{HttpError, HttpErrorKind};
 use super::volume::VOLUME;
 use crate::error::BackupError;
 
-/// Words by which stores say that they are full. There is no common code: 507 is that of HTTP, and few use it.
+/// The texts by which stores report that they are full. There is no common code: HTTP has 507, but few stores use it.
 const FULL: [&str; 4] = ["507 ", "StorageFull", "QuotaExceeded", "InsufficientCapacity"];
 
-/// Words of a store or a library, and what to do about them. The first that fits counts.
+/// Texts in the errors of a store or a library, each with advice. The first match wins.
 const HINTS: [(&str, &str); 12] = [
     ("redirect without LOCATION", REGION),
     ("AuthorizationHeaderMalformed", REGION),
@@ -52,14 +52,14 @@ const HINTS: [(&str, &str); 12] = [
     ("407 Proxy", "put the user and password into the proxy's URL"),
 ];
 const REGION: &str = "set AWS_REGION to the bucket's region";
-/// S3's word for data that do not match their checksum.
+/// S3's error code for data that does not match its checksum.
 const DAMAGED: &str = "BadDigest";
 
-/// The failure of a request to a store, by what was being done: "cannot write the snapshot".
+/// Returns the error mapper for a request to a store. `what` starts the message, as in "cannot write the snapshot".
 pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError + Copy + '_ {
     move |error| {
-        let (reason, words) = (reason(&error), words(&error));
-        let known = HINTS.iter().find(|(sign, _)| words.contains(sign));
+        let (reason, message) = (reason(&error), message(&error));
+        let known = HINTS.iter().find(|(sign, _)| message.contains(sign));
         let hint = match (reason, is_of_volume(&error), known) {
             (Reason::StoreFull, true, _) => "expand the volume, or keep fewer snapshots",
             (Reason::StoreFull, false, _) => "free up space in the store, or keep fewer snapshots",
@@ -69,13 +69,13 @@ pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError
             (Reason::StoreSilent, ..) => "check the store's address, the proxy settings and network connectivity",
             _ => "check the credentials, their permissions and the bucket name",
         };
-        let mut refusal = BackupError::new(reason, format!("{what}: {words} ({hint})"));
+        let mut refusal = BackupError::new(reason, format!("{what}: {message} ({hint})"));
         refusal.rejected = is_rejected(&error);
         refusal
     }
 }
 
-/// True if the store may lack a feature that the request used. Stores have no common word for that.
+/// Whether the store may lack a feature that the request used. Stores have no common error code for that.
 pub(super) fn is_rejected(error: &object_store::Error) -> bool {
     let text = error.to_string();
     let signs = ["status code: 400", "status code: 501", "x-amz-checksum"];
@@ -89,16 +89,16 @@ fn is_of_volume(error: &object_store::Error) -> bool {
     }
 }
 
-/// True if the connection was cut while a request was on its way.
+/// Whether the connection was lost during a request.
 pub(super) fn is_interrupted(error: &object_store::Error) -> bool {
     let causes = std::iter::successors(error.source(), |&cause| cause.source());
     let mut of_http = causes.filter_map(|cause| cause.downcast_ref::<HttpError>());
     of_http.any(|error| error.kind() == HttpErrorKind::Interrupted)
 }
 
-/// The store's own words, without the names of the libraries around them. Where there are none, the last cause says what
-/// happened: a refused connection, a certificate that nobody knows.
-fn words(error: &object_store::Error) -> String {
+/// The store's error message, without the library's wrapping. If there is none, the root cause says what happened, such
+/// as a refused connection or an untrusted certificate.
+fn message(error: &object_store::Error) -> String {
     let mut text = match error {
         object_store::Error::Generic { source, .. } => source.to_string(),
         other => other.to_string(),
@@ -135,7 +135,7 @@ fn reason(error: &object_store::Error) -> Reason {
         }
         cause = this.source();
     }
-    if FULL.iter().any(|words| text.contains(words)) {
+    if FULL.iter().any(|message| text.contains(message)) {
         Reason::StoreFull
     } else if text.contains("status code: 5") && !text.contains("status code: 501") {
         Reason::StoreSilent

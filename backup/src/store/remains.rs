@@ -1,4 +1,4 @@
-//! Deletion: of snapshots that retention no longer keeps, and of what failed runs left behind.
+//! Deletes the snapshots that retention no longer keeps, and the leftovers of failed runs.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
@@ -9,17 +9,18 @@ use object_store::ObjectStoreExt as _;
 
 use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, is_own, refusal, split};
 
-/// Age of what nobody is still working on.
+/// The age after which an unfinished file counts as abandoned.
 const OLD: Duration = Duration::from_secs(24 * 60 * 60);
-/// Snapshots that retention deletes in one run: the operator hears of each, in the few kilobytes that a pod can leave.
+/// The most snapshots that one run deletes. Each is reported in the termination message, which is limited to a few
+/// kilobytes.
 const MOST_DELETED: usize = 20;
 
 impl SnapshotStore {
-    /// Deletes the first of these snapshots, and notes the keys of those that are `gone`. A store that keeps them by a rule of its
-    /// own, or for lack of a right, is no failure.
+    /// Deletes the first [`MOST_DELETED`] of these snapshots, and adds their keys to `gone`. It is not a failure if the
+    /// store keeps them because of its own rules or a missing permission.
     pub(crate) async fn delete(&self, snapshots: &[SavedSnapshot], gone: &mut Vec<String>) {
         for snapshot in snapshots.iter().take(MOST_DELETED) {
-            // Without its entry there is no snapshot: a run that ends here leaves remains, and not half of one.
+            // The entry goes first: an interrupted run then leaves only leftovers, and not half a snapshot.
             let entry = entry_path(&snapshot.key);
             let data = data_path(&snapshot.key, snapshot.encrypted);
             let deleted = async {
@@ -30,7 +31,7 @@ impl SnapshotStore {
             if let Err(error) = deleted.await {
                 let error = refusal("cannot delete an expired snapshot")(error);
                 tracing::warn!(key = snapshot.key, "{error}");
-                // A hold on one snapshot must not keep all others.
+                // A hold on one snapshot must not prevent the deletion of the others.
                 if error.reason != Reason::StoreRefused {
                     break;
                 }
@@ -55,7 +56,7 @@ impl SnapshotStore {
                 is_own(key) && (end.starts_with("db.zst") && !whole.contains(key) || end == BEGUN)
             });
             if ours && let Err(error) = self.objects.delete(&file.location).await {
-                // It keeps the others, too.
+                // The store would refuse the other deletions too.
                 tracing::warn!(%error, "cannot delete {}, left over from a failed backup", file.location);
                 break;
             }
@@ -86,8 +87,8 @@ fn is_old(file: &std::fs::DirEntry) -> std::io::Result<bool> {
     Ok(age.unwrap_or_default() > OLD)
 }
 
-/// Deletes old files that a killed run had not finished. They have a `#` and a number behind their name, and no list of the
-/// store shows them.
+/// Deletes old files that a killed run did not finish. Their names end in `#` and a number, and listings do not show
+/// them.
 fn sweep_unfinished(folder: &std::path::Path) -> std::io::Result<()> {
     for file in std::fs::read_dir(folder)? {
         let file = file?;

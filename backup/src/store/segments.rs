@@ -16,7 +16,7 @@ use crate::catalog::{History, Pruner};
 use crate::error::BackupError;
 use crate::formats::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
 
-/// Segments that are deleted at a time.
+/// The number of concurrent deletions.
 const AT_A_TIME: usize = 8;
 
 fn folder(cluster: &str) -> Path {

@@ -1,4 +1,4 @@
-//! The settings of a bucket: those of the environment, and above them those of the Secret.
+//! The settings of a bucket, from the environment and from the Secret, which takes precedence.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,8 +10,9 @@ use crate::formats::age::IDENTITY;
 
 /// The file with further CA certificates.
 pub(super) const AUTHORITIES: &str = "ca.crt";
-/// The ends of settings by which whoever may write them could have this program read other Secrets, and send them away. They are
-/// those of `object_store`'s own names: a setting has several, in either case.
+/// The suffixes of settings with which a writer of the Secret could make this program read other Secrets and send them
+/// elsewhere. They are matched against `object_store`'s canonical names, because a setting has several aliases, in
+/// either case.
 const ELSEWHERE: [&str; 10] = [
     "_file",
     "_uri",
@@ -52,11 +53,12 @@ pub(super) struct Setting {
     pub(super) in_secret: bool,
 }
 
-/// Settings by `object_store`'s own name for each. Whatever handles a setting takes it out, and the builder gets the rest.
+/// The settings, by `object_store`'s canonical name. Code that handles a setting removes it, and the builder gets the
+/// rest.
 pub(super) struct StoreSettings(BTreeMap<String, Setting>);
 
 impl Setting {
-    /// The error for a value that cannot work. It does not quote the value.
+    /// The error for an invalid value. It does not quote the value.
     pub(super) fn invalid(&self, why: impl std::fmt::Display) -> BackupError {
         BackupError::setting(format!("the store setting {} {why}", self.name))
     }
@@ -125,7 +127,7 @@ impl StoreSettings {
                 }
                 Ok(key) => key.as_ref().to_owned(),
                 Err(_) if PROXIES.contains(&lower.as_str()) => {
-                    // As in Go: the upper case counts, unless it is empty.
+                    // As in Go, the upper-case variable wins unless it is empty.
                     let rank = |it: &Setting| (it.in_secret, !it.value.is_empty(), it.name != lower);
                     if self.0.get(&lower).is_some_and(|other| rank(other) > rank(&setting)) {
                         continue;
@@ -156,7 +158,7 @@ impl StoreSettings {
         self.0.remove(key)
     }
 
-    /// Takes a boolean out.
+    /// Removes a boolean setting and returns it.
     pub(super) fn take_flag(&mut self, key: &str) -> Result<Option<bool>, BackupError> {
         self.take(key).map(|setting| setting.flag()).transpose()
     }

@@ -118,16 +118,16 @@ async fn a_short_window_keeps_the_longer_one_of_another_schedule_until_that_is_s
     let (_folder, store) = folder(&segments).await;
     store.write_entry(&snapshot(45, 45), None).await.unwrap();
     // As for a schedule that was suspended under an older release.
-    let tell = async || {
+    let record = async || {
         store
             .promise(CLUSTER, &promise("short", 20), &[promise("long-1", 3600)])
             .await
             .unwrap()
     };
-    tell().await;
+    record().await;
     assert_eq!(prune(&store, "short", 20).await.unwrap().segments.len(), 9);
     store.promise(CLUSTER, &promise("long-1", 20), &[]).await.unwrap();
-    tell().await;
+    record().await;
     assert_eq!(prune(&store, "short", 20).await.unwrap().segments.len(), 6);
 }
 

@@ -1,4 +1,4 @@
-//! The data on its way into a store, in parts: memory does not grow with the snapshot.
+//! Uploads data to a store in parts, so that memory does not grow with the snapshot.
 
 use std::sync::Arc;
 
@@ -14,18 +14,18 @@ use super::volume::StagedFile;
 use super::{SnapshotStore, data_path, refusal};
 use crate::error::BackupError;
 
-/// Bytes of a part. S3 takes 10,000 parts, so that 80 GiB fit. What is smaller goes in one request.
+/// The size of a part. S3 allows 10,000 parts, so 80 GiB fit. Smaller data is sent in one request.
 const PART: usize = 8 << 20;
-/// Parts that are on their way while another one fills.
+/// The number of parts in flight while the next one fills.
 const IN_FLIGHT: usize = 2;
 /// Bytes that are read at a time.
 const READ: usize = 64 << 10;
 
-/// An upload that has begun. It shows in the store when it is finished.
+/// An upload in progress. It becomes visible in the store when it is finished.
 pub(crate) struct Upload {
     sink: Sink,
     sent: u64,
-    /// Only of data that are to be read back.
+    /// Set only if the data will be read back.
     hash: Option<Sha256>,
 }
 
@@ -34,17 +34,17 @@ enum Sink {
     Volume(Box<StagedFile>),
 }
 
-/// The data that the store was given.
+/// The data that was sent to the store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SentData {
     /// Bytes.
     pub(crate) size: u64,
-    /// SHA-256 in hexadecimal, if they are to be read back.
+    /// The SHA-256 in hexadecimal, if the data will be read back.
     sha256: Option<String>,
 }
 
 impl SnapshotStore {
-    /// Begins to write the data of a snapshot, which [`Self::check_data`] can read back if they are `hashed`.
+    /// Starts to write a snapshot's data. If it is `hashed`, [`Self::check_data`] can verify it afterwards.
     ///
     /// # Errors
     /// A volume cannot be written.
@@ -67,7 +67,7 @@ impl SnapshotStore {
     /// Checks that the store has as many bytes as were sent.
     ///
     /// # Errors
-    /// It has others, or refuses.
+    /// The size differs, or the store refuses.
     pub(crate) async fn check_size(&self, key: &str, encrypted: bool, sent: &SentData) -> Result<(), BackupError> {
         let path = data_path(key, encrypted);
         let found = self.objects.head(&path).await.map_err(refusal(UNREAD))?;
@@ -83,10 +83,10 @@ impl SnapshotStore {
         }
     }
 
-    /// Reads the data back, and checks that they are what was sent.
+    /// Reads the data back, and checks that it is what was sent.
     ///
     /// # Errors
-    /// They are not, or the store refuses.
+    /// It differs, or the store refuses.
     pub(crate) async fn check_data(&self, key: &str, encrypted: bool, sent: &SentData) -> Result<(), BackupError> {
         let path = data_path(key, encrypted);
         let data = self.objects.get(&path).await.map_err(refusal(UNREAD))?;
@@ -108,10 +108,10 @@ const REFUSED: &str = "cannot write the snapshot";
 const UNREAD: &str = "cannot read the snapshot back";
 
 impl Upload {
-    /// Sends all that comes, and returns at its end.
+    /// Sends `data` up to its end.
     ///
     /// # Errors
-    /// The store refuses a part, or what comes breaks off.
+    /// The store refuses a part, or reading `data` fails.
     pub(crate) async fn send(&mut self, mut data: impl AsyncRead + Unpin) -> Result<(), BackupError> {
         let mut buffer = vec![0; READ];
         loop {
@@ -125,7 +125,7 @@ impl Upload {
                 hash.update(part);
             }
             let written = match &mut self.sink {
-                // A copy: the whole buffer would be held for the few bytes that a read may bring.
+                // Copy, because otherwise the entire buffer would be held for the few bytes that a read may return.
                 Sink::Bucket(parts) => parts.put(Bytes::copy_from_slice(part)).await,
                 Sink::Volume(file) => file.write(part).await,
             };
@@ -134,10 +134,10 @@ impl Upload {
         }
     }
 
-    /// Has the store show the data.
+    /// Completes the upload, which makes the data visible.
     ///
     /// # Errors
-    /// The store refuses; it has been told to forget the parts.
+    /// The store refuses. The upload has then been aborted.
     pub(crate) async fn finish(self) -> Result<SentData, BackupError> {
         match self.sink {
             Sink::Bucket(mut parts) => parts.shutdown().await.map_err(|error| match error.downcast() {
@@ -152,7 +152,7 @@ impl Upload {
         })
     }
 
-    /// Has the store forget what it has got.
+    /// Aborts the upload and discards its parts.
     pub(crate) async fn abort(self) {
         let (aborted, advice) = match self.sink {
             Sink::Bucket(mut parts) => (parts.abort().await, "use a bucket lifecycle rule to remove its parts"),

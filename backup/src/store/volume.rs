@@ -19,7 +19,7 @@ struct VolumeError {
     source: io::Error,
 }
 
-/// A file that is being written. It has `#1` behind its name until it is complete, so that no list of the store shows it.
+/// A file that is being written. Its name ends in `#1` until it is complete, so that listings do not show it.
 pub(super) struct StagedFile {
     file: BufWriter<tokio::fs::File>,
     path: PathBuf,
@@ -38,7 +38,7 @@ impl StagedFile {
         self.file.write_all(part).await.map_err(failed(&self.path))
     }
 
-    /// Gives the file its name, durably. After an error it is gone.
+    /// Durably moves the file to its final name. After an error the file is deleted.
     pub(super) async fn finish(mut self) -> object_store::Result<()> {
         let flushed = self.file.flush().await;
         let file = self.file.into_inner().into_std().await;
@@ -57,7 +57,7 @@ impl StagedFile {
     }
 }
 
-/// Makes an empty file if there is none of its name; false if there is.
+/// Creates an empty file unless it exists. Returns whether it was created.
 pub(super) async fn take(path: &Path) -> object_store::Result<bool> {
     blocking(path, |path| match create_new(path) {
         Ok(file) => close(file).map(|()| true),
@@ -67,7 +67,8 @@ pub(super) async fn take(path: &Path) -> object_store::Result<bool> {
     .await
 }
 
-/// Writes a file if there is none of its name; false if there is. The caller has taken its key, so no other run writes it.
+/// Writes a file unless it exists, and returns whether it was written. The caller has reserved its key, so no other run
+/// writes it.
 pub(super) async fn write_new(path: PathBuf, text: &[u8]) -> object_store::Result<bool> {
     if blocking(&path, Path::try_exists).await? {
         return Ok(false);
@@ -77,7 +78,7 @@ pub(super) async fn write_new(path: PathBuf, text: &[u8]) -> object_store::Resul
     file.finish().await.map(|()| true)
 }
 
-/// Writes a file whose name stands for its content, and replaces what an earlier attempt left.
+/// Writes a file whose name determines its content, and replaces what an earlier attempt left.
 pub(super) async fn write_again(path: PathBuf, data: &[u8]) -> object_store::Result<()> {
     let size = data.len() as u64;
     let is_there = blocking(&path, move |path| {
@@ -149,7 +150,7 @@ fn sync(file: &File) -> io::Result<()> {
     }
 }
 
-/// True for the errors by which file systems say that they lack an operation: ENOSYS, EOPNOTSUPP, EINVAL, EPERM, EACCES, EXDEV.
+/// Whether a file system reports an unsupported operation: ENOSYS, EOPNOTSUPP, EINVAL, EPERM, EACCES or EXDEV.
 fn is_unsupported(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -11,13 +11,13 @@ use muster_api::HexId;
 use super::clock::Moment;
 use crate::formats::segment::{Checkpoint, Event, Lease, Mark, Revision, RevisionDigest, Segment, TimelineId};
 
-/// Revisions that are fetched from etcd's history at most. etcd reads the whole backlog again for every 1,000 of them, under a lock
-/// that writes need.
+/// The most revisions that are fetched from etcd's history. etcd rereads the entire backlog for every 1,000 of them,
+/// under a lock that writes need.
 const FAR_BEHIND: i64 = 50_000;
-/// A jump that shows a restore by hand, which can keep the cluster ID; etcd's manual has it add 10^9. Muster's own restores may
-/// jump less, and are recognized by their new cluster ID.
+/// A revision jump that indicates a manual restore, which can keep the cluster ID. etcd's manual recommends a bump of
+/// 10^9. Muster's own restores may jump less, and are recognized by their new cluster ID.
 const BUMPED: i64 = 500_000_000;
-/// The memory at which a segment closes before its time.
+/// The size in memory at which a segment is closed early.
 const FULL: usize = 4 << 20;
 /// A revision that may have taken longer than this to arrive counts as a catch-up.
 const LATE: Duration = Duration::from_secs(3);
@@ -31,7 +31,7 @@ const FIRST: Duration = Duration::from_secs(1);
 pub(crate) struct Head {
     pub(crate) timeline: TimelineId,
     pub(crate) revision: i64,
-    /// None if that revision was never seen: it is in a base.
+    /// `None` if the watch never delivered that revision, because it is in a base.
     pub(crate) digest: Option<RevisionDigest>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Read {
     pub(crate) revision: i64,
 }
 
-/// A whole revision from the watch.
+/// A complete revision from the watch.
 #[derive(Debug, Clone)]
 pub(crate) struct Arrival {
     pub(crate) number: i64,
@@ -51,18 +51,18 @@ pub(crate) struct Arrival {
     pub(crate) leases: Vec<Lease>,
 }
 
-/// Why a watch ends or cannot start, with the cause in words.
+/// Why a watch stops or cannot start, with a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Break {
     /// The member fails. Another one can continue.
     Member(String),
-    /// The next revisions cannot be had. The timeline continues from a new base.
+    /// The next revisions are unavailable. The timeline continues from a new base.
     Gap(String),
     /// etcd has another history. A new timeline begins.
     Fork(String),
 }
 
-/// How the archiver records.
+/// The recorder's settings.
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
     /// The time from a revision's arrival until its segment closes.
@@ -121,7 +121,7 @@ pub(crate) struct Recorder {
     watch: WatchState,
 }
 
-/// What is known of the present watch.
+/// The state of the current watch.
 #[derive(Debug)]
 struct WatchState {
     /// The watch starts at the last recorded revision, and that has not been compared yet.
@@ -130,7 +130,7 @@ struct WatchState {
     expects_nothing: bool,
     /// Reads whose revision has not arrived.
     waiting: VecDeque<Read>,
-    /// The latest read whose revision has.
+    /// The latest read whose revision has arrived.
     proof: Option<Read>,
     /// When the watch last delivered, or had nothing to deliver.
     progressed: Instant,
@@ -178,7 +178,7 @@ impl Recorder {
         let digest = self.open.digest;
         let expects_nothing = digest.is_none_or(|digest| digest == self.head_digest(first.at, vec![]));
         self.watch = WatchState::new(first.at.instant, expects_nothing);
-        // What was committed between two watches has waited already.
+        // Revisions committed between two watches have already been delayed.
         if first.revision > self.open.after {
             self.hasten_marker(first.at.instant);
         }
@@ -213,7 +213,7 @@ impl Recorder {
         if number != expected {
             return Err(Break::Gap(format!("etcd sent revision {number} instead of {expected}")));
         }
-        // It was committed after the proof was sent. Without one, it is from before this watch.
+        // The revision was committed after the proof's read was sent. Without a proof, it predates this watch.
         let is_recent = |proof: Read| at.instant.duration_since(proof.at.instant) <= LATE;
         let revision = Revision {
             number,
@@ -283,7 +283,7 @@ impl Recorder {
         })
     }
 
-    /// Has the next segment closed soon, even if it is only a marker.
+    /// Makes the next segment close soon, even if it is only a marker.
     pub(crate) fn hasten_marker(&mut self, now: Instant) {
         self.marker_due = self.marker_due.min(now + FIRST);
     }

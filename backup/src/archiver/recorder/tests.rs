@@ -1,4 +1,4 @@
-//! The recorder against made-up watches.
+//! Tests of the recorder with simulated watches.
 
 use std::sync::LazyLock;
 

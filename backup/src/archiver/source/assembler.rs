@@ -1,4 +1,5 @@
-//! Makes whole revisions of watch responses. A fragment can end in the middle of a revision; any other response ends with a whole one.
+//! Assembles complete revisions from watch responses. A fragment can end in the middle of a revision; any other
+//! response ends at a revision boundary.
 
 use super::rpc::{WatchEvent, WatchResponse};
 use crate::formats::segment::Event;
@@ -95,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revision_that_spans_fragments_is_held_back_until_it_is_whole() {
+    fn a_revision_that_spans_fragments_is_held_back_until_it_is_complete() {
         let (mut assembler, mut whole) = (Assembler::new(1), vec![]);
         assembler.push(deletions(&[2, 3, 3], 1, true), &mut whole).unwrap();
         assembler.push(deletions(&[3], 1, true), &mut whole).unwrap();

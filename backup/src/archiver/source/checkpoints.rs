@@ -1,8 +1,8 @@
-//! The hashes that etcd made at its compactions, by which a restore checks its result.
+//! Collects the hashes that etcd computes at compactions, against which a restore checks its result.
 //!
-//! etcd keeps the last ten in memory. If it lacks one, it hashes its whole database and blocks writes meanwhile, unless a later
-//! revision is compacted: then it refuses at once (`hashByRev` in etcd's `kvstore.go`). So a hash is fetched only after the next
-//! compaction.
+//! etcd keeps the last ten in memory. If it lacks the requested one, it hashes its entire database and blocks writes
+//! meanwhile, unless a later revision has been compacted: then it refuses at once (`hashByRev` in etcd's `kvstore.go`).
+//! A hash is therefore fetched only after the next compaction.
 
 use futures::future::join_all;
 
@@ -18,7 +18,7 @@ pub(crate) struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// The hash of the compaction that was the last one so far, if there has been another since.
+    /// The hash of the last known compaction, if there has been a newer one since.
     pub(super) async fn next(
         &mut self,
         watched: &Member,
@@ -46,7 +46,7 @@ impl Checkpoints {
     }
 }
 
-/// What most of the answers say. The hash of one corrupt member must not make a good backup unusable.
+/// The answer of a strict majority. The hash of one corrupt member must not make a good backup unusable.
 fn majority(answers: &[Checkpoint]) -> Option<Checkpoint> {
     let votes = |answer: &Checkpoint| answers.iter().filter(|other| *other == answer).count();
     answers.iter().copied().find(|answer| 2 * votes(answer) > answers.len())

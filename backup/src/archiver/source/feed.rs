@@ -1,4 +1,5 @@
-//! What one connection yields: revisions with their leases, linearizable reads, and checkpoints. None waits for another.
+//! Feeds the recorder from one connection: revisions with their leases, linearizable reads, and checkpoints. The three
+//! run concurrently.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -18,12 +19,13 @@ use crate::archiver::recorder::{Arrival, Break, Read};
 use crate::cli::ArchiveArguments;
 use crate::formats::segment::Checkpoint;
 
-/// The pause between linearizable reads. They show a stuck member within seconds, however long the interval is.
+/// The interval between linearizable reads. They reveal a stuck member within seconds, however long the segment
+/// interval is.
 const READ_PAUSE: Duration = Duration::from_secs(1);
-/// Bytes of waiting responses that are taken together, so that their leases are asked for together.
+/// The most bytes of pending responses that are batched, so that their leases are looked up together.
 const BATCH: usize = 256 << 10;
 
-/// Something for the recorder.
+/// An input of the recorder.
 pub(crate) enum Input {
     Revisions(Vec<Arrival>),
     Read(Read),
@@ -56,7 +58,7 @@ async fn revisions(member: &Member, start: i64, clock: &Clock, inputs: &Sender<I
     loop {
         let (mut whole, mut bytes) = (vec![], 0);
         let mut next = watch.message().await;
-        // What was whole before a failure is still passed on.
+        // Revisions that were complete before a failure are still delivered.
         let end = loop {
             let response = match next {
                 Ok(Some(response)) => member.checked(response),

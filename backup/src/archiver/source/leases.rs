@@ -1,4 +1,4 @@
-//! The granted TTLs of the leases that puts name. A watch shows only their IDs.
+//! Looks up the granted TTLs of the leases that puts refer to. A watch shows only their IDs.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::{Duration, Instant};
@@ -10,16 +10,16 @@ use crate::formats::segment::{Event, Lease};
 
 /// The TTL of a lease that is gone already. A restore then takes the TTL from the base or from an earlier segment.
 const GONE: i64 = 0;
-/// Requests at a time.
+/// The number of concurrent requests.
 const AT_A_TIME: usize = 32;
 /// How long a TTL is trusted. A client that chooses its IDs can grant the same one again with another TTL.
 const FRESH: Duration = Duration::from_secs(60);
-/// Leases that are remembered in each generation.
+/// The most leases that are cached in each generation.
 const MOST: usize = 20_000;
 
 pub(super) struct Leases {
     fresh: HashMap<i64, i64>,
-    /// The generation before, for leases that are gone when they are asked for again.
+    /// The previous generation, for leases that have expired by the time they are looked up again.
     stale: HashMap<i64, i64>,
     since: Instant,
 }
@@ -33,10 +33,11 @@ impl Leases {
         }
     }
 
-    /// Asks for the leases of these events that are not known.
+    /// Looks up the leases of these events that are not cached.
     ///
     /// # Errors
-    /// etcd does not say. A guess could expire keys too early after a restore, so the revisions are fetched again instead.
+    /// A request failed. A guessed TTL could expire keys too early after a restore, so the revisions are fetched again
+    /// instead.
     pub(super) async fn learn(
         &mut self,
         member: &Member,

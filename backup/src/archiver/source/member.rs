@@ -20,13 +20,14 @@ use super::rpc::{
 use crate::etcd::corrupt_member;
 use crate::formats::segment::Checkpoint;
 
-/// The timeout of a request. A member that takes longer is behind or cut off.
+/// The timeout of a request. A member that takes longer is lagging or partitioned.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// Bytes that etcd may send ahead on a watch.
+/// The HTTP/2 flow-control window of a watch, in bytes.
 const STREAM_WINDOW: u32 = 2 << 20;
-/// The same for the connection. It is larger, so that a watch that is not read blocks no other answer.
+/// The window of the connection. It is larger, so that an unread watch does not block other responses.
 const CONNECTION_WINDOW: u32 = 2 * STREAM_WINDOW;
-/// Bytes of a message. etcd cuts its fragments at `--max-request-bytes`, which may be above gRPC's default limit.
+/// The maximum size of a message. etcd splits fragments at `--max-request-bytes`, which may exceed gRPC's default
+/// limit.
 const LARGEST_MESSAGE: usize = 1 << 30;
 /// As the key and the end of a range: all keys. Alone: the lowest key.
 const ALL: [u8; 1] = [0];
@@ -77,7 +78,8 @@ impl Member {
         Ok(member)
     }
 
-    /// The cluster's revision, by a linearizable read. A member that is behind answers late or never, but not with less.
+    /// The cluster's revision, from a linearizable read. A lagging member responds late or never, but not with a lower
+    /// revision.
     pub(super) async fn revision(&self) -> Result<i64, EtcdFailure> {
         Ok(self.range(0).await?.header().revision)
     }
@@ -157,7 +159,7 @@ impl Member {
         Ok(self.in_time(opened).await?.into_inner())
     }
 
-    /// Refuses the answer of another cluster: a channel reconnects by itself, and an address can change hands.
+    /// Rejects a response from another cluster: a channel reconnects automatically, and an address can be reassigned.
     pub(super) fn checked<A: Response>(&self, answer: A) -> Result<A, EtcdFailure> {
         match HexId(answer.header().cluster_id) {
             id if id == self.cluster => Ok(answer),
@@ -215,7 +217,7 @@ impl Member {
     }
 }
 
-/// A member without a leader refuses such a request, and ends such a watch.
+/// Requires a leader. A member without one rejects the request, or closes the watch.
 fn with_leader<T>(message: T) -> Request<T> {
     let mut request = Request::new(message);
     let metadata = request.metadata_mut();

@@ -23,15 +23,17 @@ pub(super) use checkpoints::Checkpoints;
 pub(super) use feed::{Input, feed};
 pub(super) use member::{EtcdFailure, Member};
 
-/// How long a better member is waited for after a usable one has answered.
+/// How long to wait for a better member after a usable one has responded.
 const GRACE: Duration = Duration::from_millis(300);
 
-/// Chooses a member that serves linearizable reads, and returns its first one. The certificates are read again each time.
+/// Chooses a member that serves linearizable reads, and returns it with its first read. The certificates are reloaded
+/// each time.
 ///
-/// It prefers the `cluster` that was followed so far, then a member other than the one that `failed` last, then a follower.
+/// It prefers the `cluster` that was followed so far, then a member other than the one that `failed` last, then a
+/// follower.
 ///
 /// # Errors
-/// There is none.
+/// There is no such member.
 pub(super) async fn choose(
     arguments: &ArchiveArguments,
     clock: &Clock,

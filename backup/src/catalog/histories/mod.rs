@@ -1,4 +1,4 @@
-//! Thousands of random histories of one name, and the catalog's answers compared with the truth.
+//! Generates thousands of random histories of one cluster name, and compares the catalog's answers with the truth.
 
 mod world;
 
@@ -88,7 +88,7 @@ fn check_points(seed: u64, world: &mut World, catalog: &Catalog) -> u64 {
     );
     let (lineage, visible, mut answers) = (Lineage(world.present().lineage.clone()), visible(world), 0);
     for scope in [Scope::Name, Scope::Cluster(&lineage)] {
-        // Of a cluster that left nothing in the store, only a rollback knows.
+        // Only a rollback knows about a cluster that left nothing in the store.
         let is_meant = |id: HexId| match scope {
             Scope::Name => visible.iter().any(|it| it.0 == id),
             _ => lineage.0.contains(&id),
@@ -179,7 +179,7 @@ fn a_target_gives_the_data_of_its_own_cluster_or_a_refusal() {
         newest += check_newest(seed, &world, &catalog);
         check_promised_times(seed, &world, &catalog);
     }
-    // Refusing everything is no solution.
+    // A catalog that refuses everything must not pass.
     assert!(
         points > 3 * SEEDS && newest > SEEDS,
         "{points} points, {newest} of the newest"

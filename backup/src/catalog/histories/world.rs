@@ -1,4 +1,5 @@
-//! The true history of a name: its clusters and schedules, and what they write to a store. Only deletions ask the product.
+//! The true history of a cluster name: its clusters and schedules, and what they write to a store. Only deletions are
+//! decided by product code.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +20,7 @@ pub(super) const STEP: i64 = 6 * 3600;
 /// An encryption key; 0 for none.
 pub(super) type Key = u32;
 
-/// An etcd cluster. Its ID is its place in [`World::clusters`].
+/// An etcd cluster. Its ID is its index in [`World::clusters`].
 pub(super) struct Cluster {
     instance: String,
     /// Itself, and those whose data it has had.
@@ -36,7 +37,7 @@ struct Schedule {
     is_running: bool,
 }
 
-/// A point that a schedule has promised until `expires`, to whoever has its key and the etcd version of that time.
+/// A point that a schedule has promised until `expires`, given its key and the etcd version of that time.
 pub(super) struct Promised {
     pub(super) timeline: TimelineId,
     pub(super) revision: i64,
@@ -59,7 +60,7 @@ pub(super) struct World {
     pub(super) deleted: usize,
     schedules: Vec<Schedule>,
     version: &'static str,
-    /// The present cluster's timeline for each key, and when its last segment ends; none if it needs a base.
+    /// The current cluster's timeline for each key, and when its last segment ends. `None` if it needs a base.
     timelines: BTreeMap<Key, (TimelineId, Option<i64>)>,
     template: SavedSnapshot,
 }

@@ -15,7 +15,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
 use super::{Checkpoint, Event, ITEM_BYTES, Lease, Mark, Revision, Segment};
 
-/// The most that is allocated on the word of a length field, before the data have come.
+/// The most bytes that are allocated on the basis of a length field, before the data has arrived.
 const TRUSTED_BYTES: usize = 1 << 16;
 
 pub(super) async fn write(segment: &Segment, out: &mut (impl AsyncWrite + Unpin)) -> io::Result<()> {
@@ -98,7 +98,7 @@ pub(super) fn read(input: impl Read, bytes: usize) -> io::Result<Segment> {
 
 struct BodyReader<R> {
     input: R,
-    /// Of the bytes that the header announced.
+    /// The remainder of the bytes that the header announced.
     left: usize,
 }
 

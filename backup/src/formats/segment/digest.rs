@@ -41,7 +41,7 @@ impl RevisionDigest {
 }
 
 impl Event {
-    /// Hashes all fields, so that no other sequence of events gives the same bytes.
+    /// Hashes all fields, so that no other sequence of events produces the same bytes.
     pub(crate) fn add_to(&self, hash: &mut Sha256) {
         for bytes in [&self.key, &self.value] {
             hash.update(&(bytes.len() as u64).to_be_bytes());

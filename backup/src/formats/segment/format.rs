@@ -60,7 +60,7 @@ impl Header {
         [MAGIC, &format, &flags, &digest, &bytes, label.as_bytes()].concat()
     }
 
-    /// Reads the fields after the format. The caller compares [`Self::to_bytes`] with the whole.
+    /// Reads the fields after the format. The caller compares [`Self::to_bytes`] with the entire header.
     fn read(mut fields: &[u8]) -> Option<Self> {
         let (encrypted, has_digest) = (fields.try_get_u8().ok()? == 1, fields.try_get_u8().ok()? == 1);
         let digest = RevisionDigest(fields.try_get_u64().ok()?.to_be_bytes());
@@ -108,7 +108,7 @@ impl Segment {
         Ok(EncodedSegment::seal(name, data))
     }
 
-    /// The name without size and checksum, if the segment keeps the rules of its type.
+    /// The name without size and checksum, if the segment satisfies the invariants of its type.
     pub(super) fn name(&self, timeline: TimelineId) -> Result<SegmentName, &'static str> {
         let mut numbered = self.revisions.iter().zip(1..);
         let is_whole = numbered.all(|(it, at)| self.after.checked_add(at) == Some(it.number) && !it.events.is_empty());

@@ -1,5 +1,5 @@
-//! A segment of the continuous backup: whole, consecutive revisions of one timeline, and what a restore needs beside them.
-//! docs/design/continuous-backup.md describes the stored form.
+//! A segment of the continuous backup: complete, consecutive revisions of one timeline, and the other data that a
+//! restore needs. docs/design/continuous-backup.md describes the stored form.
 
 mod body;
 mod digest;
@@ -90,20 +90,20 @@ pub(crate) struct Segment {
 }
 
 impl Event {
-    /// About the memory that it takes. Part of the format, so it must not depend on the platform.
+    /// The approximate size in memory. It is part of the format, so it must not depend on the platform.
     pub(crate) fn bytes(&self) -> usize {
         96 + self.key.len() + if self.deleted { 0 } else { self.value.len() }
     }
 }
 
 impl Revision {
-    /// About the memory that it takes.
+    /// The approximate size in memory.
     pub(crate) fn bytes(&self) -> usize {
         ITEM_BYTES + self.events.iter().map(Event::bytes).sum::<usize>()
     }
 }
 
-/// What a revision without its events, a lease, a checkpoint or a mark counts for.
+/// The size that is counted for a revision without its events, a lease, a checkpoint or a mark.
 const ITEM_BYTES: usize = 64;
 
 impl Segment {
@@ -112,7 +112,7 @@ impl Segment {
         self.revisions.last().map_or(self.after, |revision| revision.number)
     }
 
-    /// About the memory that it takes.
+    /// The approximate size in memory.
     pub(crate) fn bytes(&self) -> usize {
         let items = self.leases.len() + self.checkpoints.len() + self.marks.len();
         items * ITEM_BYTES + self.revisions.iter().map(Revision::bytes).sum::<usize>()

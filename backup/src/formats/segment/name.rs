@@ -13,7 +13,7 @@ use muster_bolt::sha256::Sha256;
 use super::FORMAT;
 
 const TIME: &str = "%Y%m%dT%H%M%S%3fZ";
-/// Begins the `schedule` of a snapshot that the archiver took. No schedule has a colon in its name.
+/// The prefix of the `schedule` of a snapshot that the archiver took. A schedule's name cannot contain a colon.
 const BASE: &str = "continuous:";
 
 /// One history of one cluster, written as `START-CLUSTERID-INSTANCE`. Timelines sort by their start.

@@ -1,4 +1,4 @@
-//! The stored form: what is written is read again, and nothing else is.
+//! Tests of the stored form: what is written can be read back, and anything else is rejected.
 
 use hyper::body::Bytes;
 use muster_api::Reason;
@@ -54,7 +54,7 @@ fn parts(encoded: &EncodedSegment) -> (Vec<u8>, Vec<u8>) {
     (header.to_vec(), payload.to_vec())
 }
 
-/// A segment with right checksums around any content.
+/// A segment with valid checksums around arbitrary content.
 fn forged(name: SegmentName, header: &[u8], body: &[u8]) -> EncodedSegment {
     let payload = zstd::encode_all([header, body].concat().as_slice(), 1).unwrap();
     EncodedSegment::seal(name, [header, &payload].concat())
@@ -158,7 +158,7 @@ async fn no_damage_goes_unnoticed() {
     }
 }
 
-/// The checksums are made right again, so that the mutations reach every layer of the reader.
+/// The checksums are recomputed, so that the mutations reach every layer of the reader.
 #[tokio::test]
 async fn forged_content_is_refused_or_fits_its_name_and_size() {
     let (original, mut random) = (full(), StdRng::seed_from_u64(2));

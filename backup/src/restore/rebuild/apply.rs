@@ -1,4 +1,4 @@
-//! Segments are downloaded and unpacked on the runtime, while a thread applies those before them.
+//! Applies segments to a base. They are downloaded and unpacked on the runtime while a thread applies the earlier ones.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::error::BackupError;
 use crate::etcd::KeyValue;
 use crate::formats::segment::{Revision, Segment, SegmentName};
 
-/// Applies the segments up to exactly `target`. Returns nothing if one is damaged, which the route then avoids.
+/// Applies the segments up to exactly `target`. Returns `None` if one is damaged, which the route then avoids.
 ///
 /// # Errors
 /// Overlapping segments differ, the revisions do not continue the base, or the store or the scratch directory fails.
@@ -39,7 +39,7 @@ pub(super) async fn segments(
                 }
             }
             Ok(None) => break,
-            // A segment that is intact by itself contradicts another, and nothing tells which is right.
+            // If the segment is intact by itself, it contradicts another one, and it is unknown which is correct.
             Err(error) if error.reason == Reason::ArchiveCorrupt => {
                 return route.read(name).await?.map_or(Ok(None), |_| Err(error));
             }

@@ -42,12 +42,12 @@ pub(crate) struct Users<'a> {
     pub(crate) certificates: &'a CertificateArguments,
 }
 
-/// What it takes to build a snapshot.
+/// The inputs for building a snapshot.
 pub(crate) struct Rebuild<'a> {
     pub(crate) store: &'a SnapshotStore,
     pub(crate) settings: Option<&'a Path>,
     pub(crate) scratch: &'a Path,
-    /// The version that is to start with the snapshot.
+    /// The etcd version that will start from the snapshot.
     pub(crate) etcd_version: Option<Version>,
     pub(crate) users: Option<Users<'a>>,
     pub(crate) patience: Duration,
@@ -70,7 +70,7 @@ impl Rebuild<'_> {
         point: RestorePoint,
         wanted: &Wanted<'_>,
     ) -> Result<Rebuilt, BackupError> {
-        // Each turn that does not return takes a base or a segment out of the route.
+        // Each iteration that does not return removes a base or a segment from the route.
         loop {
             let plan = route.plan(&point, wanted)?;
             let base = &plan.bases[0];
@@ -133,7 +133,7 @@ impl Rebuild<'_> {
     }
 
     async fn finish(&self, mut replay: Replay, source: SnapshotSource) -> Result<Rebuilt, BackupError> {
-        // As late as can be: a change of users after this is lost.
+        // As late as possible, because a later change of users is lost.
         if let Some(users) = self.users {
             replay = self.add_users(replay, users).await?;
         }
@@ -175,12 +175,12 @@ impl Rebuild<'_> {
 }
 
 impl Rebuilt {
-    /// Its bytes.
+    /// Its size in bytes.
     pub(crate) fn size(&self) -> u64 {
         self.folded.summary().size
     }
 
-    /// Gives `sink` the snapshot as `etcdctl snapshot save` writes it.
+    /// Streams the snapshot to `sink`, as `etcdctl snapshot save` writes it.
     ///
     /// # Errors
     /// The scratch files cannot be read, or `sink` fails.

@@ -1,4 +1,5 @@
-//! The way to a target. A listing cannot show all damage, so the plan is made again without what turns out to be unusable.
+//! Resolves a target and plans how to reach it. A listing cannot show all damage, so the plan is recomputed without
+//! whatever turns out to be unusable.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -19,12 +20,12 @@ use crate::store::{SegmentReader, SnapshotStore};
 
 /// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
 const SILENCE: SignedDuration = SignedDuration::from_mins(6);
-/// How far the clock of whoever chose a time may be ahead.
+/// How far ahead the clock of the user who chose a time may be.
 const SKEW: SignedDuration = SignedDuration::from_secs(5);
 /// The longest wait for a revision. Unlike a time, it may never come.
 const FOR_REVISION: Duration = Duration::from_secs(30);
 
-/// What the command line asks for.
+/// The target that the command line requests.
 pub(crate) struct Wanted<'a> {
     cluster: &'a str,
     target: RestoreTarget,
@@ -34,7 +35,7 @@ pub(crate) struct Wanted<'a> {
     base_before: Option<Timestamp>,
 }
 
-/// What a target stands for.
+/// A resolved target.
 pub(crate) enum Destination {
     Point(RestorePoint),
     /// The end of a store whose newest data is a snapshot.
@@ -42,7 +43,7 @@ pub(crate) enum Destination {
 }
 
 impl<'a> Wanted<'a> {
-    /// Nothing without `--until`.
+    /// Returns `None` without `--until`.
     pub(crate) fn of(cluster: Option<&'a str>, arguments: &PointArguments) -> Option<Self> {
         let time = match arguments.until? {
             RestoreTarget::Time(time) => Some(time),
@@ -82,7 +83,7 @@ impl<'a> Wanted<'a> {
         })
     }
 
-    /// Adds to a refusal what it means that the target is recent, or in the future.
+    /// Adds a hint to a refusal if the target is recent or in the future.
     fn explain(&self, error: BackupError, history: &History, now: Timestamp) -> BackupError {
         let hint = match self.target {
             RestoreTarget::Time(time) if time > now + SKEW => {
@@ -98,7 +99,7 @@ impl<'a> Wanted<'a> {
     }
 }
 
-/// What a store has of a cluster, as far as it is not known to be damaged.
+/// A cluster's history in a store, without the objects that are known to be damaged.
 pub(crate) struct Route<'a> {
     store: &'a SnapshotStore,
     settings: Option<&'a Path>,
@@ -109,7 +110,7 @@ pub(crate) struct Route<'a> {
 }
 
 impl<'a> Route<'a> {
-    /// Finds the point that a target stands for. If the archiver has yet to store it, waits for up to `patience`.
+    /// Resolves a target. If the archiver has yet to store it, waits for up to `patience`.
     ///
     /// # Errors
     /// The target cannot be reached or is ambiguous, the age identity is missing, or the store refuses.
@@ -159,7 +160,7 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// Nothing if it came upon a damaged segment.
+    /// Returns `None` if it found a damaged segment.
     async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<Destination>, BackupError> {
         let catalog = self.history.catalog();
         let (timeline, range) = match catalog.find(wanted.target, wanted.scope(), Timestamp::now())? {
@@ -204,10 +205,10 @@ impl<'a> Route<'a> {
         })))
     }
 
-    /// The plan for a point, with what is left.
+    /// Plans a point from the remaining objects.
     ///
     /// # Errors
-    /// That no longer reaches it.
+    /// They no longer reach the point.
     pub(super) fn plan(&self, point: &RestorePoint, wanted: &Wanted<'_>) -> Result<Plan, BackupError> {
         let plan = self.history.plan(&point.timeline, point.revision, wanted.base_before);
         plan.map_err(|error| self.blame(error))
@@ -260,7 +261,7 @@ impl<'a> Route<'a> {
         self.damage = Some(damage);
     }
 
-    /// Notes the revision in a base's file. That in its name was read before the snapshot began.
+    /// Records the revision in a base's file. The revision in its name was read before the snapshot began.
     pub(super) fn correct_base(&mut self, key: &str, revision: i64) {
         tracing::info!("trying an earlier snapshot: {key} has revision {revision}, which is after the target");
         for snapshot in self.history.snapshots.iter_mut().filter(|snapshot| snapshot.key == key) {

@@ -1,4 +1,4 @@
-//! Scratch files hold all keys and values in the clear. They have no name, so that not even SIGKILL leaves one behind.
+//! Scratch files hold all keys and values unencrypted. They are unlinked, so that not even SIGKILL leaves one behind.
 
 use std::fmt::Display;
 use std::fs::{File, Permissions};
@@ -28,9 +28,9 @@ impl<'a> ScratchFile<'a> {
     /// It has less, or cannot be written.
     pub(super) fn new(folder: &'a Path, needed: u64) -> Result<Self, BackupError> {
         let file = tempfile::tempfile_in(folder).map_err(|error| unusable(folder, &error))?;
-        // Some volumes have no modes.
+        // Some volumes do not support file modes.
         _ = file.set_permissions(Permissions::from_mode(0o600));
-        // Some report no size either. Then a write will tell.
+        // Some report no size either, and a lack of space then shows only when a write fails.
         let disk = rustix::fs::fstatvfs(&file).ok().filter(|disk| disk.f_blocks > 0);
         let free = disk.map_or(u64::MAX, |disk| disk.f_bavail.saturating_mul(disk.f_frsize));
         if free < needed {
