@@ -52,7 +52,7 @@ enum PluginCommand {
     Hibernate(hibernate::HibernateArguments),
     Wake(hibernate::WakeArguments),
     Snapshot(snapshot::SnapshotArguments),
-    Restore(restore::HandInArguments),
+    Restore(restore::RestoreArguments),
     Backup(backup::BackupArguments),
     Backups(backups::BackupsArguments),
     Rollback(rollback::RollbackArguments),

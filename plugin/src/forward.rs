@@ -85,10 +85,10 @@ fn figures(metrics: &str) -> Option<LogProgress> {
     })
 }
 
-/// Makes a request in plain text, and returns the body of a good answer.
+/// Sends a plaintext GET request, and returns the body of a successful response.
 ///
 /// # Errors
-/// No good answer within `limit`, or one of more than `longest` bytes.
+/// There is no successful response within `limit`, or it exceeds `longest` bytes.
 pub(crate) async fn get(
     kubernetes: &ApiAccess,
     pod: &str,
@@ -145,10 +145,10 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
     Ok(Client::from_channel(Channel::Tonic(channel), None).await?)
 }
 
-/// Connects to a port of a pod over TLS, if its cluster uses it.
+/// Connects to a port of a pod, over TLS if its cluster uses it.
 ///
 /// # Errors
-/// The certificates cannot be read, or nobody listens there.
+/// The certificates cannot be read, or the port cannot be reached.
 pub(crate) async fn secured(kubernetes: &ApiAccess, names: &Names, pod: &Pod, port: u16) -> Result<Box<dyn Stream>> {
     let name = pod.metadata.name.as_deref().context("the pod has no name")?;
     let stream = connect(kubernetes, name, port).await?;

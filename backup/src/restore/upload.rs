@@ -20,15 +20,15 @@ use crate::cli::CertificateArguments;
 use crate::error::BackupError;
 use crate::restore::payload::Payload;
 
-/// Time for a connection.
+/// Timeout for connecting.
 const CONNECT: Duration = Duration::from_secs(10);
-/// Bytes of an answer that are read: it is a sentence.
+/// Maximum size of a response, which is a short message.
 const LONGEST: usize = 4096;
 
 /// The body of a request.
 pub(crate) type Body = BoxBody<Bytes, Broken>;
 
-/// A connection without an answer, in words.
+/// Why a request got no response.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Broken(pub(crate) String);
@@ -83,7 +83,7 @@ impl FoundingSeat {
     /// Connects to the seat.
     ///
     /// # Errors
-    /// Its name does not exist, nobody listens, or it is not of the cluster.
+    /// Its name does not resolve, the connection is refused, or its certificate is not the cluster's.
     pub(crate) async fn connect(&self) -> Result<SeatConnection, Broken> {
         let work = async {
             let stream = TcpStream::connect((self.host.as_str(), self.port))
@@ -107,10 +107,10 @@ impl FoundingSeat {
 }
 
 impl SeatConnection {
-    /// Makes a request whose body is `snapshot`, if it has one. Returns the answer's code and its sentence.
+    /// Sends a request whose body is `snapshot`, if it has one. Returns the response's status code and message.
     ///
     /// # Errors
-    /// There is no answer.
+    /// There is no response.
     pub(crate) async fn ask(
         &mut self,
         method: Method,

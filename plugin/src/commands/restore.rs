@@ -31,7 +31,7 @@ use crate::text::bytes;
 const PAUSE: Duration = Duration::from_secs(1);
 /// Timeout for one such check.
 const ANSWER: Duration = Duration::from_secs(20);
-/// Bytes of an answer, which is a sentence.
+/// Maximum size of a response, which is a short message.
 const LONGEST: usize = 4096;
 
 type SeatRequestBody = BoxBody<Bytes, anyhow::Error>;
@@ -50,7 +50,7 @@ Examples:
 The file can come from `etcdctl snapshot save` or another tool. It can be uncompressed, or packed with gzip, zlib, zstd,
 xz, bzip2, lz4, zip or tar, up to 128 GiB unpacked. The command reads its client certificate from the Secret
 NAME-agent-tls.")]
-pub(crate) struct HandInArguments {
+pub(crate) struct RestoreArguments {
     /// Name of the EtcdCluster
     name: String,
     /// Snapshot file
@@ -60,7 +60,7 @@ pub(crate) struct HandInArguments {
     skip_hash_check: bool,
 }
 
-pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &HandInArguments) -> Result<()> {
+pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestoreArguments) -> Result<()> {
     let (name, file) = (&arguments.name, &arguments.file);
     let options = UnpackOptions::new(arguments.skip_hash_check);
     let (size, source) = check(file, options).with_context(|| format!("{} was not uploaded", file.display()))?;
@@ -163,7 +163,7 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
     }
 }
 
-/// Makes a request to the first member's agent; returns the code and the sentence of its answer.
+/// Sends a request to the first member's agent. Returns the response's status code and message.
 async fn ask_seat(
     kubernetes: &ApiAccess,
     name: &str,

@@ -1,4 +1,4 @@
-//! The words for a cluster's state: types of conditions, and phases. Some of them are reasons, too.
+//! Classifies and colours a cluster's conditions and phases. Some phases have the name of a reason.
 
 use anstyle::Style;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -9,16 +9,16 @@ use muster_api::crd::conditions::{
 
 use crate::text::{BAD, GOOD, WARN};
 
-/// Conditions that tell of something out of order when they are true, the worst first. All others are news or warnings.
+/// The conditions that report a failure when true, the most severe first. All others are informational or warnings.
 pub(crate) const TROUBLES: [&str; 3] = [STALLED, QUORUM_LOST, DEGRADED];
 
-/// True if the condition's status is True.
+/// Whether the condition's status is True.
 pub(crate) fn holds(condition: &Condition) -> bool {
     condition.status == "True"
 }
 
-/// True if the condition tells of something that somebody may mind. What keeps a cluster from being ready, or available, has a
-/// condition of its own.
+/// Whether the condition reports a problem. `Ready` and `Available` never count, because their causes have conditions
+/// of their own.
 pub(crate) fn is_complaint(condition: &Condition) -> bool {
     match condition.type_.as_str() {
         READY | AVAILABLE | RECONCILING | PROGRESSING => false,
@@ -39,7 +39,7 @@ pub(crate) fn style(condition: &Condition) -> Style {
     }
 }
 
-/// The style of a phase. One that is not known is no good news.
+/// The style of a phase. An unknown phase is not shown as healthy.
 pub(crate) fn phase_style(phase: Option<&str>) -> Style {
     match phase {
         Some("Ready" | "Hibernated") => GOOD,
