@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use clap::Args;
 use etcd_client::{Identity, TlsOptions};
-use muster_api::names::{Certificate, ROOT_PASSWORD, TLS_DIR, TOKEN_KEY};
-use muster_api::tls::trust_digest;
-use muster_api::transport::Transport;
+use muster_api::crd::tls::trust_digest;
+use muster_api::protocol::names::{Certificate, ROOT_PASSWORD, TLS_DIR, TOKEN_KEY};
+use muster_api::protocol::transport::Transport;
 use muster_http::credentials::{client_config, server_config};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use muster_api::HexId;
-use muster_api::birth::token_key;
-use muster_api::names::Certificate;
+use muster_api::protocol::birth::token_key;
+use muster_api::protocol::names::Certificate;
 use rcgen::{CertificateParams, DistinguishedName, DnType, IsCa, KeyPair};
 
 use crate::certificates::Certificates;

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use clap::Args;
-use muster_api::names::{Names, search_domain};
+use muster_api::protocol::names::{Names, search_domain};
 
 use crate::certificates::Certificates;
 use crate::volume::Home;

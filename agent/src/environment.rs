@@ -1,6 +1,6 @@
 //! The variables of etcd's container that etcd, `etcdutl` and `etcdctl` do not inherit.
 
-use muster_api::environment::{KEEP, is_etcd_flag, is_proxy, is_tool_flag};
+use muster_api::protocol::environment::{KEEP, is_etcd_flag, is_proxy, is_tool_flag};
 
 /// A program that is started in etcd's container.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

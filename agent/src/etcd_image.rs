@@ -3,8 +3,8 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use muster_api::image;
-use muster_api::names::{CLIENT_PORT, Certificate, TLS_DIR};
+use muster_api::protocol::image;
+use muster_api::protocol::names::{CLIENT_PORT, Certificate, TLS_DIR};
 
 /// The program `name`, beside `etcd` or in `PATH`.
 pub(crate) fn find(etcd: &Path, name: &str) -> Option<PathBuf> {

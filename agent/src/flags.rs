@@ -23,7 +23,7 @@
 
 use std::path::Path;
 
-use muster_api::names::{CLIENT_PORT, Certificate, METRICS_PORT};
+use muster_api::protocol::names::{CLIENT_PORT, Certificate, METRICS_PORT};
 use muster_membership::StartPlan;
 
 use crate::certificates::Certificates;

@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 use k8s_openapi::jiff::Timestamp;
-use muster_api::backup::RestoreTarget;
-use muster_api::backup::continuous::{INTERVALS, WINDOWS};
 use muster_api::catalog::Lineage;
-use muster_api::duration;
-use muster_api::values::time;
-use muster_api::version::Version;
+use muster_api::crd::backup::continuous::{INTERVALS, WINDOWS};
+use muster_api::values::restore_target::RestoreTarget;
+use muster_api::values::version::Version;
+use muster_api::values::{duration, time};
 use url::Url;
 
 use crate::formats::segment::TimelineId;

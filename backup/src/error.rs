@@ -1,8 +1,8 @@
 //! The error of a run: a machine-readable reason and a message.
 
 use muster_api::Reason;
-use muster_api::backup_result::BackupFailure;
 use muster_api::catalog::Refusal;
+use muster_api::protocol::backup_result::BackupFailure;
 
 /// A failure, with what to do about it where that is not obvious.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -27,8 +27,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser as _;
-use muster_api::backup_result::BackupResult;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use muster_api::names;
+use muster_api::protocol::names;
 
 use crate::runtime::logs::LogStyle;
 

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::catalog::Catalog;
-use muster_api::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_OF, BACKUP_SCHEDULE};
+use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_OF, BACKUP_SCHEDULE};
 
 use crate::forward::get;
 use crate::kubernetes::{ApiAccess, ask};

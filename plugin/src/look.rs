@@ -71,7 +71,7 @@ async fn zones(kubernetes: &ApiAccess, nodes: BTreeSet<String>) -> BTreeMap<Stri
     let api: Api<Node> = Api::all(kubernetes.client.clone());
     let zone = async |node: String| {
         let found = ask("read a node", api.get_metadata(&node)).await.ok()?;
-        Some((node, found.labels().get(muster_api::zones::LABEL)?.clone()))
+        Some((node, found.labels().get(muster_api::crd::zones::LABEL)?.clone()))
     };
     join_all(nodes.into_iter().map(zone))
         .await

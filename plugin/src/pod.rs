@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use kube::Api;
 use kube::api::AttachParams;
-use muster_api::names::LAUNCHER;
+use muster_api::protocol::names::LAUNCHER;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use crate::kubernetes::{ApiAccess, said};

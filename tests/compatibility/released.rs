@@ -5,11 +5,12 @@ use std::path::Path;
 
 use kube::CustomResourceExt as _;
 use kube::core::cel::Validator;
-use muster_api::backup::EtcdBackup;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::birth::BirthRecord;
-use muster_api::version::Version;
-use muster_api::{EtcdCluster, Reason, replacement, rollback};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::orders::{replacement, rollback};
+use muster_api::values::version::Version;
+use muster_api::{EtcdCluster, Reason};
 use muster_test_compatibility::{assert_kept, paths, read};
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use etcd_client::{Client, Error, PermissionType, RoleRevokePermissionOptions, UserAddOptions};
-use muster_api::declared_users::{GrantedAccess, Password};
+use muster_api::protocol::declared_users::{GrantedAccess, Password};
 
 pub(crate) use super::auth_calls::AuthRevision;
 use super::auth_calls::{AuthCalls, TIMEOUT};

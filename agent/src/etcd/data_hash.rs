@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use etcd_client::Client;
-use muster_api::status_report::DataHash;
+use muster_api::protocol::status_report::DataHash;
 
 use super::{Etcd, Failure};
 

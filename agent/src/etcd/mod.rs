@@ -23,8 +23,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use etcd_client::{AlarmAction, AlarmType, Client, ConnectOptions, DowngradeOptions, GetOptions};
-use muster_api::names::Names;
-use muster_api::version::MinorVersion;
+use muster_api::protocol::names::Names;
+use muster_api::values::version::MinorVersion;
 use muster_membership::{ClusterId, EtcdStatus, Identity, Member, MemberId, MemberList, Seat};
 use prometheus_client::metrics::counter::Counter;
 

@@ -4,7 +4,7 @@
 //! quota applies to the file, which never shrinks by itself: defragmentation reclaims the space of compacted revisions.
 
 use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, StatusResponse};
-use muster_api::limits::QUOTA;
+use muster_api::values::flags::limits::QUOTA;
 use muster_membership::MemberId;
 
 use super::{ALARMS_TIMEOUT, Etcd, Failure, LIST_TIMEOUT};

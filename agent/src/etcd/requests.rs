@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use muster_api::names::Names;
+use muster_api::protocol::names::Names;
 use muster_membership::MemberList;
 
 use super::pending::{OLDEST, Pending};

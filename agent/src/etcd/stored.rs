@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_api::names::Names;
-use muster_api::transport::Transport;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::transport::Transport;
 use muster_membership::{ClusterId, MemberList};
 use serde::Deserialize;
 

@@ -1,6 +1,6 @@
 //! The versions that an etcd member reports.
 
-use muster_api::version::MinorVersion;
+use muster_api::values::version::MinorVersion;
 
 /// A member's binary version, storage version and downgrade target.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -7,8 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use muster_api::image::ETCDCTL;
-use muster_api::names::CLIENT_PORT;
+use muster_api::protocol::image::ETCDCTL;
+use muster_api::protocol::names::CLIENT_PORT;
 use serde::Deserialize;
 use tokio::process::Command;
 

@@ -9,7 +9,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use muster_api::names::METRICS_PORT;
+use muster_api::protocol::names::METRICS_PORT;
 use tokio::time::{Instant, sleep};
 
 use super::etcdctl::Etcdctl;

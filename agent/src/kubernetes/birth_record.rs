@@ -11,9 +11,9 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{ObjectMeta, PostParams};
 use muster_api::HexId;
-use muster_api::birth::rollback::{PROGRESS, REQUEST};
-use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::birth::rollback::{PROGRESS, REQUEST};
+use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
+use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
 
 use super::Kubernetes;
@@ -43,7 +43,7 @@ pub(crate) enum BirthFailure {
     Silent,
     /// The object is no birth record.
     #[error(transparent)]
-    Record(#[from] muster_api::birth::BirthError),
+    Record(#[from] muster_api::protocol::birth::BirthError),
     /// The record changed in between, so that the write no longer makes sense.
     #[error("the birth record has changed: {0}")]
     Changed(&'static str),
@@ -320,7 +320,7 @@ impl BirthStore {
                 ..ConfigMap::default()
             };
             // Not a plain create: a Role can allow that only for all names, this one for one name.
-            let apply = kube::api::PatchParams::apply(muster_api::names::LEADER_MANAGER);
+            let apply = kube::api::PatchParams::apply(muster_api::protocol::names::LEADER_MANAGER);
             let body = serde_json::json!({
                 "apiVersion": "v1", "kind": "ConfigMap", "metadata": object.metadata, "data": object.data,
             });

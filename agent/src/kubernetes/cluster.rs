@@ -5,8 +5,8 @@
 
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, ResourceExt};
-use muster_api::cluster::EtcdCluster;
-use muster_api::status::{MemberStatus, Role};
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::{MemberStatus, Role};
 use muster_api::{HexId, Names};
 use muster_membership::{ClusterId, Member, MemberId, MemberList, Published, Seat};
 use serde::de::{DeserializeOwned, Error};

@@ -1,6 +1,6 @@
 //! Reads the list of declared users from its Secret.
 
-use muster_api::declared_users::{DeclaredUsers, FORMAT_VERSION, SECRET_KEY, secret_name};
+use muster_api::protocol::declared_users::{DeclaredUsers, FORMAT_VERSION, SECRET_KEY, secret_name};
 
 use super::Kubernetes;
 

@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use kube::api::{Patch, PatchParams};
-use muster_api::auth::AuthStatus;
-use muster_api::declared_users::UsersReport;
-use muster_api::names::{AUTH_MANAGER, LEADER_MANAGER, REPLACEMENT_MANAGER, USERS_REPORT_MANAGER, agent_manager};
-use muster_api::status::{MemberStatus, Role, SeatPhase, SeatStatus};
+use muster_api::crd::auth::AuthStatus;
+use muster_api::crd::status::{MemberStatus, Role, SeatPhase, SeatStatus};
+use muster_api::protocol::declared_users::UsersReport;
+use muster_api::protocol::names::{
+    AUTH_MANAGER, LEADER_MANAGER, REPLACEMENT_MANAGER, USERS_REPORT_MANAGER, agent_manager,
+};
 use muster_api::{HexId, Reason};
 use muster_membership::{Answer, MemberList, Published, timing};
 use tokio::sync::watch;

@@ -1,6 +1,6 @@
 //! The order to replace a member, as the core reads it, and the core's answer, as the status has it.
 
-use muster_api::replacement::{self, State};
+use muster_api::protocol::orders::replacement::{self, State};
 use muster_membership::{Answer, MemberId, Order, OrderState, Seat};
 
 use super::stateful_set::SeatSet;

@@ -5,7 +5,7 @@
 
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals};
 use kube::api::ObjectMeta;
-use muster_api::workload::Replicated;
+use muster_api::protocol::workload::Replicated;
 use serde::Deserialize;
 
 /// The StatefulSet of the cluster.

@@ -9,14 +9,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
-use muster_api::auth::AuthWish;
-use muster_api::birth::rollback;
-use muster_api::cluster::is_etcd_cluster;
-use muster_api::declared_users;
-use muster_api::defragmentation::Defragmentation;
-use muster_api::transport::PeerListener;
-use muster_api::version::MinorVersion;
-use muster_api::workload::{self, wanted_seats};
+use muster_api::crd::cluster::is_etcd_cluster;
+use muster_api::crd::defragmentation::Defragmentation;
+use muster_api::protocol::birth::rollback;
+use muster_api::protocol::declared_users;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::{self, AuthWish, wanted_seats};
+use muster_api::values::version::MinorVersion;
 use muster_membership::{ClusterId, Order, Published, Wanted, Workload};
 use tokio::sync::watch;
 
@@ -329,7 +328,7 @@ mod tests {
 
     use hyper::Response;
     use kube::client::Body;
-    use muster_api::workload::{SHRINK, SHRINK_GENERATION};
+    use muster_api::protocol::workload::{SHRINK, SHRINK_GENERATION};
 
     use super::*;
     use crate::kubernetes::mock_api::{MockApi, config, pair};

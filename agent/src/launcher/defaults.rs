@@ -15,7 +15,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
-use muster_api::version::MinorVersion;
+use muster_api::values::version::MinorVersion;
 
 use crate::environment::Reader;
 

@@ -8,7 +8,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use muster_api::image::{ETCDCTL, GUIDE};
+use muster_api::protocol::image::{ETCDCTL, GUIDE};
 
 use crate::environment::{Reader, is_kept};
 use crate::etcd_image;

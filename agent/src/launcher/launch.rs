@@ -20,7 +20,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use muster_api::HexId;
-use muster_api::names::READINESS_PORT;
+use muster_api::protocol::names::READINESS_PORT;
 use rustix::process::Pid;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, watch};

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use muster_api::image::{ETCDCTL, ETCDUTL};
+use muster_api::protocol::image::{ETCDCTL, ETCDUTL};
 
 use super::defaults;
 use crate::environment::Reader;

@@ -8,7 +8,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use muster_api::names::METRICS_PORT;
+use muster_api::protocol::names::METRICS_PORT;
 use muster_http::{Answer, StatusCode};
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};

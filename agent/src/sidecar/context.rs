@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use muster_api::names::{CLIENT_PORT, Names};
-use muster_api::transport::PeerListener;
+use muster_api::protocol::names::{CLIENT_PORT, Names};
+use muster_api::protocol::transport::PeerListener;
 use muster_membership::{Seat, Time};
 
 use crate::config::Config;

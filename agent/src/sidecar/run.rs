@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_api::names::{AGENT_PORT, REPORT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
 use muster_membership::{Workload, timing};
 use tokio::sync::{Notify, watch};
 

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use muster_api::version::{MinorVersion, Version};
+use muster_api::values::version::{MinorVersion, Version};
 use muster_bolt::Database;
 
 /// A database of a later etcd than the one that is to read it.

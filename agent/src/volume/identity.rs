@@ -6,7 +6,7 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use muster_api::HexId;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

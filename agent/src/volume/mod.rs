@@ -43,7 +43,7 @@ pub(crate) use snapshot::{source_file, source_of};
 pub(crate) use wal::Metadata;
 
 /// Path at which the volume is mounted in every container of the pod.
-pub(crate) const DEFAULT_ROOT: &str = muster_api::names::DATA_DIR;
+pub(crate) const DEFAULT_ROOT: &str = muster_api::protocol::names::DATA_DIR;
 
 /// An open volume, and the identity that is on its disk.
 #[derive(Debug)]

@@ -15,7 +15,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use muster_api::digest;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use super::{Archiving, Result, Volume, VolumeError, archive, database, sync_dir};
 

@@ -13,7 +13,7 @@ use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 
 use super::identity::write_atomically;

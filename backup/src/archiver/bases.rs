@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
-use muster_api::version::Version;
+use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::values::version::Version;
 use tokio::time::{sleep, timeout_at};
 
 use super::pace::Pace;

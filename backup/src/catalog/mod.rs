@@ -18,8 +18,8 @@ mod tests;
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Catalog, Point, Span, Timeline};
+use muster_api::protocol::backup_result::SavedSnapshot;
 
 pub(crate) use plan::Plan;
 pub(crate) use promise::Promise;

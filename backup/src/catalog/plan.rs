@@ -4,9 +4,9 @@ use std::fmt::Display;
 
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup::RestoreTarget;
-use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Found, Point, Scope};
+use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::values::restore_target::RestoreTarget;
 
 use super::run::Base;
 use super::{History, Moment, Run};

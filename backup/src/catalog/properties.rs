@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::jiff::SignedDuration;
-use muster_api::backup::RestoreTarget;
+use muster_api::values::restore_target::RestoreTarget;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -70,7 +70,7 @@ impl Life {
         life
     }
 
-    fn save(&mut self, snapshot: muster_api::backup_result::SavedSnapshot, id: TimelineId) {
+    fn save(&mut self, snapshot: muster_api::protocol::backup_result::SavedSnapshot, id: TimelineId) {
         self.origin.insert(snapshot.key.clone(), id);
         self.history.snapshots.push(snapshot);
     }

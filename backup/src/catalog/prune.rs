@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::tz::Offset;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use muster_api::backup_result::SavedSnapshot;
-use muster_api::version::Version;
+use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::values::version::Version;
 
 use super::run::{Base, Run};
 use super::{History, Promise};

@@ -1,8 +1,8 @@
 //! A run: segments of one timeline without a hole, and the snapshots to which they may be applied.
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::SLACK;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::time;
 
 use super::Moment;

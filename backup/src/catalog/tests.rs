@@ -1,8 +1,8 @@
 //! Tests of individual situations: forks, gaps, disasters and pruning.
 
 use k8s_openapi::jiff::SignedDuration;
-use muster_api::backup::RestoreTarget;
 use muster_api::catalog::{Found, Lineage, Scope};
+use muster_api::values::restore_target::RestoreTarget;
 use muster_api::{HexId, Reason};
 
 use super::*;

@@ -4,7 +4,7 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::time::Duration;
 
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cli::FetchArguments;
 use crate::error::BackupError;

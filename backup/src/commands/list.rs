@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::Catalog;
+use muster_api::protocol::backup_result::SavedSnapshot;
 
 use crate::cli::{ListArguments, ListOutput};
 use crate::error::BackupError;

@@ -3,7 +3,7 @@
 use std::io::{self, Write as _};
 use std::time::Duration;
 
-use muster_api::backup_result::BackupResult;
+use muster_api::protocol::backup_result::BackupResult;
 
 use crate::cli::ResolveArguments;
 use crate::error::BackupError;

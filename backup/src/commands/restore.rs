@@ -12,8 +12,8 @@ use http_body_util::{BodyExt as _, Empty};
 use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
-use muster_api::backup_result::BackupResult;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use tokio_util::sync::CancellationToken;
 
 use crate::catalog::retention;

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use etcd_client::{Certificate, Identity, TlsOptions};
 use muster_api::Reason;
-use muster_api::environment::{is_etcd_flag, is_proxy, is_tool_flag};
-use muster_api::image::{self, ETCDUTL, GUIDE, PROGRAMS};
+use muster_api::protocol::environment::{is_etcd_flag, is_proxy, is_tool_flag};
+use muster_api::protocol::image::{self, ETCDUTL, GUIDE, PROGRAMS};
 use rcgen::{CertificateParams, DnType, KeyPair};
 use serde_json::Value;
 use tempfile::TempDir;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use hyper::body::Bytes;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::error::BackupError;
 use crate::restore::rebuild::{Destination, Rebuild, Rebuilt, Route, Wanted};

@@ -8,7 +8,7 @@ use http_body_util::combinators::BoxBody;
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
-use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_http::client::Connection;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;

@@ -6,7 +6,7 @@ use async_compression::tokio::bufread::ZstdDecoder;
 use futures::TryStreamExt as _;
 use hyper::body::Bytes;
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_bolt::sha256::Sha256;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use object_store::ObjectStoreExt as _;
 
 use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, is_own, refusal, split};

@@ -6,7 +6,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use hyper::body::Bytes;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _};
 

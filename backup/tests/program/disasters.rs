@@ -1,7 +1,7 @@
 //! Stores after a disaster: the newest snapshot is not the one that has the data.
 
 use muster_api::Reason;
-use muster_api::backup_result::{BackupResult, SavedSnapshot};
+use muster_api::protocol::backup_result::{BackupResult, SavedSnapshot};
 
 use crate::etcd::{Member, member, snapshot};
 use crate::seat::Seat;

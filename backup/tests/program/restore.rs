@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muster_api::Reason;
-use muster_api::backup_result::BackupResult;
+use muster_api::protocol::backup_result::BackupResult;
 use muster_http::credentials::server_config;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tokio_rustls::TlsAcceptor;

@@ -9,7 +9,7 @@ use hyper::header::CONTENT_LENGTH;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
-use muster_api::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;

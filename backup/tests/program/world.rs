@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use muster_api::backup_result::{BackupFailure, BackupResult, SavedSnapshot};
+use muster_api::protocol::backup_result::{BackupFailure, BackupResult, SavedSnapshot};
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
 use tokio::process::{Child, Command};

@@ -3,8 +3,8 @@
 use kube::CustomResourceExt;
 use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
-use muster_api::backup::EtcdBackup;
-use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use serde_json::{Value, json};
 
 /// The API server's validation errors for a new or a changed object.
@@ -155,7 +155,7 @@ fn the_rules_and_the_operator_agree_on_interval_and_window() {
         for text in good.iter().chain(bad) {
             let template = backup(json!({ "url": "s3://a" }));
             let spec = json!({ "schedule": "@daily", "template": template, "continuous": { field: text } });
-            let parsed: muster_api::backup::continuous::Continuous =
+            let parsed: muster_api::crd::backup::continuous::Continuous =
                 serde_json::from_value(spec["continuous"].clone()).unwrap();
             let problem = parsed.interval().and(parsed.window()).err();
             assert_eq!(problem.is_none(), good.contains(text), "{text}");

@@ -3,7 +3,7 @@
 use kube::CustomResourceExt;
 use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
-use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
+use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
 use serde_json::{Value, json};
 
 /// The API server's validation errors for a new or a changed object.

@@ -190,7 +190,7 @@ fn both_checks_of_etcd_options_agree() {
         "--experimental-max-learners=2",
         "--experimental-compact-hash-check-enabled",
     ] {
-        let here = muster_api::options::check(&[option.to_owned()]).is_ok();
+        let here = muster_api::values::flags::allowed::check(&[option.to_owned()]).is_ok();
         let there = new(json!({ "size": 1, "etcdOptions": [option] })).is_empty();
         assert_eq!(here, there, "{option}");
     }

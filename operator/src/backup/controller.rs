@@ -24,8 +24,8 @@ use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher::Event;
 use kube::runtime::{Controller, WatchStreamExt, reflector};
 use kube::{Client, Resource, ResourceExt};
-use muster_api::backup::EtcdBackup;
-use muster_api::names::{ARCHIVER_LABEL, BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::protocol::names::{ARCHIVER_LABEL, BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

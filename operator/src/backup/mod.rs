@@ -15,9 +15,9 @@
 
 use kube::api::PartialObjectMeta;
 use muster_api::Reason;
-use muster_api::backup::EtcdBackup;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup_result::BackupFailure;
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::backup_result::BackupFailure;
 
 use crate::k8s::diagnose::Obstacle;
 

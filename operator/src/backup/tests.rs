@@ -5,12 +5,13 @@ mod statuses;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::PodSpec;
-use muster_api::backup::continuous::{DEFAULT_INTERVAL, DEFAULT_WINDOW};
-use muster_api::backup::restore::Restore;
-use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
-use muster_api::backup::{EtcdBackupSpec, RestoreTarget};
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::tls::Tls;
+use muster_api::crd::backup::EtcdBackupSpec;
+use muster_api::crd::backup::continuous::{DEFAULT_INTERVAL, DEFAULT_WINDOW};
+use muster_api::crd::backup::restore::Restore;
+use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::tls::Tls;
+use muster_api::values::restore_target::RestoreTarget;
 use serde_json::{Value, json};
 
 use super::job::access::Access;
@@ -343,7 +344,7 @@ fn a_target_is_resolved_and_then_replayed_on_a_scratch_volume() {
     assert_eq!(arguments(&resolve), expected);
     let replay = pod(RestoreStep::Replay {
         latest_of: "prod/db".into(),
-        target: muster_api::backup::RestoreTarget::End,
+        target: muster_api::values::restore_target::RestoreTarget::End,
         point: "12@a".parse().unwrap(),
         version: "3.6.16".parse().unwrap(),
     });

@@ -14,8 +14,8 @@ use kube::api::{ApiResource, DynamicObject, ObjectMeta, PartialObjectMeta};
 use kube::runtime::watcher;
 use kube::runtime::watcher::Event;
 use kube::{Api, Client, Resource, ResourceExt};
-use muster_api::names::{BACKUP_OF, CLUSTER_LABEL};
-use muster_api::workload::DIFFERING;
+use muster_api::protocol::names::{BACKUP_OF, CLUSTER_LABEL};
+use muster_api::protocol::workload::DIFFERING;
 
 use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};

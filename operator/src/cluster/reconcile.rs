@@ -20,8 +20,8 @@ use std::time::{Duration, Instant};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::runtime::controller::Action;
-use muster_api::cluster::EtcdCluster;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::EtcdClusterStatus;
 
 use self::rollback::Advance;
 use self::writes::Writes;

@@ -22,8 +22,8 @@ use kube::runtime::reflector::store::Writer;
 use kube::runtime::watcher;
 use kube::runtime::watcher::Event;
 use kube::{Api, Client, Resource};
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::names::CLUSTER_LABEL;
 use tokio::sync::{Mutex, watch};
 use tokio::task::{JoinSet, yield_now};
 

@@ -3,9 +3,9 @@
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::names::Certificate;
-use muster_api::tls::Tls;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::tls::Tls;
+use muster_api::protocol::names::Certificate;
 
 use super::{manifest, yaml};
 use crate::cli::NewCertificates;

@@ -7,8 +7,8 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 };
 use kube::CustomResourceExt;
 use muster_api::EtcdCluster;
-use muster_api::backup::EtcdBackup;
-use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use serde_json::json;
 
 use super::{manifest, typed, yaml};

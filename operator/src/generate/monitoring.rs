@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use muster_api::names::{ARCHIVER_LABEL, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
+use muster_api::protocol::names::{ARCHIVER_LABEL, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
 use serde_json::{Value, json};
 
 use super::operator::{NAME, NAMESPACE};

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::birth::{key, transport_text};
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::tls::Tls;
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::tls::Tls;
+use muster_api::protocol::birth::{key, transport_text};
 
 use super::{manifest, yaml};
 use crate::cli::AGENT_IMAGE;

@@ -9,9 +9,9 @@ use k8s_openapi::api::admissionregistration::v1::{
     ValidatingAdmissionPolicyBinding, ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec, Validation,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use muster_api::bounds::MAX_SIZE;
-use muster_api::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
-use muster_api::rollback::ROLLBACK;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
+use muster_api::protocol::orders::rollback::ROLLBACK;
 
 use super::operator::{NAME, everywhere};
 use super::{crd, manifest, yaml};

@@ -2,7 +2,7 @@
 //! more than they have. `operator/tests/rights.txt` lists them for review.
 
 use k8s_openapi::api::rbac::v1::PolicyRule;
-use muster_api::names::GROUP;
+use muster_api::protocol::names::GROUP;
 
 use crate::runtime::lease;
 
@@ -126,7 +126,7 @@ pub(super) fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRul
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use super::*;
     use crate::cluster::build;

@@ -1,7 +1,7 @@
 //! The conditions and phases of an EtcdCluster's status.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
 pub(crate) use muster_api::crd::conditions::*;
 use muster_api::reasons::{Place, Reason};
 use serde_json::Value;

@@ -8,8 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{ApiResource, DynamicObject};
 use kube::core::NamespaceResourceScope;
 use kube::{Api, Client, Resource};
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::status::EtcdClusterStatus;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use kube::{Client, Resource, ResourceExt};
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
 use muster_api::reasons::{Place, Reason};
 
 use crate::k8s::error::error_message;
@@ -105,7 +105,7 @@ mod tests {
     use kube::client::Body;
     use kube::runtime::events::EventType;
     use muster_api::Reason;
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use super::*;
     use crate::k8s::events::event;

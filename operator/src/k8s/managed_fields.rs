@@ -6,7 +6,7 @@
 //! size through the scale subresource would not help, because that records an owner too.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{FieldsV1, ManagedFieldsEntry};
-use muster_api::names::OPERATOR_MANAGER;
+use muster_api::protocol::names::OPERATOR_MANAGER;
 use serde_json::{Map, Value};
 
 const SPEC: &str = "f:spec";

@@ -12,8 +12,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::Reason;
-use muster_api::cluster::is_etcd_cluster;
-use muster_api::names::{CLUSTER_LABEL, Names};
+use muster_api::crd::cluster::is_etcd_cluster;
+use muster_api::protocol::names::{CLUSTER_LABEL, Names};
 
 /// The EtcdCluster against which ownership is checked.
 #[derive(Debug, Clone, Copy)]
@@ -116,8 +116,8 @@ mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
     use kube::Resource;
-    use muster_api::cluster::EtcdCluster;
-    use muster_api::names::Names;
+    use muster_api::crd::cluster::EtcdCluster;
+    use muster_api::protocol::names::Names;
 
     use super::*;
 

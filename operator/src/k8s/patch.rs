@@ -4,7 +4,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions, PropagationPolicy};
 use kube::{Api, Client, ResourceExt};
-use muster_api::names::OPERATOR_MANAGER;
+use muster_api::protocol::names::OPERATOR_MANAGER;
 use serde_json::Value;
 
 use crate::k8s::decode;

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PodTemplateSpec;
-use muster_api::transport::Transport;
+use muster_api::protocol::transport::Transport;
 
 /// The name of the agent's container.
 pub(crate) const AGENT: &str = "agent";

@@ -8,7 +8,7 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use kube::ResourceExt;
-use muster_api::workload::{POD_PLAN, POD_TEMPLATE, RESTARTED_AT};
+use muster_api::protocol::workload::{POD_PLAN, POD_TEMPLATE, RESTARTED_AT};
 use serde::Serialize;
 
 /// A short digest of the value's JSON form.

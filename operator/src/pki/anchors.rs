@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_api::names::Certificate;
+use muster_api::protocol::names::Certificate;
 
 use super::rotation::CaId;
 use super::verify::{self, Lineage, TrustedCa};

@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::names::Certificate;
-use muster_api::tls::RotationHold;
+use muster_api::crd::tls::RotationHold;
+use muster_api::protocol::names::Certificate;
 
 use super::progress::{Rotation, RotationStep};
 use super::rotation::{CaId, Leaf, PAUSE, Pods, grace, is_mounted, later};

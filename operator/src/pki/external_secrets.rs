@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, ObjectMeta};
-use muster_api::names::{Certificate, OPERATOR_MANAGER};
-use muster_api::tls::{TrustScope, trust_digest};
+use muster_api::crd::tls::{TrustScope, trust_digest};
+use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER};
 use serde_json::Value;
 
 use super::anchors::{self, Exposure};

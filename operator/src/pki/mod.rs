@@ -19,9 +19,9 @@ use std::time::Duration;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use muster_api::names::Certificate;
-use muster_api::tls::trust_digest;
-use muster_api::workload::CERTIFICATES;
+use muster_api::crd::tls::trust_digest;
+use muster_api::protocol::names::Certificate;
+use muster_api::protocol::workload::CERTIFICATES;
 
 pub(crate) use self::anchors::Exposure;
 pub(crate) use self::external_secrets::{Issuance, Source, take};

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
-use muster_api::bounds::MAX_SIZE;
-use muster_api::names::{Certificate, Names};
-use muster_api::status::MemberStatus;
-use muster_api::tls::{RotationHold, TrustScope};
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::crd::status::MemberStatus;
+use muster_api::crd::tls::{RotationHold, TrustScope};
+use muster_api::protocol::names::{Certificate, Names};
 
 use crate::pki::settings::TlsPlan;
 

@@ -4,7 +4,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use muster_api::tls::{IssuerRef, RotationHold, SecretNames, TrustScope};
+use muster_api::crd::tls::{IssuerRef, RotationHold, SecretNames, TrustScope};
 use serde::Serialize;
 
 /// The certificate settings that the EtcdCluster specifies.

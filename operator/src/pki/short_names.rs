@@ -5,7 +5,7 @@
 
 use k8s_openapi::jiff::Timestamp;
 use kube::api::DynamicObject;
-use muster_api::names::Certificate;
+use muster_api::protocol::names::Certificate;
 
 use super::external_secrets::text;
 use super::verify::{self, Maker, VerifyError};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use muster_api::names::Names;
-use muster_api::workload::certificates_end;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::workload::certificates_end;
 
 use super::*;
 use crate::pki::settings::TlsPlan;

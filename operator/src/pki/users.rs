@@ -12,9 +12,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::crd::tls::trust_digest;
 use muster_api::digest;
-use muster_api::names::Certificate;
-use muster_api::tls::trust_digest;
+use muster_api::protocol::names::Certificate;
 use muster_http::credentials::USER_MARK;
 
 use super::external_secrets::{bundle, text};

@@ -6,9 +6,9 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use kube::api::{ListParams, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup::{BackupPhase, EtcdBackup};
-use muster_api::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::{BackupPhase, EtcdBackup};
+use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::output::{print, tell};

@@ -7,9 +7,9 @@ use anyhow::Result;
 use clap::Args;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBackupStatus};
 use muster_api::catalog::Catalog;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBackupStatus};
 use serde::Serialize;
 
 use crate::archiver::{LISTING, catalogs};

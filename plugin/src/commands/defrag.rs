@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use muster_api::version::defragmentation_defect;
+use muster_api::values::version::defragmentation_defect;
 
 use super::promote_leader::{hand_on, leader};
 use crate::kubernetes::ApiAccess;

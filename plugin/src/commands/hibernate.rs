@@ -5,7 +5,7 @@ use clap::Args;
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use muster_api::crd::conditions::VOLUME_TERMINATING;
-use muster_api::names::SIZE_BEFORE;
+use muster_api::protocol::names::SIZE_BEFORE;
 use serde_json::{Value, json};
 
 use crate::kubernetes::{ApiAccess, ask};

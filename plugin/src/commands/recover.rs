@@ -8,10 +8,10 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
 use muster_api::HexId;
-use muster_api::birth::{BirthRecord, Claim, Founding, key};
+use muster_api::crd::status::SeatStatus;
 use muster_api::gate::{Act, Holders};
-use muster_api::image::{ETCDUTL, GUIDE};
-use muster_api::status::SeatStatus;
+use muster_api::protocol::birth::{BirthRecord, Claim, Founding, key};
+use muster_api::protocol::image::{ETCDUTL, GUIDE};
 use serde_json::json;
 
 use super::why::{ANSWER, seat_name};

@@ -6,7 +6,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Patch, PatchParams};
 use muster_api::Names;
-use muster_api::workload::RESTARTED_AT;
+use muster_api::protocol::workload::RESTARTED_AT;
 use serde_json::json;
 
 use crate::kubernetes::{ApiAccess, ask};

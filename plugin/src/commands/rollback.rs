@@ -10,13 +10,13 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup::target::{RestoreTarget, TargetError};
-use muster_api::backup::{EtcdBackup, EtcdBackupSpec};
-use muster_api::birth::BirthRecord;
+use muster_api::catalog::sources::{continuous_schedule, snapshot_of};
 use muster_api::catalog::{Catalog, Lineage, Scope};
-use muster_api::rollback::sources::{continuous_schedule, snapshot_of};
-use muster_api::rollback::{Order, Source};
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::{EtcdBackup, EtcdBackupSpec};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::orders::rollback::{Order, Source};
+use muster_api::values::restore_target::{RestoreTarget, TargetError};
 use muster_api::values::time;
 use muster_api::{HexId, Names};
 
@@ -243,7 +243,7 @@ async fn of_point(
 
 #[cfg(test)]
 mod tests {
-    use muster_api::rollback::{RollbackPhase, RollbackStatus};
+    use muster_api::protocol::orders::rollback::{RollbackPhase, RollbackStatus};
 
     use super::*;
 

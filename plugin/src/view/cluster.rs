@@ -3,11 +3,12 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
-use muster_api::endpoints::Endpoints;
-use muster_api::rollback::{ROLLBACK, RollbackStatus};
-use muster_api::snapshot_source::SnapshotSource;
-use muster_api::status::LastBackup;
-use muster_api::{HexId, workload};
+use muster_api::HexId;
+use muster_api::crd::endpoints::Endpoints;
+use muster_api::crd::status::LastBackup;
+use muster_api::protocol::orders::rollback::{ROLLBACK, RollbackStatus};
+use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_api::protocol::workload;
 use serde::Serialize;
 
 use crate::objects::ClusterObject;

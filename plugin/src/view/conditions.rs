@@ -2,7 +2,7 @@
 
 use anstyle::Style;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use muster_api::backup::continuous::is_failing;
+use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::conditions::{
     ARCHIVING, AVAILABLE, BACKED_UP, DEGRADED, PROGRESSING, QUORUM_LOST, READY, RECONCILING, STALLED,
 };

@@ -6,10 +6,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::crd::conditions::{PROGRESSING, READY};
-use muster_api::endpoints::Endpoints;
-use muster_api::rollback::RollbackPhase;
-use muster_api::status::LastBackup;
-use muster_api::users::UserStatus;
+use muster_api::crd::endpoints::Endpoints;
+use muster_api::crd::status::LastBackup;
+use muster_api::crd::users::UserStatus;
+use muster_api::protocol::orders::rollback::RollbackPhase;
 use serde::Serialize;
 
 use super::cluster::ClusterLine;
@@ -227,7 +227,8 @@ mod tests {
         let failed = serde_json::json!({ "order": "o", "phase": "Failed", "message": "No segment." });
         example.cluster.status.as_mut().unwrap().rollback = serde_json::from_value(failed).unwrap();
         assert!(!detail(&detail_of(&example), false, NOW).contains("No segment."));
-        example.cluster.metadata.annotations = Some([(muster_api::rollback::ROLLBACK.into(), "o".into())].into());
+        example.cluster.metadata.annotations =
+            Some([(muster_api::protocol::orders::rollback::ROLLBACK.into(), "o".into())].into());
         assert!(detail(&detail_of(&example), false, NOW).contains("No segment."));
     }
 

@@ -2,7 +2,7 @@
 
 use muster_api::Reason as R;
 use muster_api::crd::conditions::{RECONCILING, STALLED};
-use muster_api::status::SeatPhase;
+use muster_api::crd::status::SeatPhase;
 
 use super::conditions::TROUBLES;
 use super::messages::Line;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::status::{MemberStatus, Role, SeatPhase, SeatStatus};
+use muster_api::crd::status::{MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::{HexId, Names};
 use serde::Serialize;
 

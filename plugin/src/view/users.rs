@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use muster_api::users::UserStatus;
+use muster_api::crd::users::UserStatus;
 
 use crate::text::{GOOD, WARN, paint, row, table};
 

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::birth::BirthRecord;
-use muster_api::names::CLIENT_PORT;
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::names::CLIENT_PORT;
 use muster_test_support::free_space::{LoyalWriter, leave_free_space, sizes_and_terms};
 use tokio::time::{sleep, timeout};
 

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
-use muster_api::transport::PeerListener;
+use muster_api::protocol::transport::PeerListener;
 
 use crate::cases::matrix::{Case, QUICK, cases, find};
 use crate::cases::play::{Outcome, play};

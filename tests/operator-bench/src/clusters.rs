@@ -8,7 +8,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{ObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Api, Client};
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_test_support::wait::{secs, until_every};
 use serde_json::json;
 

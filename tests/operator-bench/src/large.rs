@@ -5,7 +5,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::Api;
 use kube::api::PostParams;
-use muster_api::names::Names;
+use muster_api::protocol::names::Names;
 use serde_json::json;
 
 use crate::clusters::Clusters;

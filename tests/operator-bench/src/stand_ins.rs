@@ -5,11 +5,11 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use kube::api::{Patch, PatchParams, PostParams};
 use kube::{Api, Client, Resource, ResourceExt as _};
-use muster_api::birth::{BirthRecord, key};
-use muster_api::cluster::EtcdCluster;
-use muster_api::id::HexId;
-use muster_api::names::{LEADER_MANAGER, Names, agent_manager};
-use muster_api::transport::PeerListener;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::birth::{BirthRecord, key};
+use muster_api::protocol::names::{LEADER_MANAGER, Names, agent_manager};
+use muster_api::protocol::transport::PeerListener;
+use muster_api::values::id::HexId;
 use serde_json::{Value, json};
 
 use crate::clusters::Clusters;
@@ -106,7 +106,7 @@ impl StandIn {
         records
             .patch(&self.names.birth_record(), &merge, &Patch::Merge(formed))
             .await?;
-        let version = set.annotations().get(muster_api::workload::VERSION);
+        let version = set.annotations().get(muster_api::protocol::workload::VERSION);
         let pod = self.names.pod(0);
         let url = self
             .names

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use muster_api::revision;
+use muster_api::values::revision;
 
 use super::{BirthFailure, BirthStore};
 

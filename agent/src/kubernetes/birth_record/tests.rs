@@ -2,9 +2,9 @@
 
 use hyper::Response;
 use kube::client::Body;
-use muster_api::birth::BirthRecord;
-use muster_api::revision::RevisionScale;
-use muster_api::transport::Transport;
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::transport::Transport;
+use muster_api::values::revision::RevisionScale;
 
 use super::*;
 use crate::kubernetes::mock_api::{config, pair};

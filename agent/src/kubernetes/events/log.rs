@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muster_api::Reason;
-use muster_api::status::Quorum;
+use muster_api::crd::status::Quorum;
 use muster_membership::{
     Action, ArchiveReason, BirthPhase, MemberId, Observed, Phase, RollbackStep, Seat, StartPlan, Time, Workload,
 };

@@ -13,8 +13,8 @@ mod workarounds;
 use std::sync::Arc;
 
 use muster_api::HexId;
-use muster_api::birth::Claim;
-use muster_api::limits::QUOTA;
+use muster_api::protocol::birth::Claim;
+use muster_api::values::flags::limits::QUOTA;
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Action, ClusterId, Decision, Reading, Time};
 use tokio::sync::Notify;

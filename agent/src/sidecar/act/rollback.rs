@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use muster_api::HexId;
-use muster_api::birth::Claim;
+use muster_api::protocol::birth::Claim;
 use muster_membership::{Reading, RollbackStep};
 
 use super::Executor;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use muster_api::HexId;
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, FirstStart, StartPlan, founding_cluster_id};
 
 use super::Executor;

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use muster_api::auth::{AuthStatus, AuthWish};
+use muster_api::crd::auth::AuthStatus;
+use muster_api::protocol::workload::AuthWish;
 use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -307,7 +308,7 @@ impl AuthReconciler {
 mod tests {
     use hyper::Response;
     use kube::client::Body;
-    use muster_api::workload::AUTH;
+    use muster_api::protocol::workload::AUTH;
     use muster_membership::ClusterId;
     use serde_json::json;
 

@@ -12,7 +12,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_api::version::MinorVersion;
+use muster_api::values::version::MinorVersion;
 use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::sleep;

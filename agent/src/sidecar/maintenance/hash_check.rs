@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use futures::future::join_all;
-use muster_api::names::METRICS_PORT;
-use muster_api::status_report::DataHash;
+use muster_api::protocol::names::METRICS_PORT;
+use muster_api::protocol::status_report::DataHash;
 use muster_membership::MemberId;
 use tokio::sync::watch;
 use tokio::time::sleep;

@@ -13,7 +13,7 @@ mod task;
 mod users;
 pub(crate) mod wal_upgrade;
 
-use muster_api::status_report::DataHash;
+use muster_api::protocol::status_report::DataHash;
 
 use self::auth::Auth;
 use self::defrag::Defrag;

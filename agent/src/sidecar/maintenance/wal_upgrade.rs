@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use muster_api::version::MinorVersion;
+use muster_api::values::version::MinorVersion;
 use tokio::sync::watch;
 use tokio::time::sleep;
 

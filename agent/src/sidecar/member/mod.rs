@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use muster_api::version::MinorVersion;
+use muster_api::values::version::MinorVersion;
 use muster_membership::{AgentReport, EtcdStatus, Identity, Me, Memory, Observed, Reading, Seat, Time, Workload};
 
 use self::drain::DrainProgress;

@@ -47,7 +47,7 @@ impl Collector for CertificateExpiry {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::names::Certificate;
+    use muster_api::protocol::names::Certificate;
     use prometheus_client::encoding::text::encode;
     use prometheus_client::registry::Registry;
     use rcgen::{CertificateParams, KeyPair, date_time_ymd};

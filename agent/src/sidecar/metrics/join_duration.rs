@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use muster_api::status::SeatPhase;
+use muster_api::crd::status::SeatPhase;
 use muster_membership::{Action, Time};
 
 /// How a seat enters the cluster.

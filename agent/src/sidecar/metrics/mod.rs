@@ -10,7 +10,7 @@ mod wait_time;
 use std::sync::atomic::AtomicU64;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use muster_api::status::SeatPhase;
+use muster_api::crd::status::SeatPhase;
 use muster_membership::{Action, Decision, MemberList, Reason, Time, Workload};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;

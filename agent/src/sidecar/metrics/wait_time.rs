@@ -1,6 +1,6 @@
 //! Measures how long a seat has no vote, by reason.
 
-use muster_api::status::SeatPhase;
+use muster_api::crd::status::SeatPhase;
 use muster_membership::Time;
 use prometheus_client::encoding::EncodeLabelSet;
 

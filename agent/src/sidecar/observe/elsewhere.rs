@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use muster_api::auth::AuthWish;
-use muster_api::version::{MINIMUM, MinorVersion, Version};
+use muster_api::protocol::workload::AuthWish;
+use muster_api::values::version::{MINIMUM, MinorVersion, Version};
 use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
 

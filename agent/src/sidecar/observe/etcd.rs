@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use muster_api::names::{METRICS_PORT, Names, PEER_PORT};
+use muster_api::protocol::names::{METRICS_PORT, Names, PEER_PORT};
 use muster_membership::{ClusterId, EtcdStatus, Launcher, MemberList, Reading, Seat, Time, Unread};
 use tokio::time::sleep;
 

@@ -1,6 +1,6 @@
 //! Reads the launcher: the state of etcd's container, and how etcd last exited.
 
-use muster_api::image::ETCDUTL;
+use muster_api::protocol::image::ETCDUTL;
 use muster_membership::{Launcher, Reading};
 
 use super::Observer;

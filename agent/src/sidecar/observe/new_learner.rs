@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use muster_api::names::METRICS_PORT;
+use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::timing::FRESHNESS;
 use tokio::time::sleep;
 

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
-use muster_api::limits::{EtcdLimit, QUOTA, REQUEST_BYTES, TXN_OPS};
+use muster_api::values::flags::limits::{EtcdLimit, QUOTA, REQUEST_BYTES, TXN_OPS};
 use muster_membership::LimitGap;
 
 use crate::etcd::{DatabaseUsage, Etcd, Failure};

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use muster_api::names::{AGENT_PORT, REPORT_PORT};
-use muster_api::status::SeatPhase;
-use muster_api::status_report::StatusReport;
-use muster_api::transport::Transport;
-use muster_api::version::MinorVersion;
+use muster_api::crd::status::SeatPhase;
+use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
+use muster_api::protocol::status_report::StatusReport;
+use muster_api::protocol::transport::Transport;
+use muster_api::values::version::MinorVersion;
 use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Seat, Time};
 use tokio::sync::Notify;
 
@@ -247,7 +247,7 @@ fn is_of(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddre
 
 #[cfg(test)]
 mod tests {
-    use muster_api::status::Quorum;
+    use muster_api::crd::status::Quorum;
     use serde::Serialize;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use muster_api::status_report::StatusReport;
+use muster_api::protocol::status_report::StatusReport;
 use muster_http::{Answer, JSON, METRICS, StatusCode};
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;

@@ -9,9 +9,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muster_api::HexId;
-use muster_api::status::{Quorum, SeatPhase, SeatStatus};
-use muster_api::status_report::StatusReport;
-use muster_api::version::MinorVersion;
+use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
+use muster_api::protocol::status_report::StatusReport;
+use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::{
     ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time,

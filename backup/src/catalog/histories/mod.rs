@@ -3,8 +3,8 @@
 mod world;
 
 use muster_api::HexId;
-use muster_api::backup::RestoreTarget;
 use muster_api::catalog::{Catalog, Found, Lineage, Scope};
+use muster_api::values::restore_target::RestoreTarget;
 use rand::RngExt as _;
 
 use crate::formats::segment::samples::at;

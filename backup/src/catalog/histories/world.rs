@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muster_api::HexId;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use k8s_openapi::jiff::tz::Offset;
 use k8s_openapi::jiff::{Timestamp, civil};
 use muster_api::HexId;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::time;
 use muster_bolt::sha256::Sha256;
 

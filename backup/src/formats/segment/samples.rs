@@ -2,7 +2,7 @@
 
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::HexId;
-use muster_api::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::SavedSnapshot;
 
 use super::{Event, Mark, Revision, Segment, SegmentName, TimelineId};
 

@@ -18,10 +18,10 @@ use std::time::Duration;
 
 use hyper::body::Bytes;
 use muster_api::Reason;
-use muster_api::backup_result::SavedSnapshot;
-use muster_api::restore_point::RestorePoint;
-use muster_api::snapshot_source::SnapshotSource;
-use muster_api::version::Version;
+use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::protocol::restore_point::RestorePoint;
+use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_api::values::version::Version;
 use muster_replay::{Folded, Replay, ReplayError, Verification};
 use tokio::sync::mpsc;
 use url::Url;

@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup::RestoreTarget;
-use muster_api::backup_result::SavedSnapshot;
 use muster_api::catalog::{Found, Lineage, Scope};
-use muster_api::restore_point::RestorePoint;
+use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::protocol::restore_point::RestorePoint;
+use muster_api::values::restore_target::RestoreTarget;
 
 use crate::catalog::{History, Plan};
 use crate::cli::PointArguments;

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
-use muster_api::backup_result::BackupResult;
 use muster_api::catalog::Catalog;
-use muster_api::restore_point::RestorePoint;
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::restore_point::RestorePoint;
 use muster_test_support::http;
 use muster_test_support::local_etcd::LocalEtcd;
 use muster_test_support::process::Port;

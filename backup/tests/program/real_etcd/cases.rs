@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup_result::{BackupResult, SavedSnapshot};
+use muster_api::protocol::backup_result::{BackupResult, SavedSnapshot};
 use muster_test_support::wait::{secs, until};
 
 use super::bench::{Archiver, Bench};

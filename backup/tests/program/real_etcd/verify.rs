@@ -1,6 +1,6 @@
 //! `save --verify` against a cluster with authentication.
 
-use muster_api::backup_result::BackupResult;
+use muster_api::protocol::backup_result::BackupResult;
 use muster_test_support::authority::TestAuthority;
 use muster_test_support::local_etcd::{LocalEtcd, programs};
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use muster_api::revision::{RevisionScale, first_revision};
+use muster_api::values::revision::{RevisionScale, first_revision};
 
 use crate::server::Server;
 

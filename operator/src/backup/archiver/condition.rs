@@ -4,8 +4,8 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup::continuous::is_failing;
-use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::continuous::is_failing;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 
 use crate::backup::job::pods;
 use crate::k8s::conditions::{ARCHIVING, Finding};

@@ -8,9 +8,9 @@ use k8s_openapi::api::core::v1::{ContainerPort, HTTPGetAction, PodSpec, Probe, T
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource, ResourceExt};
-use muster_api::backup::continuous::archiver_name;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE};
+use muster_api::crd::backup::continuous::archiver_name;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE};
 
 use crate::backup::job::build::{JobSettings, Work, labels, metadata};
 use crate::backup::job::resources::Load;

@@ -5,10 +5,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
-use muster_api::backup::continuous::is_failing;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::ARCHIVE_MANAGER;
+use muster_api::crd::backup::continuous::is_failing;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::names::ARCHIVE_MANAGER;
 use serde_json::json;
 
 use super::condition::{reports_start, stored};

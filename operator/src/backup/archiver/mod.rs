@@ -11,10 +11,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use muster_api::backup::continuous::{self, archiver_name};
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::names::{BACKUP_SCHEDULE, Names, OPERATOR_MANAGER, selector_text};
-use muster_api::{Reason, quantities};
+use muster_api::Reason;
+use muster_api::crd::backup::continuous::{self, archiver_name};
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::bad_quantities;
+use muster_api::protocol::names::{BACKUP_SCHEDULE, Names, OPERATOR_MANAGER, selector_text};
 use serde_json::json;
 
 use self::condition::{ArchiverView, not_archiving};
@@ -128,7 +129,7 @@ impl Archiver<'_> {
         let timing = settings
             .interval()
             .and_then(|interval| Ok((interval, settings.window()?)));
-        let timing = match quantities::fatal("spec.template", template) {
+        let timing = match bad_quantities::fatal("spec.template", template) {
             Some(problem) => Err(problem),
             None => timing.map_err(str::to_owned),
         };

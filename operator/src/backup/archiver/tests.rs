@@ -1,7 +1,7 @@
 //! Reconciles a schedule with `spec.continuous`. The test acts as the Deployment controller and the kubelet.
 
 use k8s_openapi::jiff::SignedDuration;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::protocol::names::CLUSTER_LABEL;
 use serde_json::Value;
 
 use super::*;

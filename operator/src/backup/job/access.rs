@@ -4,10 +4,10 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::LocalObjectReference;
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::birth::rollback::Request;
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
-use muster_api::workload::replicas;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::birth::rollback::Request;
+use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
+use muster_api::protocol::workload::replicas;
 
 use crate::backup::BackupCause;
 use crate::k8s::template::{image, transport};

@@ -9,9 +9,9 @@ use k8s_openapi::api::core::v1::{
     ResourceRequirements, SecretVolumeSource, SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use muster_api::backup::store::{BackupRetention, BackupStore};
-use muster_api::backup::{BackupJob, EtcdBackupSpec};
-use muster_api::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Certificate, Names};
+use muster_api::crd::backup::store::{BackupRetention, BackupStore};
+use muster_api::crd::backup::{BackupJob, EtcdBackupSpec};
+use muster_api::protocol::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Certificate, Names};
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
 use super::colocation;

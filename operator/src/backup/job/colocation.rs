@@ -4,7 +4,7 @@
 use k8s_openapi::api::core::v1::{PodAffinityTerm, PodSpec, WeightedPodAffinityTerm};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use muster_api::digest;
-use muster_api::names::STORE_CLAIM;
+use muster_api::protocol::names::STORE_CLAIM;
 
 /// Labels a pod that mounts `claim`, and makes it prefer a node with another such pod. A required affinity would block
 /// pods with a `ReadWriteMany` volume, which could run elsewhere.

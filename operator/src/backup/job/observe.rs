@@ -12,9 +12,9 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::BackupJob;
-use muster_api::backup_result::BackupResult;
-use muster_api::names::{BACKUP_MANUAL, BACKUP_OF, BACKUP_SCHEDULE};
+use muster_api::crd::backup::BackupJob;
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_OF, BACKUP_SCHEDULE};
 
 use super::access::{Access, Reachability};
 use super::build::JobSettings;
@@ -253,7 +253,7 @@ pub(crate) fn schedule_of(object: &ObjectMeta) -> Option<&String> {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::backup_result::BackupFailure;
+    use muster_api::protocol::backup_result::BackupFailure;
     use serde_json::{Value, json};
 
     use super::*;

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod}
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::backup_result::{BackupFailure, BackupResult};
+use muster_api::protocol::backup_result::{BackupFailure, BackupResult};
 
 use super::build::CONTAINER;
 use crate::k8s::diagnose::Obstacle;

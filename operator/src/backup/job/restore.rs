@@ -2,11 +2,11 @@
 
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use muster_api::backup::RestoreTarget;
-use muster_api::backup::restore::Restore;
-use muster_api::backup::store::BackupStore;
-use muster_api::restore_point::PinnedPoint;
-use muster_api::version::Version;
+use muster_api::crd::backup::restore::Restore;
+use muster_api::crd::backup::store::BackupStore;
+use muster_api::protocol::restore_point::PinnedPoint;
+use muster_api::values::restore_target::RestoreTarget;
+use muster_api::values::version::Version;
 
 use super::build::{JobSettings, KEPT_SECONDS, RESOLVE, TRIAL_DIR, Work};
 use super::resources::Load;

@@ -4,12 +4,12 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
 use muster_api::Names;
-use muster_api::backup::BackupJob;
-use muster_api::backup::store::BackupStore;
-use muster_api::backup::target::RestoreTarget;
-use muster_api::birth::rollback::Request;
 use muster_api::catalog::Lineage;
-use muster_api::version::Version;
+use muster_api::crd::backup::BackupJob;
+use muster_api::crd::backup::store::BackupStore;
+use muster_api::protocol::birth::rollback::Request;
+use muster_api::values::restore_target::RestoreTarget;
+use muster_api::values::version::Version;
 
 use super::access::OWN_NAMESPACE;
 use super::build::{JobSettings, TRIAL_DIR, Work};

@@ -15,8 +15,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::api::Patch;
 use kube::{Api, ResourceExt};
-use muster_api::backup_result::BackupResult;
-use muster_api::names::BACKUP_ATTEMPTS;
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::names::BACKUP_ATTEMPTS;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -7,11 +7,11 @@ use k8s_openapi::jiff::Timestamp;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::EtcdBackupStatus;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::BACKUP_MANAGER;
-use muster_api::status::LastBackup;
+use muster_api::crd::backup::EtcdBackupStatus;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::LastBackup;
+use muster_api::protocol::names::BACKUP_MANAGER;
 use serde_json::json;
 
 use super::job::observe::schedule_of;
@@ -259,9 +259,9 @@ fn good(last: Option<&LastBackup>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::backup::schedule::EtcdBackupScheduleStatus;
-    use muster_api::cluster::EtcdClusterSpec;
-    use muster_api::status::EtcdClusterStatus;
+    use muster_api::crd::backup::schedule::EtcdBackupScheduleStatus;
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use muster_api::crd::status::EtcdClusterStatus;
     use serde_json::Value;
 
     use super::*;

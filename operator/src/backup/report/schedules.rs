@@ -3,7 +3,7 @@
 use kube::ResourceExt;
 use kube::api::{ListParams, Patch};
 use muster_api::Reason;
-use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
+use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 use serde_json::json;
 
 use crate::k8s::decode::{decode, objects};

@@ -5,9 +5,9 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{DynamicObject, ListParams, Patch};
 use kube::{Api, ResourceExt};
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
-use muster_api::backup_result::BackupResult;
-use muster_api::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
+use muster_api::crd::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
 use serde_json::json;
 
 use crate::backup::job::observe::{JobView, is_job_of, schedule_of};

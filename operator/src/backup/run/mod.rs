@@ -9,8 +9,8 @@ use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
-use muster_api::names::{BACKUP_ENDED, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::crd::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
+use muster_api::protocol::names::{BACKUP_ENDED, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::json;
 
 use super::job::access::Reachability;
@@ -138,7 +138,7 @@ async fn begin(
     spec: EtcdBackupSpec,
 ) -> Result<(EtcdBackupStatus, Action), ReconcileError> {
     let namespace = metadata.namespace.as_deref().unwrap_or_default();
-    if let Some(problem) = muster_api::quantities::fatal("spec", &spec) {
+    if let Some(problem) = muster_api::crd::bad_quantities::fatal("spec", &spec) {
         return Ok((invalid(&problem), Action::await_change()));
     }
     let access = match observe::reach(context, namespace, &spec.cluster_name).await? {

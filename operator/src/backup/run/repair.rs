@@ -9,8 +9,8 @@ use std::time::Duration;
 use futures::TryStreamExt as _;
 use kube::api::{DynamicObject, ListParams, Patch, WatchEvent, WatchParams};
 use kube::{Api, Client, ResourceExt};
-use muster_api::backup::EtcdBackup;
-use muster_api::names::{BACKUP_ENDED, BACKUP_RESULT};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_RESULT};
 use serde_json::json;
 
 use super::stored::status;

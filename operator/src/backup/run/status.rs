@@ -2,8 +2,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::Reason;
-use muster_api::backup::{BackupPhase, EtcdBackupStatus};
-use muster_api::backup_result::BackupResult;
+use muster_api::crd::backup::{BackupPhase, EtcdBackupStatus};
+use muster_api::protocol::backup_result::BackupResult;
 
 use crate::backup::BackupCause;
 use crate::backup::job::observe::JobView;
@@ -113,7 +113,7 @@ fn in_phase(phase: BackupPhase, cause: Option<BackupCause>) -> EtcdBackupStatus 
 mod tests {
     use k8s_openapi::jiff::Timestamp;
     use muster_api::HexId;
-    use muster_api::backup_result::{BackupFailure, SavedSnapshot};
+    use muster_api::protocol::backup_result::{BackupFailure, SavedSnapshot};
 
     use super::*;
     use crate::backup::job::observe::JobEnd;

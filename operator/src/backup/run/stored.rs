@@ -4,8 +4,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::DynamicObject;
 use kube::{Client, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
-use muster_api::names::BACKUP_ENDED;
+use muster_api::crd::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
+use muster_api::protocol::names::BACKUP_ENDED;
 
 use super::summary;
 use crate::k8s::decode::{decode, objects};
@@ -66,7 +66,7 @@ fn from_label(backup: &DynamicObject) -> Option<EtcdBackupStatus> {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::names::BACKUP_RESULT;
+    use muster_api::protocol::names::BACKUP_RESULT;
     use serde_json::json;
 
     use super::*;

@@ -1,7 +1,7 @@
 //! The human-readable size and duration in an EtcdBackup's status. They are stored because a printer column can only show
 //! a field.
 
-use muster_api::backup::EtcdBackupStatus;
+use muster_api::crd::backup::EtcdBackupStatus;
 use muster_api::values::bytes::{self, Style};
 
 /// Fills in `size` and `duration` from the other fields of the status.

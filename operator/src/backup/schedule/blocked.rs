@@ -10,7 +10,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::PostParams;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 
 use crate::backup::job::build::KEPT_SECONDS;
 use crate::backup::job::observe::JobView;

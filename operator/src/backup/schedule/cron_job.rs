@@ -3,8 +3,8 @@
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec, JobTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::{Resource, ResourceExt};
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::names::BACKUP_SPEC;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::names::BACKUP_SPEC;
 
 use crate::backup::job::build::{JobSettings, labels, metadata};
 

@@ -10,9 +10,9 @@ use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::EtcdBackup;
-use muster_api::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
-use muster_api::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
+use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
 use serde_json::{Value, json};
 
 use super::job::access::Reachability;
@@ -165,7 +165,7 @@ fn slim(job: ObjectMeta) -> ObjectMeta {
 fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
     let mut spec: Value = serde_json::from_str(job.annotations.as_ref()?.get(BACKUP_SPEC)?).ok()?;
     // A stored schedule may have quantities that a new EtcdBackup would be refused for. The Job exists, so omit them.
-    let is_refused = !muster_api::quantities::check("spec", &spec).is_empty();
+    let is_refused = !muster_api::crd::bad_quantities::check("spec", &spec).is_empty();
     if let Some(job) = spec
         .get_mut("job")
         .and_then(Value::as_object_mut)
@@ -212,7 +212,7 @@ async fn apply_cron_job(
         let cause = BackupCause::new(Reason::ForeignObject, message);
         return Ok((Some(cause), Action::requeue(WAIT)));
     }
-    if let Some(problem) = muster_api::quantities::fatal("spec.template", &schedule.spec.template) {
+    if let Some(problem) = muster_api::crd::bad_quantities::fatal("spec.template", &schedule.spec.template) {
         return Ok((
             Some(BackupCause::new(Reason::InvalidBackup, format!("{BLOCKED}{problem}."))),
             Action::await_change(),

@@ -8,8 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use kube::runtime::controller::Action;
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::names::OPERATOR_MANAGER;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::names::OPERATOR_MANAGER;
 use muster_api::values::cron::CronTime;
 use muster_api::values::time;
 
@@ -95,7 +95,7 @@ fn longest_interval(schedule: &str, since: Timestamp) -> Option<i64> {
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, Time};
     use muster_api::Reason;
-    use muster_api::backup::schedule::EtcdBackupScheduleStatus;
+    use muster_api::crd::backup::schedule::EtcdBackupScheduleStatus;
 
     use super::*;
     use crate::backup::tests::schedule;

@@ -3,7 +3,7 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::names::{BACKUP_SCHEDULE, CLUSTER_LABEL};
+use muster_api::protocol::names::{BACKUP_SCHEDULE, CLUSTER_LABEL};
 
 use super::*;
 use crate::backup::{run, schedule};

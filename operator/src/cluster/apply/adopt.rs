@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::ResourceExt;
 use kube::api::Patch;
 use kube::core::Status;
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
 use serde_json::json;
 
 use super::Target;
@@ -76,7 +76,7 @@ mod tests {
     use hyper::{Request, Response, StatusCode};
     use kube::Client;
     use kube::client::Body;
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use super::*;
     use crate::k8s::ownership::ClusterIdentity;

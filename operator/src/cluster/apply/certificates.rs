@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use muster_api::names::{Certificate, OPERATOR_MANAGER};
+use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER};
 
 use super::Target;
 use crate::cluster::build;

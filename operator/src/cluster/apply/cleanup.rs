@@ -4,10 +4,10 @@ use futures::TryFutureExt;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::DynamicObject;
 use kube::{Resource, ResourceExt};
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::SeatStatus;
 use muster_api::gate::Permit;
-use muster_api::names::agent_manager;
-use muster_api::status::SeatStatus;
+use muster_api::protocol::names::agent_manager;
 use serde_json::json;
 
 use super::Target;

@@ -104,7 +104,7 @@ impl Target<'_> {
 #[cfg(test)]
 mod tests {
     use k8s_openapi::api::core::v1::ServiceAccount;
-    use muster_api::names::CLUSTER_LABEL;
+    use muster_api::protocol::names::CLUSTER_LABEL;
     use serde_json::{Value, json};
 
     use super::*;

@@ -8,7 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use muster_api::digest;
-use muster_api::names::{Certificate, OPERATOR_MANAGER};
+use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER};
 
 use super::Target;
 use super::certificates::data;

@@ -2,8 +2,8 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
-use muster_api::healing::{DOWN_SINCE, HEALED};
-use muster_api::replacement::REPLACE;
+use muster_api::crd::healing::{DOWN_SINCE, HEALED};
+use muster_api::protocol::orders::replacement::REPLACE;
 use serde_json::{Map, Value, json};
 
 use super::Target;

@@ -40,7 +40,7 @@ mod tests {
     use hyper::{Request, Response};
     use kube::Client;
     use kube::client::Body;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
     use serde_json::Value;
 
     use super::*;

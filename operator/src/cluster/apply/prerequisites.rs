@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::tls::TrustScope;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::crd::tls::TrustScope;
 
 use super::users::UserRound;
 use super::{Target, upgrade_backup};

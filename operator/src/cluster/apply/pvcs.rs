@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{PartialObjectMeta, Patch};
 use kube::{Api, ResourceExt};
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, CLUSTER_LABEL};
+use muster_api::protocol::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, CLUSTER_LABEL};
 use serde_json::{Value, json};
 
 use super::Target;
@@ -115,7 +115,7 @@ fn patch(update: &PvcUpdate) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::id::HexId;
+    use muster_api::values::id::HexId;
 
     use super::*;
 

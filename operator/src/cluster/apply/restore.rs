@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::Patch;
 use kube::{Api, ResourceExt};
-use muster_api::birth::key;
+use muster_api::protocol::birth::key;
 use serde_json::json;
 
 use super::Target;

@@ -4,7 +4,7 @@ use futures::TryFutureExt;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use muster_api::HexId;
-use muster_api::birth::token_key::of_cluster;
+use muster_api::protocol::birth::token_key::of_cluster;
 use serde_json::json;
 
 use super::Target;

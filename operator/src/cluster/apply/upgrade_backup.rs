@@ -13,13 +13,13 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{Api, Resource, ResourceExt};
-use muster_api::backup::schedule::EtcdBackupSchedule;
-use muster_api::backup::{BackupPhase, EtcdBackupStatus};
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::{BACKUP_ENDED, UPGRADE_WITHOUT_BACKUP};
-use muster_api::status::EtcdClusterStatus;
-use muster_api::version::Version;
-use muster_api::workload::BACKUP_ASKED;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::{BackupPhase, EtcdBackupStatus};
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::names::{BACKUP_ENDED, UPGRADE_WITHOUT_BACKUP};
+use muster_api::protocol::workload::BACKUP_ASKED;
+use muster_api::values::version::Version;
 
 use crate::backup::job::access::Reachability;
 use crate::backup::job::build::JobSettings;
@@ -230,8 +230,8 @@ fn unsaved(version: Version, published: &EtcdClusterStatus) -> String {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::names::{BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
-    use muster_api::status::LastBackup;
+    use muster_api::crd::status::LastBackup;
+    use muster_api::protocol::names::{BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
     use serde_json::json;
 
     use super::*;
@@ -306,7 +306,7 @@ mod tests {
 
     #[test]
     fn an_order_to_go_on_without_holds_for_one_version() {
-        let mut cluster = EtcdCluster::new("db", muster_api::cluster::EtcdClusterSpec::of_size(3));
+        let mut cluster = EtcdCluster::new("db", muster_api::crd::cluster::EtcdClusterSpec::of_size(3));
         cluster
             .annotations_mut()
             .insert(UPGRADE_WITHOUT_BACKUP.into(), "v3.7.3".into());

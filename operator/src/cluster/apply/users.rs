@@ -14,9 +14,9 @@ use futures::{StreamExt, stream};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::declared_users::{DeclaredUser, DeclaredUsers, Password};
-use muster_api::names::{CLIENT_PORT, Certificate};
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::declared_users::{DeclaredUser, DeclaredUsers, Password};
+use muster_api::protocol::names::{CLIENT_PORT, Certificate};
 use tokio::time::{Instant, timeout};
 
 use self::ledger::Ledger;

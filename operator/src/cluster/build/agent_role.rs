@@ -1,9 +1,9 @@
 //! The Role and RoleBinding of a cluster's agents, which read what their seat depends on and report its state.
 
 use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
-use muster_api::bounds::MAX_SIZE;
-use muster_api::declared_users;
-use muster_api::names::GROUP;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::protocol::declared_users;
+use muster_api::protocol::names::GROUP;
 
 use super::metadata;
 use crate::cluster::desired::DesiredCluster;
@@ -76,7 +76,7 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[&str]) -> Poli
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use super::*;
     use crate::cluster::desired::tests::desired;

@@ -1,7 +1,7 @@
 //! The birth record: the ConfigMap that records whether the cluster was ever bootstrapped.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::birth::BirthRecord;
+use muster_api::protocol::birth::BirthRecord;
 
 use super::data_metadata;
 use crate::cluster::desired::DesiredCluster;

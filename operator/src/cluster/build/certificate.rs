@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
-use muster_api::names::Certificate;
-use muster_api::tls::IssuerRef;
+use muster_api::crd::tls::IssuerRef;
+use muster_api::protocol::names::Certificate;
 use serde_json::json;
 
 use crate::cluster::spec::ValidSpec;

@@ -2,9 +2,9 @@
 
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use muster_api::names::CLIENT_PORT;
-use muster_api::network::HTTP_PORT_NAME;
-use muster_api::template::{ServiceSettings, ServiceTemplate};
+use muster_api::crd::network::HTTP_PORT_NAME;
+use muster_api::crd::template::{ServiceSettings, ServiceTemplate};
+use muster_api::protocol::names::CLIENT_PORT;
 
 use super::metadata_with;
 use crate::cluster::desired::DesiredCluster;
@@ -64,7 +64,7 @@ pub(super) fn families(settings: &ServiceSettings) -> ServiceSpec {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use crate::cluster::build::dependents;
     use crate::cluster::desired::tests::desired;

@@ -99,8 +99,8 @@ fn hash(text: &str) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
-    use muster_api::network::PolicyMode;
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use muster_api::crd::network::PolicyMode;
 
     use super::*;
     use crate::cluster::build;

@@ -7,7 +7,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
-use muster_api::template::AddedMetadata;
+use muster_api::crd::template::AddedMetadata;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::pod_template::Template;

@@ -6,11 +6,11 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use muster_api::names::{
+use muster_api::crd::network::PolicyMode;
+use muster_api::protocol::names::{
     AGENT_PORT, BACKUP_OF, CLIENT_PORT, METRICS_PORT, PEER_PORT, READINESS_PORT, REPORT_PORT, SNAPSHOT_PORT,
     TRANSIT_PORT,
 };
-use muster_api::network::PolicyMode;
 
 use super::{metadata, selector};
 use crate::cluster::desired::DesiredCluster;
@@ -114,7 +114,7 @@ fn port_of(port: i32, protocol: &str) -> NetworkPolicyPort {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
     use serde_json::{Value, json};
 
     use crate::cluster::build::dependents;

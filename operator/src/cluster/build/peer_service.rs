@@ -1,7 +1,9 @@
 //! The headless Service through which members find each other.
 
 use k8s_openapi::api::core::v1::{Service, ServiceSpec};
-use muster_api::names::{AGENT_PORT, CLIENT_PORT, METRICS_PORT, PEER_PORT, REPORT_PORT, SNAPSHOT_PORT, TRANSIT_PORT};
+use muster_api::protocol::names::{
+    AGENT_PORT, CLIENT_PORT, METRICS_PORT, PEER_PORT, REPORT_PORT, SNAPSHOT_PORT, TRANSIT_PORT,
+};
 
 use super::client_service::{families, port};
 use super::metadata;
@@ -41,8 +43,8 @@ pub(super) fn build(cluster: &DesiredCluster) -> Service {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
-    use muster_api::names::READINESS_PORT;
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use muster_api::protocol::names::READINESS_PORT;
 
     use super::*;
     use crate::cluster::build::dependents;

@@ -8,12 +8,12 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use muster_api::names::{
+use muster_api::crd::network::HTTP_PORT_NAME;
+use muster_api::crd::template::PodSettings;
+use muster_api::protocol::names::{
     AGENT_PORT, CLAIM_TEMPLATE, CLIENT_PORT, Certificate, DATA_DIR, LAUNCHER, METRICS_PORT, PEER_PORT, READINESS_PORT,
     RUN_DIR, TLS_DIR, TLS_VOLUME, TRANSIT_PORT,
 };
-use muster_api::network::HTTP_PORT_NAME;
-use muster_api::template::PodSettings;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};

@@ -6,9 +6,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
-use muster_api::birth::{BirthRecord, key, transport_text};
 use muster_api::gate::SizePermit;
-use muster_api::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
+use muster_api::protocol::birth::{BirthRecord, key, transport_text};
+use muster_api::protocol::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
 
 use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
 use crate::cluster::build::fingerprint::DependentVersions;
@@ -185,8 +185,8 @@ fn annotate(wanted: &mut StatefulSet, live: &StatefulSet, plan: &Plan) {
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-    use muster_api::workload::{self, RESTARTED_AT, Shrink};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::protocol::workload::{self, RESTARTED_AT, Shrink};
     use serde_json::json;
 
     use super::*;

@@ -4,9 +4,9 @@
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::protocol::names::CLAIM_TEMPLATE;
+use muster_api::protocol::workload::replicas;
 use muster_api::quantity;
-use muster_api::workload::replicas;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
@@ -60,7 +60,7 @@ fn of_seat(cluster: &DesiredCluster, template: &PersistentVolumeClaim, seat: u32
 mod tests {
     use std::collections::BTreeMap;
 
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
     use crate::cluster::build;

@@ -9,10 +9,10 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpe
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::ResourceExt;
-use muster_api::declared_users;
-use muster_api::names::CLAIM_TEMPLATE;
-use muster_api::template::AddedMetadata;
-use muster_api::workload::{
+use muster_api::crd::template::AddedMetadata;
+use muster_api::protocol::declared_users;
+use muster_api::protocol::names::CLAIM_TEMPLATE;
+use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
     DOWNGRADE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, VERSION,
 };
@@ -156,9 +156,9 @@ fn pvc_template(pvc: &PvcPlan, additions: &AddedMetadata) -> PersistentVolumeCla
 #[cfg(test)]
 mod tests {
     use k8s_openapi::api::apps::v1::StatefulSetOrdinals;
-    use muster_api::cluster::{EtcdClusterSpec, Retention};
-    use muster_api::defragmentation::Defragmentation;
-    use muster_api::workload::Shrink;
+    use muster_api::crd::cluster::{EtcdClusterSpec, Retention};
+    use muster_api::crd::defragmentation::Defragmentation;
+    use muster_api::protocol::workload::Shrink;
 
     use super::*;
     use crate::cluster::build;

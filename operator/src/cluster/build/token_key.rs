@@ -4,7 +4,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{KeyToPath, Secret, SecretProjection, VolumeProjection};
 use muster_api::Names;
-use muster_api::names::TOKEN_KEY;
+use muster_api::protocol::names::TOKEN_KEY;
 use rand::distr::{Alphanumeric, SampleString};
 
 use super::data_metadata;

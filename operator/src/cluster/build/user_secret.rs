@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
-use muster_api::users::{SECRET_RECORD, SecretRecord, UserSecret, entry};
+use muster_api::crd::users::{SECRET_RECORD, SecretRecord, UserSecret, entry};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

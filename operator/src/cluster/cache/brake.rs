@@ -95,7 +95,7 @@ mod tests {
     use k8s_openapi::api::apps::v1::StatefulSet;
     use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
     use kube::api::{DynamicObject, PartialObjectMeta};
-    use muster_api::replacement::REPLACE;
+    use muster_api::protocol::orders::replacement::REPLACE;
     use serde_json::{Value, json};
 
     use super::super::part::CachedKind;

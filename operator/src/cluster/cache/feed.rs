@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kube::api::{DynamicObject, ObjectMeta};
 use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher::Event;
-use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::protocol::names::CLAIM_TEMPLATE;
 
 use super::Cache;
 use super::part::CachedKind;

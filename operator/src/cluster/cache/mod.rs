@@ -16,8 +16,8 @@ use std::time::Instant;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{DynamicObject, PartialObjectMeta};
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::Names;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::names::Names;
 use tokio::sync::Notify;
 
 use self::packed::Packed;

@@ -8,8 +8,8 @@ use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{DynamicObject, PartialObjectMeta};
-use muster_api::names::{CLUSTER_LABEL, Names};
-use muster_api::replacement::REPLACE;
+use muster_api::protocol::names::{CLUSTER_LABEL, Names};
+use muster_api::protocol::orders::replacement::REPLACE;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

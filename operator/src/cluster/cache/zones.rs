@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use kube::api::PartialObjectMeta;
 use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher::Event;
-use muster_api::zones::{ENOUGH, LABEL};
+use muster_api::crd::zones::{ENOUGH, LABEL};
 
 use super::{Cache, ClusterKey};
 use crate::cluster::observe::{PodView, PvcView, Zone};

@@ -1,8 +1,8 @@
 //! What the agents are asked to do about etcd's authentication.
 
-use muster_api::auth::AuthWish;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::transport::Transport;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::transport::Transport;
+use muster_api::protocol::workload::AuthWish;
 
 use super::tls::MemberTransport;
 use crate::cluster::spec::ValidSpec;

@@ -8,8 +8,8 @@
 //! member runs the new version.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use muster_api::status::{EtcdClusterStatus, MemberStatus, Role, SeatPhase, SeatStatus};
-use muster_api::version::{MinorVersion, Version, VersionError};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Role, SeatPhase, SeatStatus};
+use muster_api::values::version::{MinorVersion, Version, VersionError};
 
 use crate::cluster::observe::members::{may_be_member, reported_version};
 use crate::cluster::observe::stateful_set::revision;

@@ -4,12 +4,12 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::key;
-use muster_api::limits::QUOTA;
-use muster_api::migration::Migration;
-use muster_api::names::Names;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::transport::Transport;
+use muster_api::crd::migration::Migration;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::birth::key;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::transport::Transport;
+use muster_api::values::flags::limits::QUOTA;
 
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::members::without_seat;

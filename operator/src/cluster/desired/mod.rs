@@ -11,11 +11,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_api::HexId;
-use muster_api::auth::AuthWish;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::status::EtcdClusterStatus;
-use muster_api::transport::Transport;
-use muster_api::version::Version;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::transport::Transport;
+use muster_api::protocol::workload::AuthWish;
+use muster_api::values::version::Version;
 use serde::Serialize;
 
 use self::downgrade::VersionPlan;

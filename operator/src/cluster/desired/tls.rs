@@ -14,11 +14,11 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::BirthRecord;
-use muster_api::status::{EtcdClusterStatus, MemberStatus};
-use muster_api::tls::{PlaintextClients, Tls};
-use muster_api::transport::{PeerListener, Transport};
-use muster_api::workload::{self, PEER_LISTENER};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus};
+use muster_api::crd::tls::{PlaintextClients, Tls};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::transport::{PeerListener, Transport};
+use muster_api::protocol::workload::{self, PEER_LISTENER};
 
 use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::observe::{ObservedCluster, PodView};

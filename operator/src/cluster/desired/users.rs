@@ -11,7 +11,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::declared_users::ANNOTATION;
+use muster_api::protocol::declared_users::ANNOTATION;
 
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::template_digest::digest;

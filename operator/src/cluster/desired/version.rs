@@ -11,10 +11,10 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::key;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::version::{Version, VersionError};
-use muster_api::workload::replicas;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::birth::key;
+use muster_api::protocol::workload::replicas;
+use muster_api::values::version::{Version, VersionError};
 
 use super::downgrade::{MinorVersions, VersionPlan};
 use crate::cluster::observe::birth_record::may_be_formed;

@@ -1,8 +1,8 @@
 //! Facts read from a cluster's birth record.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::birth::{BirthRecord, Founding};
-use muster_api::id::HexId;
+use muster_api::protocol::birth::{BirthRecord, Founding};
+use muster_api::values::id::HexId;
 
 /// The parse error of a birth record that agents cannot read.
 pub(crate) fn damage(record: &ConfigMap) -> Option<String> {

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::Names;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::protocol::names::CLUSTER_LABEL;
 
 /// Whether a StatefulSet of format version 1 created this PVC, which then has exactly the labels of the selector.
 pub(crate) fn is_pvc(metadata: &ObjectMeta, names: &Names) -> bool {

@@ -1,8 +1,8 @@
 //! Facts read from the members and seats that agents publish in the status.
 
-use muster_api::names::Names;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::version::Version;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::names::Names;
+use muster_api::values::version::Version;
 
 use crate::cluster::observe::PodView;
 

@@ -9,9 +9,9 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::{Api, Client, Resource, ResourceExt};
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::{Names, selector_text};
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::names::{Names, selector_text};
 
 pub(crate) use self::pvcs::PvcView;
 pub(crate) use self::pvcs::VolumeView;
@@ -93,7 +93,7 @@ pub(crate) struct Zone {
 impl ObservedCluster {
     /// The ID of the birth record's cluster, if that has its own key for login tokens.
     pub(crate) fn own_token_key(&self) -> Option<muster_api::HexId> {
-        let record = muster_api::birth::BirthRecord::from_data(self.record.as_ref()?.data.as_ref()?).ok()?;
+        let record = muster_api::protocol::birth::BirthRecord::from_data(self.record.as_ref()?.data.as_ref()?).ok()?;
         record.own_token_keys().find(|id| Some(*id) == record.cluster_id())
     }
 

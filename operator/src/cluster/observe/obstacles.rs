@@ -8,9 +8,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 use kube::{Client, ResourceExt};
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::Names;
-use muster_api::workload::replicas;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::workload::replicas;
 
 use super::{PvcView, admission};
 use crate::k8s::conditions::{READY, previous};

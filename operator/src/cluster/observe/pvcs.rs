@@ -7,10 +7,10 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::api::{ListParams, PartialObjectMeta};
 use kube::{Api, Client, Resource};
-use muster_api::bounds::MAX_SIZE;
-use muster_api::id::HexId;
-use muster_api::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, Names};
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::protocol::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, Names};
 use muster_api::quantity;
+use muster_api::values::id::HexId;
 
 use super::PodView;
 use crate::cluster::observe::format_v1;

@@ -5,10 +5,10 @@ use std::borrow::Cow;
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PodTemplateSpec};
 use kube::ResourceExt;
-use muster_api::names::CLAIM_TEMPLATE;
+use muster_api::protocol::names::CLAIM_TEMPLATE;
+use muster_api::protocol::workload::VERSION;
 use muster_api::quantity;
-use muster_api::version::Version;
-use muster_api::workload::VERSION;
+use muster_api::values::version::Version;
 
 use crate::cluster::observe::stateful_set;
 use crate::cluster::spec::PvcPlan;

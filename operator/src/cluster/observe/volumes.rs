@@ -6,8 +6,8 @@ use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::{Api, Client, ResourceExt};
-use muster_api::bounds::DEFAULT_VOLUME_SIZE;
-use muster_api::cluster::{EtcdCluster, Storage};
+use muster_api::crd::cluster::{EtcdCluster, Storage};
+use muster_api::crd::sizes::DEFAULT_VOLUME_SIZE;
 use muster_api::quantity;
 
 use super::PvcView;

@@ -3,10 +3,10 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::{BirthRecord, key};
-use muster_api::id::HexId;
-use muster_api::names::CLUSTER_LABEL;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::birth::{BirthRecord, key};
+use muster_api::protocol::names::CLUSTER_LABEL;
+use muster_api::values::id::HexId;
 
 use super::origin;
 use crate::cluster::desired::DesiredCluster;
@@ -129,8 +129,8 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
     use kube::Resource;
-    use muster_api::birth::Founding;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
+    use muster_api::protocol::birth::Founding;
 
     use super::*;
     use crate::cluster::build::birth_record;

@@ -1,11 +1,11 @@
 //! Plans the deletion of the PVCs and status entries that a scale-down leaves behind.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use muster_api::cluster::Retention;
+use muster_api::crd::cluster::Retention;
+use muster_api::crd::status::{EtcdClusterStatus, SeatStatus};
 use muster_api::gate::{Act, Permit};
-use muster_api::names::Names;
-use muster_api::status::{EtcdClusterStatus, SeatStatus};
-use muster_api::workload;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::workload;
 
 use super::copies;
 use super::size::{SizePlan, SizeStep};
@@ -113,11 +113,11 @@ fn seat_entries<'a>(names: &Names, seats: &'a [SeatStatus], replicas: u32, pods:
 mod tests {
     use k8s_openapi::api::apps::v1::StatefulSet;
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-    use muster_api::id::HexId;
-    use muster_api::status::{MemberStatus, Role, SeatPhase};
-    use muster_api::transport::PeerListener;
-    use muster_api::workload::CONFIRM_MEMBERS;
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::status::{MemberStatus, Role, SeatPhase};
+    use muster_api::protocol::transport::PeerListener;
+    use muster_api::protocol::workload::CONFIRM_MEMBERS;
+    use muster_api::values::id::HexId;
 
     use super::*;
     use crate::cluster::desired::tests::desired;
@@ -215,7 +215,7 @@ mod tests {
                 members_confirmed: answer,
                 seats: vec![SeatStatus {
                     name: "db-0".into(),
-                    quorum: muster_api::status::Quorum::Ok,
+                    quorum: muster_api::crd::status::Quorum::Ok,
                     ..SeatStatus::default()
                 }],
                 ..EtcdClusterStatus::default()

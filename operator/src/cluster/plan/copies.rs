@@ -2,12 +2,14 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
-use muster_api::birth::key;
-use muster_api::bounds::MAX_SIZE;
+use muster_api::Reason;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::gate::{Copies, Facts, Hold, Holders, PodFacts, PvcFacts};
-use muster_api::names::Names;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::{Reason, replacement, workload};
+use muster_api::protocol::birth::key;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::orders::replacement;
+use muster_api::protocol::workload;
 
 use crate::cluster::observe::birth_record::{founder, given_up, may_be_formed};
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};

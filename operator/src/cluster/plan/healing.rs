@@ -13,10 +13,10 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
+use muster_api::crd::healing::{DOWN_SINCE, HEALED, HealingMode};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, SeatStatus};
 use muster_api::gate::{Copies, Permit};
-use muster_api::healing::{DOWN_SINCE, HEALED, HealingMode};
-use muster_api::replacement::{self, Order, REPLACE};
-use muster_api::status::{EtcdClusterStatus, MemberStatus, SeatStatus};
+use muster_api::protocol::orders::replacement::{self, Order, REPLACE};
 
 use self::suspects::Suspect;
 use super::size::SizePlan;

@@ -5,7 +5,7 @@
 //! StatefulSet.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use muster_api::workload::replicas;
+use muster_api::protocol::workload::replicas;
 
 use crate::cluster::observe::PodView;
 

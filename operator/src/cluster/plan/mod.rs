@@ -24,8 +24,8 @@
 //! that stop early.
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::gate::{Act, Copies, SizePermit};
-use muster_api::status::EtcdClusterStatus;
 
 use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;
@@ -90,7 +90,11 @@ impl Plan {
     /// Whether the cluster's objects may be new to this operator: the birth record needs [`RecordStep::Claim`], as
     /// after a restore of the objects, or its `home` key is written, which format versions 1 and 2 lack.
     pub(crate) fn takes_over(&self) -> bool {
-        self.record == RecordStep::Claim || self.origin.iter().any(|(key, _)| *key == muster_api::birth::key::HOME)
+        self.record == RecordStep::Claim
+            || self
+                .origin
+                .iter()
+                .any(|(key, _)| *key == muster_api::protocol::birth::key::HOME)
     }
 }
 

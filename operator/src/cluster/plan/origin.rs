@@ -2,9 +2,9 @@
 //! an external cluster, or adopted volumes.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::birth::{BirthRecord, Founding, UNCLAIMED, key};
-use muster_api::snapshot_source::SnapshotSource;
-use muster_api::status::{EtcdClusterStatus, MemberStatus, Role};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Role};
+use muster_api::protocol::birth::{BirthRecord, Founding, UNCLAIMED, key};
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::members::without_seat;
@@ -160,9 +160,9 @@ pub(crate) type RecordNotes = Vec<(&'static str, Option<String>)>;
 #[cfg(test)]
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::cluster::EtcdClusterSpec;
-    use muster_api::id::HexId;
-    use muster_api::migration::Migration;
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use muster_api::crd::migration::Migration;
+    use muster_api::values::id::HexId;
 
     use super::*;
     use crate::cluster::build::birth_record;
@@ -255,7 +255,7 @@ mod tests {
         assert_eq!(notes(None, None, old(), 0), long);
         assert_eq!(notes(None, None, old(), 9), []);
         assert_eq!(notes(None, None, None, 0), []);
-        let short = Some(muster_api::revision::RevisionScale::Short);
+        let short = Some(muster_api::values::revision::RevisionScale::Short);
         assert_eq!(
             notes(short, None, None, 0),
             [(key::REVISION_SCALE, Some("Short".to_owned()))]

@@ -10,9 +10,9 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use kube::ResourceExt;
-use muster_api::cluster::AgentUpdate;
-use muster_api::status::SeatStatus;
-use muster_api::workload::{self, AGENT_IMAGE, POD_PLAN};
+use muster_api::crd::cluster::AgentUpdate;
+use muster_api::crd::status::SeatStatus;
+use muster_api::protocol::workload::{self, AGENT_IMAGE, POD_PLAN};
 
 use super::size::SizePlan;
 use crate::cluster::desired::DesiredCluster;
@@ -130,8 +130,8 @@ fn of_revision(revision: &ControllerRevision, desired: &DesiredCluster) -> Optio
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
     use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-    use muster_api::workload::{POD_TEMPLATE, SHRINK, Shrink};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::protocol::workload::{POD_TEMPLATE, SHRINK, Shrink};
     use serde_json::json;
 
     use super::*;

@@ -9,7 +9,7 @@
 //! one member. The PVCs of unready pods do not wait, since a full disk may be the cause. Only PVCs that the cluster has
 //! used are expanded.
 
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::{Reason, quantity};
 
 use super::size::SizePlan;

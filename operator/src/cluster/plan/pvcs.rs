@@ -11,10 +11,10 @@
 //! for which the node is already selected.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use muster_api::cluster::Retention;
-use muster_api::id::HexId;
+use muster_api::crd::cluster::Retention;
+use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::quantity;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::values::id::HexId;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::pvcs::was_made_by;
@@ -151,7 +151,7 @@ mod tests {
     use k8s_openapi::api::apps::v1::StatefulSet;
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
     use crate::cluster::desired::tests::desired;

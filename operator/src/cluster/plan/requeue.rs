@@ -97,8 +97,8 @@ mod tests {
 
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use muster_api::Reason;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-    use muster_api::status::EtcdClusterStatus;
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::status::EtcdClusterStatus;
 
     use super::*;
     use crate::cluster::observe::PodView;

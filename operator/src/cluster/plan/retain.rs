@@ -4,7 +4,7 @@
 //! on a paused or invalid cluster, and delete the cluster next.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use muster_api::cluster::Retention;
+use muster_api::crd::cluster::Retention;
 
 use super::pvcs::PvcUpdate;
 use crate::cluster::observe::ObservedCluster;
@@ -67,7 +67,7 @@ fn without(owners: &[OwnerReference], uid: &str) -> Option<Vec<OwnerReference>> 
 #[cfg(test)]
 mod tests {
     use k8s_openapi::api::core::v1::ConfigMap;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 
     use super::*;
     use crate::cluster::observe::PvcView;

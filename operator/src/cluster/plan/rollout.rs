@@ -15,9 +15,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase};
 use muster_api::gate::{Act, Copies, Permit};
-use muster_api::image::ETCDUTL;
-use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase};
+use muster_api::protocol::image::ETCDUTL;
 
 use super::size::{SizePlan, SizeStep};
 use super::{copies, origin, rollback};

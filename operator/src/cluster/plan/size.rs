@@ -11,9 +11,9 @@
 //! `spec.statefulSetScalePolicy` is `Revert`.
 
 use muster_api::Reason;
-use muster_api::bounds::MAX_SIZE;
-use muster_api::status::Quorum;
-use muster_api::workload::Shrink;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::crd::status::Quorum;
+use muster_api::protocol::workload::Shrink;
 
 use super::size_input::{SeatView, SetState, SizeInput};
 

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
-use muster_api::cluster::StatefulSetScalePolicy;
-use muster_api::names::Names;
-use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
-use muster_api::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrink};
+use muster_api::crd::cluster::StatefulSetScalePolicy;
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrink};
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;

@@ -110,9 +110,9 @@ mod tests {
 
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
     use kube::Resource;
-    use muster_api::birth::BirthRecord;
-    use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-    use muster_api::id::HexId;
+    use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+    use muster_api::protocol::birth::BirthRecord;
+    use muster_api::values::id::HexId;
 
     use super::*;
     use crate::cluster::build::{self, birth_record};

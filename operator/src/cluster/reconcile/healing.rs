@@ -2,7 +2,7 @@
 
 use kube::runtime::events::EventType;
 use muster_api::Reason;
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
 
 use crate::cluster::apply::evict::Eviction;
 use crate::cluster::apply::{Applied, Target};

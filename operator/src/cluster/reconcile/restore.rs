@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::version::Version;
+use muster_api::values::version::Version;
 
 use crate::backup::job::access::Access;
 use crate::backup::job::observe;

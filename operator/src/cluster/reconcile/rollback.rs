@@ -6,10 +6,10 @@ use k8s_openapi::jiff::Timestamp;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
-use muster_api::backup::EtcdBackup;
-use muster_api::birth::rollback::{HINT, Request};
-use muster_api::names::Names;
-use muster_api::rollback::{Order, RollbackPhase, RollbackStatus, Source};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::protocol::birth::rollback::{HINT, Request};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::orders::rollback::{Order, RollbackPhase, RollbackStatus, Source};
 
 use crate::backup::job::access::Access;
 use crate::backup::job::observe::{self, JobView};

@@ -7,8 +7,8 @@ use std::time::Instant;
 
 use kube::runtime::events::EventType;
 use muster_api::Reason;
-use muster_api::cluster::EtcdCluster;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::EtcdClusterStatus;
 
 use super::{healing, restore};
 use crate::backup::run::repair;

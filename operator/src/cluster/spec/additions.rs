@@ -3,9 +3,9 @@
 use std::path::{Component, Path, PathBuf};
 
 use k8s_openapi::api::core::v1::{Container, Probe};
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::names::{CLUSTER_LABEL, DATA_DIR, Names, OWN_VOLUMES, RUN_DIR};
-use muster_api::template::{AddedMetadata, PodSettings};
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::template::{AddedMetadata, PodSettings};
+use muster_api::protocol::names::{CLUSTER_LABEL, DATA_DIR, Names, OWN_VOLUMES, RUN_DIR};
 
 use super::Invalid;
 

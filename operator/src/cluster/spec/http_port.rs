@@ -1,8 +1,8 @@
 //! Validates `spec.network.httpPort`. etcd exits if it cannot listen on that port.
 
 use k8s_openapi::api::core::v1::ContainerPort;
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::network::{HTTP_PORT_NAME, HTTP_PORTS, OWN_PORTS, usable_http_ports};
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::network::{HTTP_PORT_NAME, HTTP_PORTS, OWN_PORTS, usable_http_ports};
 
 use super::Invalid;
 

@@ -2,8 +2,8 @@
 //! would then be evicted and not come back.
 
 use k8s_openapi::api::core::v1::Container;
-use muster_api::names::OWN_VOLUMES;
-use muster_api::template::PodSettings;
+use muster_api::crd::template::PodSettings;
+use muster_api::protocol::names::OWN_VOLUMES;
 
 use super::Invalid;
 use super::dns_name::is_label;
@@ -53,7 +53,7 @@ fn problem(container: &Container, pod: &PodSettings) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
     use serde_json::{Value, json};
 
     use crate::cluster::desired::tests::desired;

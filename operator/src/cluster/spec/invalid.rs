@@ -2,16 +2,16 @@
 
 use std::fmt;
 
-use muster_api::bounds::MAX_SIZE;
-use muster_api::flags::FlagError;
-use muster_api::healing::HealingError;
-use muster_api::names::MAX_NAME_LENGTH;
-use muster_api::options::OptionError;
-use muster_api::tls::TlsError;
-use muster_api::transport::Transport;
-use muster_api::version::{Version, VersionError};
-use muster_api::window::WindowError;
-use muster_api::workload::VERSION;
+use muster_api::crd::healing::HealingError;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::crd::tls::TlsError;
+use muster_api::crd::window::WindowError;
+use muster_api::protocol::names::MAX_NAME_LENGTH;
+use muster_api::protocol::transport::Transport;
+use muster_api::protocol::workload::VERSION;
+use muster_api::values::flags::FlagError;
+use muster_api::values::flags::allowed::OptionError;
+use muster_api::values::version::{Version, VersionError};
 
 /// Why a spec is invalid, or cannot be applied to the existing data.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

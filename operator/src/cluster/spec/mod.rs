@@ -5,22 +5,23 @@
 use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::{Resource, ResourceExt};
-use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
-use muster_api::cluster::{
+use muster_api::crd::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
-use muster_api::defragmentation::Defragmentation;
-use muster_api::healing::HealingSettings;
-use muster_api::migration::Migration;
-use muster_api::names::{MAX_NAME_LENGTH, Names};
-use muster_api::network::Network;
-use muster_api::revision::RevisionScale;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
-use muster_api::tls::Tls;
-use muster_api::transport::Transport;
-use muster_api::version::{self, Version, VersionError};
-use muster_api::{options, quantity};
+use muster_api::crd::defragmentation::Defragmentation;
+use muster_api::crd::healing::HealingSettings;
+use muster_api::crd::migration::Migration;
+use muster_api::crd::network::Network;
+use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::crd::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
+use muster_api::crd::tls::Tls;
+use muster_api::protocol::names::{MAX_NAME_LENGTH, Names};
+use muster_api::protocol::transport::Transport;
+use muster_api::quantity;
+use muster_api::values::flags::allowed;
+use muster_api::values::revision::RevisionScale;
+use muster_api::values::version::{self, Version, VersionError};
 use serde::Serialize;
 
 use crate::k8s::ownership::ClusterIdentity;
@@ -159,7 +160,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
     let size = u32::try_from(spec.size).ok().filter(|_| spec.size <= MAX_SIZE);
     let size = size.ok_or(Invalid::Size(spec.size))?;
     let version = version_of(spec)?;
-    options::check_for(version, &spec.etcd_options)?;
+    allowed::check_for(version, &spec.etcd_options)?;
     additions::check(spec)?;
     let network = spec.network.clone().unwrap_or_default();
     network::check(&network)?;

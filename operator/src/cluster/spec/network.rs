@@ -6,7 +6,7 @@
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
-use muster_api::network::Network;
+use muster_api::crd::network::Network;
 
 use super::Invalid;
 

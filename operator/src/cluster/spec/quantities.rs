@@ -1,7 +1,7 @@
 //! Validates the quantities of a spec.
 
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::quantities;
+use muster_api::crd::bad_quantities;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 
 use super::Invalid;
 
@@ -10,7 +10,7 @@ use super::Invalid;
 /// # Errors
 /// No pod can run with a quantity.
 pub(super) fn check(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Vec<String>, Invalid> {
-    let mut found = quantities::check("spec", &serde_json::to_value(spec).unwrap_or_default());
+    let mut found = bad_quantities::check("spec", &serde_json::to_value(spec).unwrap_or_default());
     // The Job of a restore is not needed once the cluster exists.
     let exists = cluster.status.iter().any(|status| status.cluster_id.is_some());
     found.retain(|bad| !(exists && bad.message.starts_with("spec.bootstrap.")));
@@ -23,7 +23,7 @@ pub(super) fn check(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Vec
 #[cfg(test)]
 mod tests {
     use muster_api::HexId;
-    use muster_api::status::EtcdClusterStatus;
+    use muster_api::crd::status::EtcdClusterStatus;
     use serde_json::{Value, json};
 
     use crate::cluster::spec::validate;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
-use muster_api::auth::Auth;
-use muster_api::defragmentation::DefragmentationMode;
-use muster_api::tls::{Tls, TlsError};
+use muster_api::crd::auth::Auth;
+use muster_api::crd::defragmentation::DefragmentationMode;
+use muster_api::crd::tls::{Tls, TlsError};
 use serde_json::json;
 
 use super::*;

@@ -2,10 +2,10 @@
 
 use kube::ResourceExt;
 use muster_api::EtcdClusterSpec;
-use muster_api::cluster::EtcdCluster;
-use muster_api::names::{Certificate, Names, RENEW_AUTHORITY};
-use muster_api::tls::{SecretNames, TlsError, TlsMode};
-use muster_api::transport::Transport;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::tls::{SecretNames, TlsError, TlsMode};
+use muster_api::protocol::names::{Certificate, Names, RENEW_AUTHORITY};
+use muster_api::protocol::transport::Transport;
 
 use super::Invalid;
 use crate::pki::settings::{CertificateMaker, TlsPlan};

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::declared_users::{self, Grant};
-use muster_api::names::{Certificate, GROUP, Names};
-use muster_api::tls::{Tls, TlsMode};
-use muster_api::users::{
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::tls::{Tls, TlsMode};
+use muster_api::crd::users::{
     Authentication, MAX_NAME_BYTES, Permission, RESERVED_PREFIXES, User, UserSecret, entry, issued_name,
 };
+use muster_api::protocol::declared_users::{self, Grant};
+use muster_api::protocol::names::{Certificate, GROUP, Names};
 use serde::Serialize;
 
 use super::dns_name::is_subdomain;

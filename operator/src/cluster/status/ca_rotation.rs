@@ -1,7 +1,7 @@
 //! The condition of a CA rotation: what clients must do, and by when.
 
 use muster_api::Reason;
-use muster_api::names::Certificate;
+use muster_api::protocol::names::Certificate;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::conditions::{CA_ROTATION, Finding};

@@ -1,9 +1,9 @@
 //! Derives `status.endpoints`: where clients connect.
 
-use muster_api::endpoints::Endpoints;
-use muster_api::names::{CLIENT_PORT, Certificate};
-use muster_api::status::MemberStatus;
-use muster_api::transport::Transport;
+use muster_api::crd::endpoints::Endpoints;
+use muster_api::crd::status::MemberStatus;
+use muster_api::protocol::names::{CLIENT_PORT, Certificate};
+use muster_api::protocol::transport::Transport;
 
 use super::Outcome;
 use crate::cluster::desired::DesiredCluster;

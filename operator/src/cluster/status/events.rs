@@ -2,7 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::runtime::events::{Event, EventType};
-use muster_api::cluster::EtcdCluster;
+use muster_api::crd::cluster::EtcdCluster;
 use muster_api::reasons::Reason;
 
 use crate::cluster::plan::size::{SizePlan, SizeStep};
@@ -98,8 +98,8 @@ pub(crate) fn of_size(plan: &SizePlan) -> Vec<Event> {
 mod tests {
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
-    use muster_api::cluster::EtcdClusterSpec;
-    use muster_api::status::EtcdClusterStatus;
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use muster_api::crd::status::EtcdClusterStatus;
 
     use super::*;
     use crate::k8s::conditions::Finding;

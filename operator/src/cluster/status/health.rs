@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::Reason;
-use muster_api::names::Names;
-use muster_api::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::protocol::names::Names;
 
 use self::trouble::Trouble;
 use crate::cluster::desired::{DesiredCluster, version};

@@ -5,11 +5,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::cluster::{EtcdCluster, Retention};
-use muster_api::names::{Names, selector_text};
-use muster_api::status::EtcdClusterStatus;
-use muster_api::transport::Transport;
-use muster_api::workload::replicas;
+use muster_api::crd::cluster::{EtcdCluster, Retention};
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::names::{Names, selector_text};
+use muster_api::protocol::transport::Transport;
+use muster_api::protocol::workload::replicas;
 
 use self::health::HealthInput;
 pub(crate) use self::report::{report, report_released, report_unreadable, report_unreleased};

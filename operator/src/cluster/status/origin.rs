@@ -1,9 +1,9 @@
 //! Reports where a cluster's data came from, and whether that is what the spec asks for.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::backup::restore::AWAITED_FILE;
-use muster_api::birth::{BirthRecord, Founding, key};
-use muster_api::snapshot_source::SnapshotSource;
+use muster_api::crd::backup::restore::AWAITED_FILE;
+use muster_api::protocol::birth::{BirthRecord, Founding, key};
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cluster::observe::ObservedCluster;
 

@@ -5,9 +5,9 @@ use k8s_openapi::jiff::Timestamp;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType};
 use muster_api::Reason;
-use muster_api::cluster::{EtcdCluster, Retention};
-use muster_api::names::OPERATOR_MANAGER;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::{EtcdCluster, Retention};
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::protocol::names::OPERATOR_MANAGER;
 use serde_json::json;
 use tracing::Level;
 
@@ -152,7 +152,7 @@ fn log(cluster: &str, event: &Event, level: Level) {
 #[cfg(test)]
 mod tests {
     use muster_api::Reason;
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
 
     use super::*;
     use crate::k8s::conditions::{DEGRADED, Finding, READY};

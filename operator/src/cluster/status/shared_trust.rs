@@ -1,8 +1,8 @@
 //! The warning that etcd accepts client certificates which may be meant for something else.
 
 use muster_api::Reason;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::version::Version;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::values::version::Version;
 
 use crate::k8s::conditions::{Finding, SHARED_TRUST};
 use crate::pki::{CertificateState, Exposure};

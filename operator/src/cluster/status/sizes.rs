@@ -1,6 +1,6 @@
 //! The warnings about sizes in the spec that work, but not as their author expects.
 
-use muster_api::limits::QUOTA;
+use muster_api::values::flags::limits::QUOTA;
 use muster_api::{Reason, quantity};
 
 use crate::cluster::spec::ValidSpec;

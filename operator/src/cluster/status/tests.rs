@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::jiff::Timestamp;
 use kube::CustomResourceExt;
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::tls::{Tls, TlsMode};
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::tls::{Tls, TlsMode};
 use serde_json::json;
 
 use super::*;
@@ -54,7 +54,7 @@ fn invalid() -> Outcome<'static> {
 #[test]
 fn a_spec_that_was_not_applied_keeps_the_endpoints() {
     let mut observed = observed();
-    let endpoints = Some(muster_api::endpoints::Endpoints::default());
+    let endpoints = Some(muster_api::crd::endpoints::Endpoints::default());
     observed.cluster.status.get_or_insert_default().endpoints = endpoints.clone();
     let status = render(&observed, &invalid(), &at(0));
     assert_eq!(status.endpoints, endpoints);

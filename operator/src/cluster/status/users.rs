@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::status::EtcdClusterStatus;
-use muster_api::users::UserStatus;
-use muster_api::workload::AGENT_IMAGE;
+use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::crd::users::UserStatus;
+use muster_api::protocol::workload::AGENT_IMAGE;
 
 use super::Outcome;
 use crate::cluster::desired::DesiredCluster;

@@ -5,13 +5,13 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use muster_api::birth::BirthRecord;
-use muster_api::cluster::{AgentSettings, AgentUpdate, EtcdCluster, EtcdClusterSpec};
-use muster_api::id::HexId;
-use muster_api::names::Names;
-use muster_api::tls::{Tls, TlsMode};
-use muster_api::transport::PeerListener;
-use muster_api::workload::{AGENT_IMAGE, ANNOTATIONS, DEPENDENTS, POD_TEMPLATE, VERSION};
+use muster_api::crd::cluster::{AgentSettings, AgentUpdate, EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::tls::{Tls, TlsMode};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::names::Names;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::{AGENT_IMAGE, ANNOTATIONS, DEPENDENTS, POD_TEMPLATE, VERSION};
+use muster_api::values::id::HexId;
 use proptest::prelude::*;
 use serde_json::json;
 
@@ -94,7 +94,7 @@ fn objects(cluster: &EtcdCluster) -> (StatefulSet, ConfigMap) {
         ..BirthRecord::formed("cluster", ID)
     };
     let mut record = birth_record::build(&valid, &record);
-    let home = (muster_api::birth::key::HOME.to_owned(), "ns".to_owned());
+    let home = (muster_api::protocol::birth::key::HOME.to_owned(), "ns".to_owned());
     record.data.get_or_insert_default().extend([home]);
     (*set, record)
 }
@@ -268,8 +268,8 @@ fn no_annotation_of_the_operators_passes_for_another() {
 #[test]
 fn what_healing_has_left_on_the_stateful_set_is_cleared() {
     let order = "seat=0,member=0000000000000007,pvc=c,token=t";
-    let down = (muster_api::healing::DOWN_SINCE, "0=2027-01-01T00:00:00Z");
-    for (key, value) in [(muster_api::replacement::REPLACE, order), down] {
+    let down = (muster_api::crd::healing::DOWN_SINCE, "0=2027-01-01T00:00:00Z");
+    for (key, value) in [(muster_api::protocol::orders::replacement::REPLACE, order), down] {
         let mut seen = settled(|_| ());
         seen.set.annotations_mut().insert(key.into(), value.into());
         assert!(

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::names::CLUSTER_LABEL;
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::protocol::names::CLUSTER_LABEL;
 
 use super::{list, policy, validation, writes};
 use crate::cli::AGENT_IMAGE;

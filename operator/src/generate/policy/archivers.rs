@@ -1,8 +1,8 @@
 //! The policy that leaves the operator no Deployments but those of archivers. Their pods are checked as those of Jobs are.
 
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
-use muster_api::backup::continuous::archiver_name;
-use muster_api::names::ARCHIVER_LABEL;
+use muster_api::crd::backup::continuous::archiver_name;
+use muster_api::protocol::names::ARCHIVER_LABEL;
 
 use super::{of, policy, validation};
 

@@ -47,7 +47,7 @@ pub(super) fn of_running_pods() -> ValidatingAdmissionPolicy {
 #[cfg(test)]
 mod tests {
     use kube::core::cel::{VapEvaluator, VapExpression};
-    use muster_api::names::CLUSTER_LABEL;
+    use muster_api::protocol::names::CLUSTER_LABEL;
     use serde_json::{Value, json};
 
     use super::*;

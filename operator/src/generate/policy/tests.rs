@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::core::cel::{AdmissionRequest, VapEvaluator, VapExpression};
-use muster_api::birth::BirthRecord;
-use muster_api::cluster::EtcdClusterSpec;
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::protocol::birth::BirthRecord;
 use serde_json::{Value, json};
 
 use super::pods::{APP_ARMOR, of_pods};
@@ -47,7 +47,7 @@ fn escaped(expression: &str) -> String {
         key.replace('-', "__dash__")
     };
     let keys = [BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, APP_ARMOR].into_iter();
-    let keys = keys.chain([muster_api::names::ARCHIVER_LABEL, ROLLBACK]);
+    let keys = keys.chain([muster_api::protocol::names::ARCHIVER_LABEL, ROLLBACK]);
     let text = expression.replace(".namespace", ".__namespace__");
     keys.fold(text, |text, key| text.replace(key, &escape(key)))
 }

@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{JSONSchemaProps, ValidationRule};
-use muster_api::{duration, flags};
+use muster_api::values::{duration, flags};
 
 use self::place::Place;
 

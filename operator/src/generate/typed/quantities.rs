@@ -4,7 +4,7 @@
 //! 300 such calls. In lists, only the start and the end of a value are checked. The operator checks the rest.
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{JSONSchemaProps, ValidationRule};
-use muster_api::quantities::FEWEST_BYTES;
+use muster_api::crd::bad_quantities::FEWEST_BYTES;
 
 use super::Check;
 use super::place::Place;

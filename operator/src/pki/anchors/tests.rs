@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::names::{Certificate, Names};
-use muster_api::tls::{RotationHold, TrustScope};
+use muster_api::crd::tls::{RotationHold, TrustScope};
+use muster_api::protocol::names::{Certificate, Names};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer, KeyPair,
     NameConstraints,

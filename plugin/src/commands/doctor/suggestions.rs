@@ -1,7 +1,7 @@
 //! Suggests improvements for a healthy cluster. Suggestions are not findings: they affect neither the exit code nor the
 //! JSON or YAML output.
 
-use muster_api::revision::RevisionScale;
+use muster_api::values::revision::RevisionScale;
 
 use crate::objects::ClusterObject;
 use crate::text::{HEAD, paint, paragraph};
@@ -46,7 +46,7 @@ fn long_revisions(detail: &ClusterDetail) -> Option<Suggestion> {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::snapshot_source::SnapshotSource;
+    use muster_api::protocol::snapshot_source::SnapshotSource;
 
     use super::*;
     use crate::objects::NetworkPart;

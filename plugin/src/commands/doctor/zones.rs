@@ -9,8 +9,8 @@ use kube::api::ListParams;
 use kube::{Api, ResourceExt as _};
 use muster_api::Reason;
 use muster_api::crd::conditions::SHARED_ZONE;
-use muster_api::template::Spread;
-use muster_api::zones::{ENOUGH, LABEL, SharedZone};
+use muster_api::crd::template::Spread;
+use muster_api::crd::zones::{ENOUGH, LABEL, SharedZone};
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;

@@ -6,10 +6,10 @@ use anyhow::Result;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::HexId;
-use muster_api::backup::{EtcdBackup, EtcdBackupStatus};
-use muster_api::birth::Founding;
 use muster_api::catalog::Catalog;
-use muster_api::status::LastBackup;
+use muster_api::crd::backup::{EtcdBackup, EtcdBackupStatus};
+use muster_api::crd::status::LastBackup;
+use muster_api::protocol::birth::Founding;
 
 use crate::archiver::catalogs;
 use crate::kubernetes::{ApiAccess, ask};

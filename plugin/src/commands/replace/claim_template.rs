@@ -9,11 +9,11 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, PropagationPolicy};
-use muster_api::bounds::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::crd::conditions::STALLED;
+use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use muster_api::protocol::workload::VERSION;
 use muster_api::quantity;
-use muster_api::version::Version;
-use muster_api::workload::VERSION;
+use muster_api::values::version::Version;
 
 use crate::gate::exactly;
 use crate::kubernetes::{ApiAccess, ask};

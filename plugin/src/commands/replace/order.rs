@@ -9,8 +9,8 @@ use kube::ResourceExt as _;
 use kube::api::{Patch, PatchParams};
 use muster_api::Names;
 use muster_api::crd::conditions::STALLED;
-use muster_api::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
-use muster_api::replacement::{Order, REPLACE};
+use muster_api::protocol::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
+use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use serde_json::json;
 
 use crate::kubernetes::{ApiAccess, ask};

@@ -14,7 +14,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject, ListParams, LogParams};
 use kube::{Api, Resource, ResourceExt as _};
 use muster_api::Names;
-use muster_api::users::{SecretRecord, entry};
+use muster_api::crd::users::{SecretRecord, entry};
 use serde_json::{Value, json};
 
 use super::archive::Archive;

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 use anyhow::Result;
-use muster_api::birth::key;
+use muster_api::protocol::birth::key;
 use serde_json::{Map, Value};
 
 /// The placeholder for a redacted string.

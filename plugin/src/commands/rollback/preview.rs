@@ -2,9 +2,9 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
-use muster_api::backup::BackupSnapshot;
-use muster_api::backup::target::RestoreTarget;
-use muster_api::rollback::Source;
+use muster_api::crd::backup::BackupSnapshot;
+use muster_api::protocol::orders::rollback::Source;
+use muster_api::values::restore_target::RestoreTarget;
 
 use crate::text::{age, paragraph};
 

@@ -3,8 +3,8 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
-use muster_api::backup::target::RestoreTarget;
 use muster_api::catalog::{Catalog, Found, Point, Scope, Span, Timeline};
+use muster_api::values::restore_target::RestoreTarget;
 
 use super::preview::Goal;
 

@@ -5,8 +5,8 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::Reason;
-use muster_api::backup::EtcdBackup;
-use muster_api::birth::{BirthRecord, Founding};
+use muster_api::crd::backup::EtcdBackup;
+use muster_api::protocol::birth::{BirthRecord, Founding};
 
 use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::replacement::{Order, State};
+use muster_api::protocol::orders::replacement::{Order, State};
 use muster_api::{EtcdClusterStatus, HexId, Names};
 
 use crate::cluster::{Cluster, etcd, judge};

@@ -210,7 +210,7 @@ async fn give_up(cluster: &Cluster) -> Result<u64> {
     cluster.gate.note(&format!("a person gives up cluster {id}"));
     cluster
         .objects
-        .patch_birth(muster_api::birth::key::ABANDONED, &id.to_string());
+        .patch_birth(muster_api::protocol::birth::key::ABANDONED, &id.to_string());
     Ok(id.0)
 }
 

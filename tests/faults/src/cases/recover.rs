@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Result;
-use muster_api::birth::{Founding, key};
+use muster_api::protocol::birth::{Founding, key};
 
 use crate::cluster::Cluster;
 use crate::fake_kubernetes::CLUSTER;

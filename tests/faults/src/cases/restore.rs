@@ -4,8 +4,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::birth::{BirthRecord, Founding};
-use muster_api::names::SNAPSHOT_PORT;
+use muster_api::protocol::birth::{BirthRecord, Founding};
+use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_test_support::written;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;

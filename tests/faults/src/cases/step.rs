@@ -1,6 +1,6 @@
 //! The steps of each story, in order, and how each is recognised from outside.
 
-use muster_api::transport::Transport::{Both, Plain, Tls};
+use muster_api::protocol::transport::Transport::{Both, Plain, Tls};
 
 use super::large;
 use super::seam::Seam;

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Result;
-use muster_api::birth::BirthRecord;
-use muster_api::transport::{PeerListener, Transport};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::transport::{PeerListener, Transport};
 use rustix::process::Signal;
 
 use super::{heal, large, recover, restore, rollback};

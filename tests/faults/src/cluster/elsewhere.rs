@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::rc::Rc;
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::birth::BirthRecord;
-use muster_api::names::{CLIENT_PORT, PEER_PORT};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::names::{CLIENT_PORT, PEER_PORT};
 
 use super::judge::Settled;
 use super::{Cluster, etcd};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use etcd_client::Client;
-use muster_api::names::CLIENT_PORT;
+use muster_api::protocol::names::CLIENT_PORT;
 use muster_test_support::etcd::{self, Clients};
 pub(crate) use muster_test_support::etcd::{Status, View};
 

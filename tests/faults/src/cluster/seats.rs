@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
-use muster_api::birth::{BirthRecord, key, transport_text};
-use muster_api::transport::Transport;
-use muster_api::workload::Shrink;
+use muster_api::protocol::birth::{BirthRecord, key, transport_text};
+use muster_api::protocol::transport::Transport;
+use muster_api::protocol::workload::Shrink;
 use muster_test_support::etcd::use_certificates;
 use tokio::sync::broadcast;
 use tokio::task::JoinHandle;

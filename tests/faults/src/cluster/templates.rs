@@ -9,8 +9,8 @@ use std::path::Path;
 use std::rc::Rc;
 
 use anyhow::{Context as _, Result};
-use muster_api::birth::BirthRecord;
-use muster_api::transport::{PeerListener, Transport};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::transport::{PeerListener, Transport};
 
 use super::judge;
 use super::volumes::Volumes;

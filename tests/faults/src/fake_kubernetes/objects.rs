@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
-use muster_api::birth::{BirthRecord, rollback};
-use muster_api::names::Names;
-use muster_api::replacement::{Order, REPLACE};
-use muster_api::transport::PeerListener;
-use muster_api::workload::{PEER_LISTENER, RETIRE, SHRINK};
+use muster_api::protocol::birth::{BirthRecord, rollback};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::orders::replacement::{Order, REPLACE};
+use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::{PEER_LISTENER, RETIRE, SHRINK};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 

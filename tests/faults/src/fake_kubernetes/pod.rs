@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use muster_api::transport::Transport;
+use muster_api::protocol::transport::Transport;
 use rustix::process::Signal;
 use tokio::sync::broadcast;
 use tokio::task::AbortHandle;

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Result;
-use muster_api::names::READINESS_PORT;
+use muster_api::protocol::names::READINESS_PORT;
 use muster_test_support::http;
 use tokio::net::TcpStream;
 use tokio::task::AbortHandle;

@@ -16,7 +16,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use anyhow::Result;
-use muster_api::names::{AGENT_PORT, CLIENT_PORT, PEER_PORT, REPORT_PORT, TRANSIT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, PEER_PORT, REPORT_PORT, TRANSIT_PORT};
 
 use super::apart::command;
 

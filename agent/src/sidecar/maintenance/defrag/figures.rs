@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use muster_api::names::{AGENT_PORT, METRICS_PORT};
+use muster_api::protocol::names::{AGENT_PORT, METRICS_PORT};
 
 use super::turn::VolumeStats;
 use crate::pod_metrics::MetricsPage;

@@ -26,9 +26,9 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::defragmentation::DefragmentationMode;
-use muster_api::names::METRICS_PORT;
-use muster_api::window::MaintenanceWindow;
+use muster_api::crd::defragmentation::DefragmentationMode;
+use muster_api::crd::window::MaintenanceWindow;
+use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Identity, MemberId, Workload};
 use tokio::sync::watch;
 use tokio::time::timeout;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::version::defragmentation_defect;
-use muster_api::window::MaintenanceWindow;
+use muster_api::crd::window::MaintenanceWindow;
+use muster_api::values::version::defragmentation_defect;
 use muster_membership::MemberId;
 
 use crate::etcd::{DatabaseUsage, StatusAnswer};

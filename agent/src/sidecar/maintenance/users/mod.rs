@@ -8,8 +8,8 @@ mod plan;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_api::auth::AuthWish;
-use muster_api::declared_users::UsersReport;
+use muster_api::protocol::declared_users::UsersReport;
+use muster_api::protocol::workload::AuthWish;
 use tokio::sync::watch;
 use tokio::time::sleep;
 

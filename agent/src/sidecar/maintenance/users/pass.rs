@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use muster_api::declared_users::{DeclaredUser, UserProblem};
+use muster_api::protocol::declared_users::{DeclaredUser, UserProblem};
 use muster_membership::Workload;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout};

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_api::declared_users::{DeclaredUser, Grant, GrantedAccess, ROLE_PREFIX};
+use muster_api::protocol::declared_users::{DeclaredUser, Grant, GrantedAccess, ROLE_PREFIX};
 
 use crate::etcd::auth_store::{KeyRange, PasswordCheck, Permission, Step};
 

@@ -7,8 +7,8 @@ mod world;
 use std::time::Instant;
 
 use etcd_client::{Client, ConnectOptions};
-use muster_api::declared_users::GrantedAccess::{Read, ReadWrite};
-use muster_api::declared_users::{DeclaredUser, Grant, GrantedAccess, Password};
+use muster_api::protocol::declared_users::GrantedAccess::{Read, ReadWrite};
+use muster_api::protocol::declared_users::{DeclaredUser, Grant, GrantedAccess, Password};
 
 use self::world::{AGENTS, ROOT_PASSWORD, World};
 use super::*;

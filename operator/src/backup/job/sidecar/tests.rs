@@ -3,7 +3,7 @@
 use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::core::v1::ContainerStatus;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use muster_api::backup::BackupPhase;
+use muster_api::crd::backup::BackupPhase;
 
 use super::*;
 use crate::backup::job::observe::JobView;

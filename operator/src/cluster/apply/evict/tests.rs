@@ -2,7 +2,7 @@
 
 use hyper::{Request, Response};
 use kube::client::Body;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 
 use super::*;
 use crate::cluster::observe::PodView;

@@ -9,7 +9,7 @@ use futures::{StreamExt, stream};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::api::{DynamicObject, Patch};
 use kube::{Api, Resource, ResourceExt};
-use muster_api::users::issued_name;
+use muster_api::crd::users::issued_name;
 use muster_api::{EtcdCluster, Names};
 use serde_json::{Value, json};
 use tokio::time::Instant;

@@ -3,8 +3,8 @@
 
 use kube::ResourceExt;
 use muster_api::Reason;
-use muster_api::tls::IssuerRef;
-use muster_api::users::{entry, issued_name};
+use muster_api::crd::tls::IssuerRef;
+use muster_api::crd::users::{entry, issued_name};
 use serde_json::json;
 
 use super::{UserRound, Valid};

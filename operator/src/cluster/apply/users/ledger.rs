@@ -8,7 +8,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use muster_api::Names;
-use muster_api::declared_users::{DeclaredUsers, SECRET_KEY, secret_name};
+use muster_api::protocol::declared_users::{DeclaredUsers, SECRET_KEY, secret_name};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -5,8 +5,8 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::Patch;
 use muster_api::Reason;
-use muster_api::declared_users::Password;
-use muster_api::users::{SecretRecord, entry};
+use muster_api::crd::users::{SecretRecord, entry};
+use muster_api::protocol::declared_users::Password;
 use serde_json::Value;
 
 use super::ledger::Ledger;

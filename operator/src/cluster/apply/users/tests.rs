@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Client;
 use kube::client::Body;
 use muster_api::EtcdCluster;
-use muster_api::users::MAX_USERS;
+use muster_api::crd::users::MAX_USERS;
 use serde_json::{Value, json};
 
 use super::*;

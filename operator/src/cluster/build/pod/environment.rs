@@ -1,8 +1,8 @@
 //! Tells the launcher which variables of the etcd container come from the spec. It drops the injected ones.
 
 use k8s_openapi::api::core::v1::EnvVar;
-use muster_api::environment::{KEEP, can_be_kept};
-use muster_api::template::PodSettings;
+use muster_api::crd::template::PodSettings;
+use muster_api::protocol::environment::{KEEP, can_be_kept};
 
 use crate::k8s::container::value;
 
@@ -17,7 +17,7 @@ pub(super) fn kept(settings: &PodSettings) -> Option<EnvVar> {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::cluster::EtcdClusterSpec;
+    use muster_api::crd::cluster::EtcdClusterSpec;
     use serde_json::{Value, json};
 
     use super::*;

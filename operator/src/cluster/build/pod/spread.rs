@@ -4,8 +4,8 @@ use k8s_openapi::api::core::v1::{
     Affinity, PodAffinityTerm, PodSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
 use kube::core::{Selector, SelectorExt as _};
-use muster_api::template::Spread;
-use muster_api::zones;
+use muster_api::crd::template::Spread;
+use muster_api::crd::zones;
 
 use crate::cluster::build::selector;
 use crate::cluster::desired::DesiredCluster;

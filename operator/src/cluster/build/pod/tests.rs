@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::LocalObjectReference;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use muster_api::cluster::{AgentSettings, EtcdClusterSpec};
+use muster_api::crd::cluster::{AgentSettings, EtcdClusterSpec};
 
 use super::*;
 use crate::cluster::desired::tests::desired;

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{
     ProjectedVolumeSource, SecretProjection, ServiceAccountTokenProjection, Volume, VolumeProjection,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use muster_api::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
+use muster_api::protocol::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
 
 use crate::cluster::build::{root_password, token_key};
 use crate::cluster::desired::DesiredCluster;

@@ -3,13 +3,13 @@
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSetStatus};
 use k8s_openapi::apimachinery::pkg::runtime::RawExtension;
 use kube::ResourceExt;
-use muster_api::auth::{AuthStatus, AuthWish};
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::id::HexId;
-use muster_api::names::Names;
-use muster_api::status::Role;
-use muster_api::tls::{PlaintextClients, Tls};
-use muster_api::workload::{CONFIRM_MEMBERS, PEER_LISTENER, POD_TEMPLATE};
+use muster_api::crd::auth::AuthStatus;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::crd::status::Role;
+use muster_api::crd::tls::{PlaintextClients, Tls};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::workload::{AuthWish, CONFIRM_MEMBERS, PEER_LISTENER, POD_TEMPLATE};
+use muster_api::values::id::HexId;
 use proptest::prelude::*;
 use serde_json::json;
 

@@ -3,12 +3,12 @@
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource;
-use muster_api::birth::BirthRecord;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
-use muster_api::id::HexId;
-use muster_api::status::{Quorum, SeatPhase, SeatStatus};
-use muster_api::version::DEFAULT;
-use muster_api::workload::VERSION;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec, Retention};
+use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::workload::VERSION;
+use muster_api::values::id::HexId;
+use muster_api::values::version::DEFAULT;
 use serde_json::json;
 
 use super::*;

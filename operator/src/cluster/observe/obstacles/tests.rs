@@ -6,8 +6,8 @@ use hyper::{Request, Response, StatusCode};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::client::Body;
 use muster_api::Reason;
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::status::EtcdClusterStatus;
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::status::EtcdClusterStatus;
 use serde_json::{Value, json};
 
 use super::*;

@@ -1,9 +1,9 @@
 //! The states of a cluster in which the operator orders no replacement. Each guard returns a clause for the status.
 
+use muster_api::crd::status::{MemberStatus, Quorum, Role};
 use muster_api::gate::Act;
-use muster_api::status::{MemberStatus, Quorum, Role};
-use muster_api::transport::PeerListener;
-use muster_api::workload::peer_listener;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::peer_listener;
 
 use super::Scene;
 use crate::cluster::plan::pvcs::is_known;

@@ -2,9 +2,9 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::crd::healing::HealingMode;
 use muster_api::gate::Act;
-use muster_api::healing::HealingMode;
-use muster_api::replacement::{Order, State};
+use muster_api::protocol::orders::replacement::{Order, State};
 
 use super::{AUTOMATIC, HealingPlan, HealingStep, Scene, held, quoted};
 

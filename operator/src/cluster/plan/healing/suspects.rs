@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::healing::DOWN_SINCE;
+use muster_api::crd::healing::DOWN_SINCE;
 
 use super::Scene;
 use crate::k8s::conditions::{READY, previous};

@@ -1,10 +1,10 @@
 //! Tests of the suspicion and the guards. Times are seconds after node `n1`, which runs `db-1`, stopped responding.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use muster_api::cluster::EtcdCluster;
-use muster_api::status::Quorum;
-use muster_api::transport::PeerListener;
-use muster_api::workload::PEER_LISTENER;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::Quorum;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::PEER_LISTENER;
 use muster_api::{HexId, Names};
 use serde_json::json;
 
@@ -260,7 +260,7 @@ const RISKS: [(Change, &str); 9] = [
     (|case| case.observed.pods[0].terminating = true, "not ready: db-0"),
     (|case| case.status.seats[0].quorum = Quorum::Lost, "not ready: db-0"),
     (
-        |case| case.status.members[2].role = muster_api::status::Role::Learner,
+        |case| case.status.members[2].role = muster_api::crd::status::Role::Learner,
         "not ready: db-2",
     ),
     (|case| case.size.size = 4, "not ready: db-3"),
@@ -285,7 +285,7 @@ const HOLDS: [(Change, &str); 11] = [
     (
         |case| {
             let mut other = case.status.members[0].clone();
-            (other.role, other.started) = (muster_api::status::Role::Learner, false);
+            (other.role, other.started) = (muster_api::crd::status::Role::Learner, false);
             other.peer_url = Names::new("db").peer_url(PeerListener::Tls, 3, "ns", "cluster.local");
             case.status.members.push(other);
         },

@@ -2,8 +2,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::cluster::{EtcdCluster, EtcdClusterSpec};
-use muster_api::id::HexId;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::values::id::HexId;
 
 use super::*;
 use crate::cluster::build;

@@ -1,10 +1,10 @@
 //! An order that has started: its Job until the snapshot is staged, and the agents' progress from then on.
 
 use muster_api::Reason;
-use muster_api::backup_result::BackupResult;
-use muster_api::birth::BirthRecord;
-use muster_api::birth::rollback::{Progress, Request, State};
-use muster_api::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
+use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::birth::rollback::{Progress, Request, State};
+use muster_api::protocol::orders::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
 
 use super::{RollbackPlan, Scene};
 use crate::backup::job::observe::JobView;

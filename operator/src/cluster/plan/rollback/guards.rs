@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use kube::ResourceExt;
-use muster_api::birth::Founding;
-use muster_api::image::{ETCDUTL, GUIDE};
-use muster_api::replacement::REPLACE;
-use muster_api::rollback::Order;
-use muster_api::status::{Role, SeatStatus};
-use muster_api::version::MinorVersion;
-use muster_api::workload;
+use muster_api::crd::status::{Role, SeatStatus};
+use muster_api::protocol::birth::Founding;
+use muster_api::protocol::image::{ETCDUTL, GUIDE};
+use muster_api::protocol::orders::replacement::REPLACE;
+use muster_api::protocol::orders::rollback::Order;
+use muster_api::protocol::workload;
+use muster_api::values::version::MinorVersion;
 
 use super::{Scene, own_set};
 use crate::cluster::observe::PodView;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::batch::v1::Job;
 use muster_api::HexId;
-use muster_api::birth::key;
-use muster_api::cluster::EtcdCluster;
-use muster_api::replacement::REPLACE;
-use muster_api::rollback::ROLLBACK;
+use muster_api::crd::cluster::EtcdCluster;
+use muster_api::protocol::birth::key;
+use muster_api::protocol::orders::replacement::REPLACE;
+use muster_api::protocol::orders::rollback::ROLLBACK;
 use serde_json::{Value, json};
 
 use super::*;
@@ -122,7 +122,7 @@ impl Case {
         self.sources.backup.as_mut().unwrap()
     }
 
-    fn snapshot(&mut self) -> &mut muster_api::backup::BackupSnapshot {
+    fn snapshot(&mut self) -> &mut muster_api::crd::backup::BackupSnapshot {
         self.backup().status.as_mut().unwrap().snapshot.as_mut().unwrap()
     }
 

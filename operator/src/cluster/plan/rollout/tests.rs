@@ -1,11 +1,11 @@
 //! Tests of which pod is evicted next, and when.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use muster_api::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::gate::{Facts, Holders, Permits, PodFacts};
-use muster_api::id::HexId;
-use muster_api::names::Names;
-use muster_api::transport::PeerListener;
+use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::values::id::HexId;
 
 use super::*;
 

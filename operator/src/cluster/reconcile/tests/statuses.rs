@@ -2,10 +2,10 @@
 //! StatefulSet controller, the kubelet and the agents.
 
 use muster_api::Reason;
-use muster_api::id::HexId;
-use muster_api::names::Names;
-use muster_api::status::{Quorum, SeatPhase};
-use muster_api::transport::PeerListener;
+use muster_api::crd::status::{Quorum, SeatPhase};
+use muster_api::protocol::names::Names;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::values::id::HexId;
 
 use super::*;
 use crate::k8s::tests::{ApiServer, Golden, TIME};

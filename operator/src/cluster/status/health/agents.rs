@@ -1,6 +1,6 @@
 //! The warning about agents that are older than the operator.
 
-use muster_api::version::Version;
+use muster_api::values::version::Version;
 
 use super::HealthInput;
 

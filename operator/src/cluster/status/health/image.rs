@@ -1,7 +1,7 @@
 //! The warning about an etcd image that lacks a program.
 
 use muster_api::Reason;
-use muster_api::image::{ETCDCTL, ETCDUTL, GUIDE};
+use muster_api::protocol::image::{ETCDCTL, ETCDUTL, GUIDE};
 
 use super::HealthInput;
 use crate::k8s::conditions::{Finding, IMAGE_INCOMPLETE};

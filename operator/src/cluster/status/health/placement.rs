@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use muster_api::template::Spread;
-use muster_api::zones::SharedZone;
+use muster_api::crd::template::Spread;
+use muster_api::crd::zones::SharedZone;
 
 use super::HealthInput;
 use crate::cluster::observe::PodView;

@@ -1,6 +1,6 @@
 //! The warning about seats whose agents cannot update their status entries.
 
-use muster_api::status::SeatStatus;
+use muster_api::crd::status::SeatStatus;
 
 use super::HealthInput;
 

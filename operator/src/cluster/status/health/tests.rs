@@ -8,9 +8,9 @@ mod obstacles;
 mod paused;
 mod unseen;
 
-use muster_api::cluster::EtcdClusterSpec;
-use muster_api::id::HexId;
-use muster_api::transport::PeerListener;
+use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::protocol::transport::PeerListener;
+use muster_api::values::id::HexId;
 
 use super::*;
 use crate::cluster::desired::tests::desired;

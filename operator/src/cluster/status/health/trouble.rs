@@ -1,7 +1,7 @@
 //! Finds the worst problem of a cluster, and its reason and message.
 
 use muster_api::Reason;
-use muster_api::status::{Quorum, SeatPhase, SeatStatus};
+use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
 
 use super::HealthInput;
 use crate::cluster::plan::rollout::RolloutHold;
@@ -269,7 +269,7 @@ impl HealthInput<'_> {
              the pods: {kubectl} get pods --selector {}.{own}{said}",
             lost.len(),
             names.join(", "),
-            muster_api::names::selector_text(&self.cluster.selector()),
+            muster_api::protocol::names::selector_text(&self.cluster.selector()),
         )
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use GrantedAccess::{Read, ReadWrite, Write};
-use muster_api::declared_users::Password;
+use muster_api::protocol::declared_users::Password;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::RngSeed;

@@ -1,7 +1,7 @@
 //! Requests to the JSON gateway with no token, or with one that was revoked.
 
 use muster_api::HexId;
-use muster_api::birth::token_key;
+use muster_api::protocol::birth::token_key;
 use serde_json::{Value, json};
 
 use super::*;

@@ -1,8 +1,8 @@
 //! Tests of the migration state, from the birth record or, without one, from the published members.
 
-use muster_api::backup::restore::Bootstrap;
-use muster_api::migration::Migration;
-use muster_api::status::{MemberStatus, Role};
+use muster_api::crd::backup::restore::Bootstrap;
+use muster_api::crd::migration::Migration;
+use muster_api::crd::status::{MemberStatus, Role};
 
 use super::*;
 

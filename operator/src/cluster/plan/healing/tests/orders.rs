@@ -1,6 +1,6 @@
 //! Tests of an order that stands. Each plan is made from the objects alone, as after a restart of the operator.
 
-use muster_api::replacement::{Answer, State};
+use muster_api::protocol::orders::replacement::{Answer, State};
 
 use super::*;
 

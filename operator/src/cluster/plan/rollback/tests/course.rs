@@ -1,9 +1,9 @@
 //! Tests of a rollback's course, with an operator that is killed after any of its writes.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use muster_api::backup_result::{BackupFailure, BackupResult};
-use muster_api::birth::rollback::PROGRESS;
-use muster_api::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
+use muster_api::protocol::backup_result::{BackupFailure, BackupResult};
+use muster_api::protocol::birth::rollback::PROGRESS;
+use muster_api::protocol::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
 
 use super::*;
 use crate::backup::job::observe::JobEnd;

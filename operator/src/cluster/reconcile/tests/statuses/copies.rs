@@ -1,7 +1,7 @@
 //! Follows clusters whose PVCs are being deleted, and one whose rollout strands a pod.
 
 use muster_api::crd::conditions::VOLUME_TERMINATING;
-use muster_api::replacement::REPLACE;
+use muster_api::protocol::orders::replacement::REPLACE;
 
 use super::*;
 
@@ -85,7 +85,7 @@ async fn hibernation_and_a_scale_down_wait_while_they_would_leave_no_quorum_of_c
         world.changed(json!({ "size": to })).await;
         let set = world.0.objects().get(SET);
         assert_eq!(set["spec"]["replicas"], if is_held { size } else { to });
-        assert!(set["metadata"]["annotations"][muster_api::workload::SHRINK].is_null());
+        assert!(set["metadata"]["annotations"][muster_api::protocol::workload::SHRINK].is_null());
         assert_eq!(world.says("Stalled").starts_with(Reason::ScaleDownHeld.name()), is_held);
     }
 }

@@ -1,7 +1,7 @@
 //! Follows the requests of a healing. Every reconciliation is that of a newly started operator.
 
-use muster_api::healing::{DOWN_SINCE, HEALED};
-use muster_api::replacement::REPLACE;
+use muster_api::crd::healing::{DOWN_SINCE, HEALED};
+use muster_api::protocol::orders::replacement::REPLACE;
 
 use super::*;
 

@@ -1,6 +1,6 @@
 //! Tests of the health of a cluster whose spec enables authentication.
 
-use muster_api::auth::AuthStatus;
+use muster_api::crd::auth::AuthStatus;
 
 use super::*;
 

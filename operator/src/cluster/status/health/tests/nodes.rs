@@ -62,6 +62,6 @@ fn a_quorum_in_one_zone_is_a_warning_unless_the_spec_accepts_it() {
     let message = &health.finding(SHARED_ZONE).unwrap().message;
     assert!(message.contains("Move db-1"), "{message}");
     assert_eq!(health.holds(READY), Some(true));
-    case.cluster.spec.pods.spread = Some(muster_api::template::Spread::Nodes);
+    case.cluster.spec.pods.spread = Some(muster_api::crd::template::Spread::Nodes);
     assert_eq!(case.assess().holds(SHARED_ZONE), None);
 }

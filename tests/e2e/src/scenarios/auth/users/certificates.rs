@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use muster_api::Names;
-use muster_api::users::issued_name;
+use muster_api::crd::users::issued_name;
 use serde_json::json;
 
 use super::gone;

@@ -163,7 +163,7 @@ async fn restore(cx: &Ctx) -> Result<()> {
 }
 
 async fn limit(cx: &Ctx) -> Result<()> {
-    const LIMIT: usize = muster_api::users::MAX_USERS;
+    const LIMIT: usize = muster_api::crd::users::MAX_USERS;
     let cluster = cx.cluster("demo").with_tls();
     cx.kubectl.apply(&manifest(&cluster, 3, &[])).await?;
     cluster.converged(3, secs(180)).await?;
