@@ -21,7 +21,21 @@ pub trait SmallWorld: Clone + Eq + Hash + Debug {
     fn next(&self) -> Vec<Result<Self, Broken>>;
 
     /// Whether a run without further faults converges. `good` caches the states of such runs, to shorten later ones.
-    fn ends_well(&self, good: &mut HashSet<Self>) -> bool;
+    fn ends_well(&self, good: &mut Fingerprints) -> bool;
+}
+
+/// A set of states, which keeps only their fingerprints.
+#[derive(Debug, Default)]
+pub struct Fingerprints(HashSet<u64>);
+
+impl Fingerprints {
+    pub(crate) fn contains(&self, state: &impl Hash) -> bool {
+        self.0.contains(&fingerprint(state))
+    }
+
+    pub(crate) fn extend(&mut self, states: Vec<impl Hash>) {
+        self.0.extend(states.iter().map(fingerprint));
+    }
 }
 
 /// Searches all states reachable from `start`, and returns their number.
@@ -31,7 +45,7 @@ pub trait SmallWorld: Clone + Eq + Hash + Debug {
 pub fn search<W: SmallWorld>(start: W) -> Result<usize, String> {
     let mut reached = Reached::from([(fingerprint(&start), None)]);
     let mut queue = VecDeque::from([start.clone()]);
-    let mut good = HashSet::new();
+    let mut good = Fingerprints::default();
     while let Some(world) = queue.pop_front() {
         if !world.ends_well(&mut good) {
             return Err(way(&reached, &start, &world, "the cluster does not come back"));

@@ -7,11 +7,9 @@
 mod step;
 pub(crate) mod view;
 
-use std::collections::HashSet;
-
 use muster_membership::{Action, Memory, decide};
 
-use crate::exhaustive::{Broken, SmallWorld};
+use crate::exhaustive::{Broken, Fingerprints, SmallWorld};
 use crate::time::NOW;
 
 /// The number of seats.
@@ -379,7 +377,7 @@ impl SmallWorld for World {
 
     /// Runs without further faults, with an administrator who makes the necessary requests. True if in the end all
     /// seats serve one cluster, or none has data to recover from.
-    fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
+    fn ends_well(&self, good: &mut Fingerprints) -> bool {
         let mut world = self.clone();
         world.cut = None;
         world.seats.iter_mut().for_each(|seat| seat.up = true);

@@ -1,11 +1,20 @@
 //! A seat's turn: its agent decides, or takes the action that it has decided on.
 
+use std::cell::RefCell;
+use std::collections::HashMap;
+
 use muster_membership::{Action, ArchiveReason, Memory, StartPlan, decide};
 
 use super::view::token;
-use super::{OLD, Plan, Record, SeatVolume, World};
+use super::{OLD, Plan, Record, RecoveringSeat, SeatVolume, World};
 use crate::exhaustive::{Broken, ensure};
+use crate::state::fingerprint;
 use crate::time::NOW;
+
+thread_local! {
+    /// The results of [`World::decided`], by the fingerprint of its arguments.
+    static DECIDED: RefCell<HashMap<u64, Option<Box<Action>>>> = RefCell::default();
+}
 
 impl World {
     /// The possible results of this seat's turn, the most productive first. A lost reply to a write of the record is
@@ -44,6 +53,27 @@ impl World {
     }
 
     fn look(&self, seat: usize, api: bool) -> Option<Self> {
+        // No agent observes the budgets or another agent's plan, so many states share a decision.
+        let seats = self.seats.each_ref().map(|it| RecoveringSeat { plan: None, ..*it });
+        let seen = Self {
+            seats,
+            left: (0, 0),
+            ..*self
+        };
+        let action = DECIDED.with_borrow_mut(|decided| {
+            let action = decided.entry(fingerprint(&(&seen, seat, api)));
+            action.or_insert_with(|| seen.decided(seat, api).map(Box::new)).clone()
+        })?;
+        let mut after = self.clone();
+        after.seats[seat].plan = Some(Plan {
+            action: *action,
+            record: self.record,
+        });
+        Some(after)
+    }
+
+    /// The first action of the core's decision that this model has a step for.
+    fn decided(&self, seat: usize, api: bool) -> Option<Action> {
         let memory = Memory {
             ended_for_successor: self.seats[seat].ended,
             ..Memory::default()
@@ -63,13 +93,7 @@ impl World {
                     | Action::Start(StartPlan::New { .. } | StartPlan::Resume)
             )
         };
-        let action = decision.actions.iter().find(concerns)?.clone();
-        let mut after = self.clone();
-        after.seats[seat].plan = Some(Plan {
-            action,
-            record: self.record,
-        });
-        Some(after)
+        decision.actions.iter().find(concerns).cloned()
     }
 
     /// Takes an action. Writes to the record are compare-and-swap.

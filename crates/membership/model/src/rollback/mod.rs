@@ -8,11 +8,9 @@ mod faults;
 mod step;
 mod view;
 
-use std::collections::HashSet;
-
 use muster_membership::{Action, RollbackState};
 
-use crate::exhaustive::{Broken, SmallWorld, ensure};
+use crate::exhaustive::{Broken, Fingerprints, SmallWorld, ensure};
 
 const SEATS: usize = 3;
 /// The initial cluster. Its successors have higher numbers.
@@ -277,7 +275,7 @@ impl World {
     }
 
     /// Takes steps until none is left. Timeouts expire only when nothing else can happen.
-    fn run(mut self, good: &HashSet<Self>, passed: &mut Vec<Self>) -> Option<Self> {
+    fn run(mut self, good: &Fingerprints, passed: &mut Vec<Self>) -> Option<Self> {
         for _ in 0..200 {
             if good.contains(&self) {
                 return Some(self);
@@ -311,7 +309,7 @@ impl SmallWorld for World {
 
     /// A founder that is down stays down at first, so the others must end a switch without it. Then all seats must come
     /// to serve one cluster, and one more request must replace that.
-    fn ends_well(&self, good: &mut HashSet<Self>) -> bool {
+    fn ends_well(&self, good: &mut Fingerprints) -> bool {
         let mut world = self.clone();
         (world.cut, world.faults, world.orders) = (None, 0, 0);
         for (number, seat) in world.seats.iter_mut().enumerate() {
