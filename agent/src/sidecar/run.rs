@@ -1,4 +1,4 @@
-//! Starts the agent, and runs its loop: observe, decide, publish, act.
+//! Starts the agent, and runs its loop: observe, decide, maintain, publish, act.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

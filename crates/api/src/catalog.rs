@@ -1,7 +1,7 @@
 //! What can be restored of one cluster. A catalog holds no keys or values of etcd, and is made without the age identity.
 //!
-//! Every choice of data is made here, for the backup program, the operator and the plugin alike. The backup program builds a
-//! catalog from the listing of a store, and the archiver serves it to the plugin.
+//! It decides which timeline or snapshot a target means, for the backup program, the operator and the plugin alike. The backup
+//! program builds it from the listing of a store, and plans the way to that point. The archiver serves it to the plugin.
 
 use std::fmt;
 

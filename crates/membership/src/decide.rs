@@ -57,7 +57,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             Launcher::LockFails { why } => lock_fails(why),
             Launcher::AwaitingPlan { corrupt } => {
                 memory.leaving_since = None;
-                // Data may be archived now, so prune again once the seat votes.
+                // Data may be archived now, so prune the archives again once the seat votes.
                 memory.pruned = false;
                 memory.prune_attempts = None;
                 starting::awaiting_plan(observed, *corrupt, &mut memory, now)

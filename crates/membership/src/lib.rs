@@ -22,6 +22,7 @@
 //!   that container's preStop hook, which blocks until the agent releases it.
 //! - A **fenced** member list was read after a linearizable read on the same endpoint, so it does not come from a
 //!   lagging or partitioned member. A member is **live** if it responds now, with this cluster's ID.
+//! - An **order** is an annotation with which the operator or an administrator requests a replacement or a rollback.
 //! - To **archive** data is to move it to `archive/` on the same volume. The manual says *set aside*.
 //!
 //! # Modules
@@ -37,12 +38,13 @@
 //!           │                                  ├─ housekeeping, replacement, retirement,
 //!           │                                  │  birth_record, publication work on behalf of other members
 //!           │                                  └─ outage                    there is no leader
-//!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback/
+//!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, rejoin, backoff, advice, timing    shared by these
 //! ```
 //!
-//! Most stages are a list of preconditions that returns `Result<Draft, Draft>`. `Err` is not a failure but an early
-//! decision: to read a stale [`Reading`] again, or to wait with a message that names the missing precondition.
+//! Most stages are a list of preconditions that returns `Result<Draft, Draft>`; a `Draft` is an unfinished [`Decision`].
+//! `Err` is not a failure but an early decision: to read a stale [`Reading`] again, or to wait with a message that names
+//! the missing precondition.
 //!
 //! # Guarantees
 //!
@@ -60,9 +62,9 @@
 //! 6. **Uncertainty never acts.** A failed or stale read justifies no change. An unresponsive voter of a wanted seat is
 //!    removed only if a replacement order names it (`running::replacement`).
 //! 7. **Data comes first.** Only a requested rollback stops a cluster that is serving (`recovery::rollback`).
-//! 8. **Nothing is deleted in order to join.** Data that blocks a join is archived (`rejoin`, `starting::resume`). Only
-//!    older archives are deleted, and never the newest copy of a member's data before the seat votes again. The
-//!    operator deletes a PVC only after an agent has answered its order (`running::replacement`).
+//! 8. **Nothing is deleted in order to join.** Data that blocks a join is archived (`rejoin`, `starting::resume`). The
+//!    newest copy of a member's data is kept until the seat votes again. The operator deletes a PVC only after an agent
+//!    has confirmed the removal that the operator ordered (`running::replacement`).
 
 mod advice;
 mod backoff;

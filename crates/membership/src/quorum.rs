@@ -74,8 +74,8 @@ pub fn may_end(list: &MemberList, live: &Live, wanted: Wanted, me: MemberId) -> 
 /// Checks that the learner `target` is live and can be promoted without risk to the quorum (invariant 3).
 ///
 /// The learner may die between this check and the promotion, so the current live voters must be a quorum of the
-/// resulting configuration without it. The check also passes if all voters are live, or a single voter could never grow
-/// to two.
+/// resulting configuration without it. The check also passes if all voters are live, because a single voter could
+/// otherwise never grow to two.
 ///
 /// # Errors
 /// A message that names the unmet condition.
@@ -202,7 +202,7 @@ mod tests {
         // Seat 1 may be removing itself, which leaves seats 0 and 2 with only one of them up.
         assert!(!ends(3, &[0, 1, 2], 1, 2));
         assert!(!ends(5, &[0, 1, 3, 4], 3, 4));
-        // Only the highest may stop, even if it is unresponsive: it may have stopped a moment ago.
+        // Seat 3 may not stop while seat 4 is a member. If seat 4 does not respond, it may just have stopped to leave.
         assert!(!ends(5, &[0, 1, 2, 3, 4], 3, 3));
         assert!(!ends(5, &[0, 1, 2, 3], 3, 3));
     }

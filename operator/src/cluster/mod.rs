@@ -1,8 +1,8 @@
 //! The EtcdCluster controller. Start reading at [`reconcile`](mod@reconcile), which runs the pipeline:
 //!
 //! ```text
-//!   observe ─▶ spec ─▶ desired ─▶ plan ─▶ build ─▶ apply ─▶ status
-//!    reads     pure     pure      pure    pure     writes   writes
+//!   observe ─▶ spec ─▶ apply::prerequisites ─▶ desired ─▶ plan ─▶ build ─▶ apply ─▶ status
+//!    reads     pure          writes             pure      pure    pure     writes   writes
 //! ```
 //!
 //! [`watch`] fills the [`cache`] and the queue of the [`controller`]. [`steady`] skips a cluster that needs no write.
