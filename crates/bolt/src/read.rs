@@ -2,11 +2,8 @@
 //! file is bounded by its size.
 
 use std::fs::File;
-use std::num::NonZero;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
-
-use rustix::fs::{Advice, fadvise};
 
 use crate::bytes::{out_of_bounds, u16_at, u32_at, u64_at};
 use crate::lookup::Lookup;
@@ -62,13 +59,7 @@ impl Database {
         let runs = offsets.chunk_by(|offset, next| next.checked_sub(*offset).is_some_and(|step| step <= PREFETCH));
         for run in runs.filter(|run| run.len() < SEQUENTIAL) {
             if let (Some(first), Some(last)) = (run.first(), run.last()) {
-                // Only advice: the read itself reports errors.
-                _ = fadvise(
-                    &self.file,
-                    *first,
-                    NonZero::new(last - first + PREFETCH),
-                    Advice::WillNeed,
-                );
+                will_need(&self.file, *first, last - first + PREFETCH);
             }
         }
     }
@@ -114,6 +105,17 @@ impl Database {
         })
     }
 }
+
+/// Only advice: the read itself reports errors.
+#[cfg(target_os = "linux")]
+fn will_need(file: &File, offset: u64, length: u64) {
+    use rustix::fs::{Advice, fadvise};
+    _ = fadvise(file, offset, std::num::NonZero::new(length), Advice::WillNeed);
+}
+
+/// The plugin also runs on macOS, which has no `posix_fadvise`.
+#[cfg(not(target_os = "linux"))]
+fn will_need(_: &File, _: u64, _: u64) {}
 
 /// An element of a leaf page.
 #[derive(Clone, Copy)]
