@@ -29,7 +29,11 @@ pub struct Database {
 impl Database {
     /// Opens a file and reads its meta pages.
     pub fn open(path: &Path) -> Result<Self> {
-        let file = File::open(path)?;
+        Self::of_file(File::open(path)?)
+    }
+
+    /// Reads the meta pages of an open file, which needs no name.
+    pub fn of_file(file: File) -> Result<Self> {
         let length = file.metadata()?.len();
         let meta = Meta::current(length, |page, offset| file.read_exact_at(page, offset))?;
         let meta = meta.ok_or_else(|| BoltError::corrupt("it has no valid bbolt meta page"))?;

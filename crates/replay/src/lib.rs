@@ -11,10 +11,13 @@
 //!
 //! The base is read twice and the spool once. Memory holds at most 40 bytes for each live key, one bit for each record, and
 //! the small buckets, such as leases and users. The scratch directory holds the revisions, and 32 bytes for each record.
+//!
+//! [`History`] only lists the records of a snapshot.
 
 mod error;
 mod folded;
 mod hash;
+mod history;
 mod index;
 mod leases;
 mod ledger;
@@ -27,6 +30,7 @@ mod tests;
 
 pub use self::error::ReplayError;
 pub use self::folded::Folded;
+pub use self::history::{History, StoredRecord};
 pub use self::replay::Replay;
 
 /// One change of a revision.

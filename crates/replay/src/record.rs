@@ -3,7 +3,8 @@
 //! A record's key is the revision (8 bytes, big endian), `_`, the event's index in the revision (8 bytes), and `t` for a
 //! deletion, which etcd calls a tombstone. Its value is the event's `KeyValue`.
 
-use muster_bolt::Bucket;
+use muster_bolt::{Buckets, Database};
+use prost::Message as _;
 
 use crate::error::{ReplayError, Result};
 
@@ -51,6 +52,16 @@ impl<'a> Record<'a> {
     }
 }
 
+/// Visits the records of a database with their decoded values, oldest first.
+pub(crate) fn scan(database: &Database, mut visit: impl FnMut(Record<'_>, &KeyValue) -> Result<()>) -> Result<()> {
+    database.scan(KEY_BUCKET, |bytes, key_length| {
+        let record = Record::parse(bytes, key_length)?;
+        let pair = KeyValue::decode(record.value())
+            .map_err(|_| ReplayError::Corrupt(format!("a record of revision {} cannot be decoded", record.revision)))?;
+        visit(record, &pair)
+    })
+}
+
 pub(crate) fn key_length(is_tombstone: bool) -> usize {
     REVISION_LENGTH + usize::from(is_tombstone)
 }
@@ -69,7 +80,9 @@ fn parse_revision(bytes: &[u8]) -> Option<i64> {
 }
 
 /// The revision up to which history may be missing, or 0. A compaction that has only begun counts: etcd resumes it.
-pub(crate) fn compacted(meta: &Bucket) -> Result<i64> {
+pub(crate) fn compacted(buckets: &Buckets) -> Result<i64> {
+    let meta = buckets.get(META_BUCKET).filter(|_| buckets.contains_key(KEY_BUCKET));
+    let meta = meta.ok_or_else(|| ReplayError::corrupt("it lacks etcd's bucket key or meta"))?;
     let mut revisions = COMPACTIONS.iter().filter_map(|key| meta.value(key));
     let latest = revisions.try_fold(0, |latest: i64, bytes| Some(latest.max(parse_revision(bytes)?)));
     latest.ok_or_else(|| ReplayError::corrupt("its compaction revision is invalid"))

@@ -47,16 +47,10 @@ impl Replay {
     pub fn open(base: &Path, scratch: &Path) -> Result<Self> {
         let base = Database::open(base)?;
         let buckets = base.buckets(|name| name != KEY_BUCKET)?;
-        let meta = buckets.get(META_BUCKET).filter(|_| buckets.contains_key(KEY_BUCKET));
-        let meta = meta.ok_or_else(|| ReplayError::corrupt("it lacks etcd's bucket key or meta"))?;
-        let compacted = record::compacted(meta)?;
+        let compacted = record::compacted(&buckets)?;
         let mut index = Index::new(scratch)?;
-        base.scan::<ReplayError>(KEY_BUCKET, |bytes, key_length| {
-            let record = Record::parse(bytes, key_length)?;
-            let pair = KeyValue::decode(record.value()).map_err(|_| {
-                ReplayError::Corrupt(format!("a record of revision {} cannot be decoded", record.revision))
-            })?;
-            index.add(record, &pair)?;
+        record::scan(&base, |record, pair| {
+            index.add(record, pair)?;
             Ok(())
         })?;
         let revision = index.revision().max(compacted).max(1);

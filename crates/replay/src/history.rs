@@ -1,0 +1,68 @@
+//! Lists the puts and deletions that a snapshot holds, for a reader that changes nothing.
+
+use std::fs::File;
+
+use muster_bolt::Database;
+
+use crate::error::Result;
+use crate::record::{self, META_BUCKET};
+
+/// The records of a snapshot.
+#[derive(Debug)]
+pub struct History {
+    database: Database,
+    compacted: i64,
+}
+
+/// A put or a deletion, as etcd has stored it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StoredRecord<'a> {
+    /// The key. It is empty in the record with which `etcdutl` bumps the revision, which no client sees.
+    pub key: &'a [u8],
+    /// The revision of the change.
+    pub revision: i64,
+    /// Bytes of the record: its revision, the key, the value and their metadata.
+    pub bytes: u64,
+    /// True for a deletion.
+    pub is_tombstone: bool,
+}
+
+impl History {
+    /// Opens an unpacked snapshot. Its SHA-256 is not checked.
+    ///
+    /// # Errors
+    /// The file is not an etcd database, or cannot be read.
+    pub fn open(file: File) -> Result<Self> {
+        let database = Database::of_file(file)?;
+        let compacted = record::compacted(&database.buckets(|name| name == META_BUCKET)?)?;
+        Ok(Self { database, compacted })
+    }
+
+    /// Bytes of the database, with its free pages.
+    #[must_use]
+    pub fn size(&self) -> u64 {
+        self.database.size()
+    }
+
+    /// The revision of the last compaction, or 0. Every change after it has a record.
+    #[must_use]
+    pub fn compacted(&self) -> i64 {
+        self.compacted
+    }
+
+    /// Visits the records, oldest first.
+    ///
+    /// # Errors
+    /// The database is corrupt, or cannot be read.
+    pub fn scan(&self, mut visit: impl FnMut(StoredRecord<'_>)) -> Result<()> {
+        record::scan(&self.database, |record, pair| {
+            visit(StoredRecord {
+                key: &pair.key,
+                revision: record.revision,
+                bytes: record.bytes.len() as u64,
+                is_tombstone: record.is_tombstone,
+            });
+            Ok(())
+        })
+    }
+}
