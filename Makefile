@@ -202,14 +202,16 @@ chart: ## lint and render the chart with Helm; a running test cluster also valid
 		if $(testbed) status >/dev/null 2>&1; then bed=$(abspath $(testbed)); fi; \
 		cd tests/chart; MUSTER_HELM=$$helm MUSTER_TESTBED=$${bed:-} go test -count=1 -v -run Helm ./...
 
+plugin_test = MUSTER_KUBELET=$(CURDIR)/out/kubelet MUSTER_KUBERNETES=$$($(testbed) kubernetes-dir) \
+	MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "$(or $(ETCD),pinned)" { print $$2 }')") \
+	cargo test --locked -p muster-plugin --test commands -- --ignored --nocapture
+
 .PHONY: plugin
 plugin: ## test each command of the kubectl plugin against a real API server and etcd, without nodes, and its installation with krew (ETCD=; Linux)
 	$(call say,plugin: etcd $(or $(ETCD),pinned))
 	@mkdir -p out
 	@cd tests/kubelet && go build -o ../../out/kubelet .
-	MUSTER_KUBELET=$(CURDIR)/out/kubelet MUSTER_KUBERNETES=$$($(testbed) kubernetes-dir) \
-		MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "$(or $(ETCD),pinned)" { print $$2 }')") \
-		cargo test --locked -p muster-plugin --test commands -- --ignored --nocapture
+	$(plugin_test) --skip bench::
 	@$(call program,kubectl-muster)
 	@hack/krew.sh target/debug/kubectl-muster
 
@@ -330,6 +332,14 @@ bench-operator: ## measure the operator with many clusters, during a restart and
 	@cargo build --locked -q --release -p muster-operator
 	@cargo run --locked -q -p muster-operator-bench -- --clusters $(CLUSTERS) $(if $(PODS),--pods) $(if $(LARGE),--large $(LARGE)) $(if $(CHANGES),--changes $(CHANGES)) $(if $(SNAPSHOT),--snapshot $(SNAPSHOT)) \
 		--kubernetes "$$($(testbed) kubernetes-dir)" --etcd "$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')")"
+
+.PHONY: bench-usage
+bench-usage: ## measure the time and memory of `kubectl muster usage` against a snapshot (ETCD= PERCENT=; Linux, 10 GB of disk)
+	$(call say,bench-usage: etcd $(or $(ETCD),pinned))
+	@mkdir -p out
+	@cd tests/kubelet && go build -o ../../out/kubelet .
+	@cargo build --locked -q --release -p muster-plugin
+	@MUSTER_PLUGIN=$(CURDIR)/target/release/kubectl-muster MUSTER_BENCH_PERCENT=$(PERCENT) $(plugin_test) bench::
 
 ##@ Images and the test cluster
 

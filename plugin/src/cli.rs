@@ -8,7 +8,7 @@ use clap::{Command, CommandFactory as _, Parser, Subcommand};
 
 use crate::commands::{
     backup, backups, complete, defrag, doctor, etcdctl, events, hibernate, members, promote_leader, recover, replace,
-    report, restart, restore, rollback, snapshot, status, why,
+    report, restart, restore, rollback, snapshot, status, usage, why,
 };
 use crate::kubernetes::ConnectFlags;
 use crate::output::print;
@@ -21,6 +21,7 @@ Examples:
   kubectl muster status -A               list all clusters
   kubectl muster status db               show members, database and conditions
   kubectl muster why db                  explain a problem and how to fix it
+  kubectl muster usage db                show which prefixes and keys fill the database
   kubectl muster etcdctl db -- get / --prefix --keys-only
   kubectl muster snapshot db db.snapshot
 
@@ -44,6 +45,7 @@ enum PluginCommand {
     Why(why::WhyArguments),
     Events(events::EventsArguments),
     Members(members::MembersArguments),
+    Usage(usage::UsageArguments),
     Etcdctl(etcdctl::EtcdctlArguments),
     PromoteLeader(promote_leader::PromoteLeaderArguments),
     Restart(restart::RestartArguments),
@@ -118,6 +120,10 @@ pub(crate) async fn run() -> Result<i32> {
         print(&complete::complete(&self::command(), &words).await)?;
         return Ok(0);
     }
+    if let PluginCommand::Usage(arguments) = command {
+        usage::run(&place, arguments).await?;
+        return Ok(0);
+    }
     let kubernetes = place.connect().await?;
     match command {
         PluginCommand::Status(arguments) => status::run(&kubernetes, &arguments).await?,
@@ -139,7 +145,7 @@ pub(crate) async fn run() -> Result<i32> {
         PluginCommand::Doctor(arguments) => return doctor::run(&kubernetes, &arguments).await,
         PluginCommand::Report(arguments) => report::run(&kubernetes, &arguments).await?,
         PluginCommand::Defrag(arguments) => defrag::run(&kubernetes, &arguments).await?,
-        PluginCommand::Completion { .. } | PluginCommand::Complete { .. } => {}
+        PluginCommand::Completion { .. } | PluginCommand::Complete { .. } | PluginCommand::Usage(_) => {}
     }
     Ok(0)
 }

@@ -37,6 +37,31 @@ pub(crate) struct SpecPart {
     pub(crate) bootstrap: Option<BootstrapPart>,
     pub(crate) pod_template: Option<PodTemplatePart>,
     pub(crate) network: Option<NetworkPart>,
+    #[serde(default)]
+    pub(crate) users: Vec<UserPart>,
+}
+
+/// The part of an entry of `spec.users` that commands use.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct UserPart {
+    pub(crate) name: String,
+    #[serde(default)]
+    pub(crate) permissions: Vec<PermissionPart>,
+}
+
+/// A user's permission for a key or a prefix.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct PermissionPart {
+    pub(crate) key: Option<String>,
+    pub(crate) prefix: Option<String>,
+    access: String,
+}
+
+impl PermissionPart {
+    /// Whether the user may put and delete.
+    pub(crate) fn allows_writes(&self) -> bool {
+        matches!(self.access.as_str(), "Write" | "ReadWrite")
+    }
 }
 
 /// The part of `spec.network` that commands use.

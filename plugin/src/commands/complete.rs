@@ -127,10 +127,12 @@ mod tests {
             "defrag --context a ",
             "rollback --to 7 ",
             "backups ",
+            "usage --depth 3 ",
         ] {
             assert_eq!(for_line(line), Candidates::Clusters, "{line}");
         }
         assert_eq!(for_line("snapshot db "), Candidates::Files);
+        assert_eq!(for_line("usage -f "), Candidates::Files);
         assert_eq!(for_line("--kubeconfig "), Candidates::Files);
         assert!(has(&for_line("status db --w"), "--watch") && has(&for_line("status db --n"), "--namespace"));
         assert!(has(&for_line("status db -o "), "yaml"));

@@ -18,4 +18,5 @@ pub(crate) mod restore;
 pub(crate) mod rollback;
 pub(crate) mod snapshot;
 pub(crate) mod status;
+pub(crate) mod usage;
 pub(crate) mod why;

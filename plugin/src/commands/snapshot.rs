@@ -50,7 +50,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &SnapshotArguments) -
     let names = Names::new(&arguments.name);
     let pod = source(kubernetes, &names).await?;
     let mut client = forward::etcd(kubernetes, &names, &pod).await?;
-    let size = receive(&mut client, &mut file).await.and_then(|()| file.keep());
+    let received = receive(&mut client, |part| file.push(part)).await;
+    let size = received.and_then(|()| file.keep());
     let path = arguments.file.display();
     let size = size.with_context(|| format!("the snapshot failed, so {path} was not written"))?;
     let (size, pod) = (bytes(size), pod.name_any());
@@ -58,7 +59,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &SnapshotArguments) -
 }
 
 /// The pod to take the snapshot from.
-async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod> {
+pub(super) async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod> {
     let pods = running_pods(kubernetes, names).await?;
     let named: Vec<_> = pods.iter().map(ResourceExt::name_any).collect();
     let answers = all_figures(kubernetes, named.iter().map(String::as_str)).await;
@@ -95,7 +96,8 @@ fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kube
     }
 }
 
-async fn receive(client: &mut Client, file: &mut SnapshotFile) -> Result<()> {
+/// Takes a snapshot, and passes each part to `push`.
+pub(super) async fn receive(client: &mut Client, mut push: impl FnMut(&[u8]) -> Result<()>) -> Result<()> {
     // A follower may lag. A linearizable read makes it catch up first.
     let fence = client.get("\0", Some(GetOptions::new().with_keys_only()));
     let fence = tokio::time::timeout(SILENCE, fence).await;
@@ -103,15 +105,16 @@ async fn receive(client: &mut Client, file: &mut SnapshotFile) -> Result<()> {
         .context("etcd did not respond")?
         .context("a linearizable read failed")?;
     let mut stream = client.snapshot().await?;
-    let mut progress = TransferProgress::start();
+    let (mut progress, mut received) = (TransferProgress::start(), 0);
     loop {
         let part = tokio::time::timeout(SILENCE, stream.message()).await;
         let part = part.map_err(|_| anyhow!("etcd sent no data for {} s", SILENCE.as_secs()))?;
         let Some(part) = part.context("the connection was lost")? else {
             break;
         };
-        file.push(part.blob())?;
-        progress.show(file.received(), part.remaining_bytes());
+        push(part.blob())?;
+        received += part.blob().len() as u64;
+        progress.show(received, part.remaining_bytes());
     }
     Ok(())
 }

@@ -11,5 +11,6 @@ pub(crate) mod rank;
 pub(crate) mod seat;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod usage;
 mod users;
 pub(crate) mod wait;

@@ -1,8 +1,10 @@
 //! Runs each command against a real API server and real etcd, through exec and port-forward. There are no nodes or
 //! containers: the program in tests/kubelet runs pod commands as local processes. `make plugin` runs this test.
 
+mod bench;
 mod corrupt;
 mod objects;
+mod usage;
 mod world;
 
 use std::collections::BTreeMap;
@@ -27,6 +29,7 @@ const STEPS: &[(&str, Step)] = &[
     ("etcdctl has its input, output and exit code", etcdctl),
     ("promote-leader transfers leadership", promote_leader),
     ("a snapshot is complete and leaves no temporary file", snapshot),
+    ("usage has the numbers that etcd has", usage::usage),
     ("corrupt data is not saved", corrupt::corrupt),
     ("a restart is asked of the operator", restart),
     ("nothing is discarded without confirmation or need", guards),

@@ -8,8 +8,8 @@ use crate::world::{SECRET, SIZE, World, secret_data};
 
 const LABELS: &str = "etcd.etcd.io/cluster";
 
-/// Creates all the objects.
-pub(crate) fn plant(world: &World, kubelet: u16) -> Result<()> {
+/// Creates all the objects, with the first `pods` pods.
+pub(crate) fn plant(world: &World, kubelet: u16, pods: usize) -> Result<()> {
     let named = |kind: &str, version: &str, name: &str| {
         json!({
             "apiVersion": version, "kind": kind,
@@ -44,7 +44,7 @@ pub(crate) fn plant(world: &World, kubelet: u16) -> Result<()> {
         &json!({ "addresses": addresses, "daemonEndpoints": ports }),
     )?;
     status(world, &cluster(), &cluster_status())?;
-    for seat in 0..SIZE {
+    for seat in 0..pods {
         let mut pod = named("Pod", "v1", &format!("db-{seat}"));
         pod["spec"] = pod_spec();
         pod["spec"]["nodeName"] = "node-a".into();
@@ -89,6 +89,8 @@ pub(crate) fn cluster() -> Value {
         "spec": {
             "size": SIZE,
             "etcdOptions": ["--snapshot-count=10000", format!("--auth-token=jwt,priv-key={SECRET}")],
+            "auth": { "enabled": true },
+            "users": [{ "name": "writer", "permissions": [{ "prefix": "/usage/hot/", "access": "Write" }] }],
             "podTemplate": { "spec": { "containers": [{
                 "name": "beside", "image": "example.com/beside", "args": [SECRET], "command": ["run", SECRET],
                 "env": [{ "name": "PASSWORD", "value": SECRET }],

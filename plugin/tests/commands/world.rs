@@ -45,11 +45,16 @@ pub(crate) fn address(seat: usize) -> String {
 
 impl World {
     pub(crate) async fn start() -> Result<Self> {
+        Self::with_members(SIZE, &[]).await
+    }
+
+    /// Starts only the first `size` members, with additional flags for etcd.
+    pub(crate) async fn with_members(size: usize, flags: &[&str]) -> Result<Self> {
         let [kubernetes, etcd] = [folder("MUSTER_KUBERNETES")?, folder("MUSTER_ETCD")?];
         std::env::set_current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))?;
         let folder_of_pods = tempfile::Builder::new().prefix("muster-plugin.").tempdir()?;
         let root = folder_of_pods.path();
-        let members = members(root, &etcd).await?;
+        let members = members(root, &etcd, size, flags).await?;
         let port = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
         // A test can shadow etcd's programs with its own.
         let path = std::env::join_paths([&root.join("programs"), &etcd])?;
@@ -69,8 +74,8 @@ impl World {
             _kubelet: kubelet,
             folder: folder_of_pods,
         };
-        crate::objects::plant(&world, port)?;
-        until("three members with a leader", secs(60), async || {
+        crate::objects::plant(&world, port, size)?;
+        until("members with a leader", secs(60), async || {
             let health = world.run(&["etcdctl", "db", "--", "endpoint", "health"])?;
             ensure!(health.status.success(), "{}", String::from_utf8_lossy(&health.stderr));
             Ok(())
@@ -79,9 +84,10 @@ impl World {
         Ok(world)
     }
 
-    /// Builds a `kubectl muster` command for the cluster's namespace.
+    /// Builds a `kubectl muster` command for the cluster's namespace. `MUSTER_PLUGIN` names another build to run.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kubectl-muster"));
+        let program = std::env::var_os("MUSTER_PLUGIN");
+        let mut command = Command::new(program.unwrap_or_else(|| env!("CARGO_BIN_EXE_kubectl-muster").into()));
         command.arg("--namespace=apps").args(arguments);
         command.env("KUBECONFIG", self.api.kubeconfig());
         command.current_dir(self.folder.path()).stdin(Stdio::null());
@@ -151,12 +157,13 @@ impl World {
 }
 
 /// Starts the members, with one certificate for them and their clients.
-async fn members(root: &Path, etcd: &Path) -> Result<LocalEtcd> {
+async fn members(root: &Path, etcd: &Path, size: usize, flags: &[&str]) -> Result<LocalEtcd> {
     // Members connect to each other from 127.0.0.1, and etcd checks that address against the certificate.
     let hosts = (0..SIZE).map(address).chain(["127.0.0.1".into(), "db.apps.svc".into()]);
     TestAuthority::new()?.issue(root, "db", hosts.collect())?;
-    let pods = (0..SIZE).map(|seat| Ok((pod_folder(root, seat)?, address(seat))));
+    let pods = (0..size).map(|seat| Ok((pod_folder(root, seat)?, address(seat))));
     let builder = LocalEtcd::builder(etcd).pods(pods.collect::<Result<_>>()?).tls(root);
+    let builder = builder.flags(flags.iter().copied());
     // etcd logs the variable.
     builder.variable("ETCD_SECRET", SECRET).start().await
 }

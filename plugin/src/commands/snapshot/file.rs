@@ -26,11 +26,6 @@ impl SnapshotFile {
         })
     }
 
-    /// Bytes received so far.
-    pub(super) fn received(&self) -> u64 {
-        self.hash.received()
-    }
-
     /// Appends bytes.
     ///
     /// # Errors
@@ -64,7 +59,6 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let mut file = SnapshotFile::create(&folder.path().join("db.snapshot")).unwrap();
             file.push(bytes).unwrap();
-            assert_eq!(file.received(), bytes.len() as u64);
             assert_eq!(file.keep().is_ok(), files == 1);
             assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), files);
         }
