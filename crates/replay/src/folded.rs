@@ -1,7 +1,7 @@
 //! Writes the snapshot: the records that are kept, the other buckets, and the SHA-256.
 
 use std::fs::File;
-use std::io::{self, BufWriter, IntoInnerError, Read as _, Write};
+use std::io::{self, BufWriter, IntoInnerError, Write};
 
 use muster_bolt::{Buckets, Database, Layout, Pages, Tree};
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
@@ -10,7 +10,7 @@ use crate::error::{ReplayError, Result};
 use crate::ledger::{Entry, Ledger};
 use crate::record::{KEY_BUCKET, key_length};
 use crate::set::BitSet;
-use crate::{Checkpoint, Summary, hash, scratch};
+use crate::{Checkpoint, Summary, hash, scratch, spool};
 
 /// Bytes of a write to the output.
 const BUFFER: usize = 256 << 10;
@@ -92,40 +92,42 @@ impl Folded {
 }
 
 impl Content {
+    fn kept_entries(&self) -> impl Iterator<Item = io::Result<Entry>> {
+        let is_dropped = |entry: &Entry| !self.kept.contains(entry.number);
+        let entries = self.ledger.entries();
+        entries.filter(move |entry| !entry.as_ref().is_ok_and(is_dropped))
+    }
+
     /// Puts zeros with the sizes of the kept records.
     fn put_blanks(&self, tree: &mut Tree<'_, '_>) -> Result<()> {
         let mut zeros = Vec::new();
-        for entry in self.ledger.entries() {
-            let (number, entry) = entry?;
-            if self.kept.contains(number) {
-                let length = entry.length as usize;
-                zeros.resize(zeros.len().max(length), 0);
-                put(tree, &zeros[..length], entry)?;
-            }
+        for entry in self.kept_entries() {
+            let entry = entry?;
+            let length = entry.length as usize;
+            zeros.resize(zeros.len().max(length), 0);
+            put(tree, &zeros[..length], entry)?;
         }
         Ok(())
     }
 
     /// Puts the kept records. Each must still have the CRC with which it was verified.
     fn put_records(&self, tree: &mut Tree<'_, '_>) -> Result<()> {
-        let mut copy = |bytes: &[u8], (number, entry): (u32, Entry)| {
-            if !self.kept.contains(number) {
-                Ok(())
-            } else if crc_fast::crc32_iscsi(bytes) == entry.crc {
-                put(tree, bytes, entry)
-            } else {
-                Err(changed())
-            }
+        let mut copy = |bytes: &[u8], entry: Entry| match crc_fast::crc32_iscsi(bytes) == entry.crc {
+            true => put(tree, bytes, entry),
+            false => Err(changed()),
         };
-        let mut entries = self.ledger.entries();
-        self.base
-            .scan(KEY_BUCKET, |bytes, _| copy(bytes, entries.next().ok_or_else(changed)??))?;
-        let (mut spool, mut bytes) = (scratch::read(&self.spool), Vec::new());
+        let (mut entries, mut numbers) = (self.kept_entries(), 0..=u32::MAX);
+        self.base.scan(KEY_BUCKET, |bytes, _| {
+            match self.kept.contains(numbers.next().ok_or_else(changed)?) {
+                true => copy(bytes, entries.next().ok_or_else(changed)??),
+                false => Ok(()),
+            }
+        })?;
+        let (mut spooled, mut bytes) = (scratch::read(&self.spool), Vec::new());
         for entry in entries {
-            let (number, entry) = entry?;
-            bytes.resize(entry.length as usize, 0);
-            spool.read_exact(&mut bytes)?;
-            copy(&bytes, (number, entry))?;
+            let entry = entry?;
+            while spool::read(&mut spooled, &mut bytes)? != entry.number {}
+            copy(&bytes, entry)?;
         }
         Ok(())
     }

@@ -14,20 +14,35 @@ use crate::{Checkpoint, Verification};
 /// The most checkpoints to try while they are inconclusive. Each takes two passes over the ledger.
 const ATTEMPTS: usize = 4;
 
-/// Verifies the newest of `checkpoints` up to `target` for which the base, which is compacted at `compacted`, has the history.
-pub(crate) fn verify(
-    ledger: &Ledger,
-    mut checkpoints: Vec<Checkpoint>,
-    compacted: i64,
-    target: i64,
-) -> Result<Verification> {
-    checkpoints.retain(|checkpoint| (1..=target).contains(&checkpoint.revision));
-    if checkpoints.is_empty() {
+/// The checkpoints to try for `target`, the newest first. The ledger lacks the history up to `compacted`.
+fn candidates(checkpoints: &[Checkpoint], compacted: i64, target: i64) -> Vec<Checkpoint> {
+    let is_usable = |it: &&Checkpoint| {
+        (1..=target).contains(&it.revision) && (compacted..=it.revision).contains(&it.compact_revision.max(0))
+    };
+    let mut usable: Vec<_> = checkpoints.iter().filter(is_usable).copied().collect();
+    usable.sort_by_key(|checkpoint| Reverse(checkpoint.revision));
+    usable.truncate(ATTEMPTS);
+    usable
+}
+
+/// The revision up to which [`verify`] needs no history, for any target from `revision` on. A checkpoint that is not known yet
+/// is of a later compaction, and so needs less.
+pub(crate) fn horizon(checkpoints: &[Checkpoint], compacted: i64, revision: i64) -> i64 {
+    let mut needed = candidates(checkpoints, compacted, revision);
+    if needed.len() < ATTEMPTS {
+        return compacted;
+    }
+    needed.extend(checkpoints.iter().filter(|it| it.revision > revision));
+    let starts = needed.iter().map(|it| it.compact_revision);
+    starts.fold(revision - 1, Ord::min).max(compacted)
+}
+
+/// Verifies the newest of `checkpoints` up to `target` for which the ledger, which is compacted at `compacted`, has the history.
+pub(crate) fn verify(ledger: &Ledger, checkpoints: &[Checkpoint], compacted: i64, target: i64) -> Result<Verification> {
+    if !checkpoints.iter().any(|it| (1..=target).contains(&it.revision)) {
         return Ok(Verification::NoCheckpoint);
     }
-    checkpoints.retain(|checkpoint| (compacted..=checkpoint.revision).contains(&checkpoint.compact_revision.max(0)));
-    checkpoints.sort_by_key(|checkpoint| Reverse(checkpoint.revision));
-    for expected in checkpoints.into_iter().take(ATTEMPTS) {
+    for expected in candidates(checkpoints, compacted, target) {
         let Hash { found, is_certain } = hash(ledger, expected.revision, expected.compact_revision)?;
         if found == expected.hash {
             return Ok(Verification::Verified(expected.revision));
@@ -53,11 +68,11 @@ pub(crate) fn hash(ledger: &Ledger, revision: i64, compact_revision: i64) -> io:
     let mut found = crc_fast::crc32_iscsi(KEY_BUCKET);
     let (mut has_live, mut has_recreation) = (false, false);
     for entry in ledger.entries() {
-        let (number, entry) = entry?;
+        let entry = entry?;
         if entry.revision > revision {
             break;
         }
-        let (is_live, is_compacted) = (live.contains(number), entry.revision <= compact_revision);
+        let (is_live, is_compacted) = (live.contains(entry.number), entry.revision <= compact_revision);
         if is_live || !is_compacted {
             found = append(found, entry);
         }

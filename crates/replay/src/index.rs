@@ -1,14 +1,13 @@
 //! Follows which record is the latest of each key, and writes the ledger.
 
 use std::collections::HashMap;
-use std::fs::File;
 use std::hash::{BuildHasher as _, RandomState};
-use std::io::{self, BufWriter, Write as _};
+use std::io;
 use std::path::Path;
 
-use crate::ledger::{Entry, Ledger, NONE};
+use crate::ledger::{Entry, Ledger, LedgerWriter, NONE};
 use crate::record::{KeyValue, Record};
-use crate::scratch;
+use crate::set::BitSet;
 
 /// Stands for a key, so that memory does not depend on the length of keys. It has 96 bits of a hash with a random secret:
 /// no client can choose keys that collide, and among 100 million keys the chance of a collision is below 1 in 10^13.
@@ -24,7 +23,9 @@ pub(crate) struct Index {
     /// The revision of the last record, or 0.
     revision: i64,
     records: u32,
-    ledger: BufWriter<File>,
+    /// The numbers in `live`.
+    live_numbers: BitSet,
+    pub(crate) ledger: LedgerWriter,
 }
 
 impl Index {
@@ -35,12 +36,23 @@ impl Index {
             deleted: HashMap::new(),
             revision: 0,
             records: 0,
-            ledger: scratch::create(directory)?,
+            live_numbers: BitSet::default(),
+            ledger: LedgerWriter::new(directory)?,
         })
     }
 
     pub(crate) fn revision(&self) -> i64 {
         self.revision
+    }
+
+    /// The number that the next record gets.
+    pub(crate) fn next_number(&self) -> u32 {
+        self.records
+    }
+
+    /// True if this record is the put of a live key.
+    pub(crate) fn is_live(&self, number: u32) -> bool {
+        self.live_numbers.contains(number)
     }
 
     pub(crate) fn contains(&self, key: &[u8]) -> bool {
@@ -72,6 +84,7 @@ impl Index {
             (table.insert(digest, number), self.deleted.remove(&digest).is_some())
         };
         let entry = Entry {
+            number,
             revision: record.revision,
             lease: pair.lease,
             length: record.bytes.len().try_into().map_err(io::Error::other)?,
@@ -80,18 +93,15 @@ impl Index {
             is_tombstone: record.is_tombstone,
             is_recreation,
         };
-        self.ledger.write_all(&entry.encode())?;
+        entry.apply_to(&mut self.live_numbers);
+        self.ledger.push(entry)?;
         self.records += 1;
         Ok(replaces.is_some())
     }
 
-    /// Returns the ledger, and the numbers of the last revision's tombstones.
-    pub(crate) fn finish(self) -> io::Result<(Ledger, impl Iterator<Item = u32>)> {
-        let ledger = Ledger {
-            file: scratch::close(self.ledger)?,
-            records: self.records,
-        };
-        Ok((ledger, self.deleted.into_values()))
+    /// Returns the ledger, and the numbers of the live puts and of the last revision's tombstones.
+    pub(crate) fn finish(self) -> io::Result<(Ledger, BitSet, impl Iterator<Item = u32>)> {
+        Ok((self.ledger.finish()?, self.live_numbers, self.deleted.into_values()))
     }
 
     fn digest(&self, key: &[u8]) -> Digest {

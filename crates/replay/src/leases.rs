@@ -45,8 +45,8 @@ pub(crate) fn fold(
 ) -> Result<u64> {
     let mut last_uses = BTreeMap::new();
     for entry in ledger.entries() {
-        let (number, entry) = entry?;
-        if entry.lease != 0 && live.contains(number) {
+        let entry = entry?;
+        if entry.lease != 0 && live.contains(entry.number) {
             last_uses.insert(entry.lease, entry.revision);
         }
     }

@@ -9,8 +9,9 @@
 //!   base, spool ─▶ the live records ────────────────┴─▶ snapshot
 //! ```
 //!
-//! The base is read twice and the spool once. Memory holds at most 40 bytes for each live key, one bit for each record, and
-//! the small buckets, such as leases and users. The scratch directory holds the revisions, and 32 bytes for each record.
+//! The base is read twice. Memory holds at most 40 bytes for each live key, two bits for each record, and the small buckets,
+//! such as leases and users. The spool holds at most twice the records that were live at one time. The ledger has about 12
+//! bytes for each record, and forgets those before the last four checkpoints.
 //!
 //! [`History`] only lists the records of a snapshot.
 
@@ -25,6 +26,7 @@ mod record;
 mod replay;
 mod scratch;
 mod set;
+mod spool;
 #[cfg(test)]
 mod tests;
 

@@ -1,8 +1,6 @@
 //! Reads the base, takes the revisions after it, and decides what the snapshot holds.
 
 use std::collections::HashMap;
-use std::fs::File;
-use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
 use muster_bolt::{Buckets, Database};
@@ -12,23 +10,29 @@ use crate::error::{ReplayError, Result};
 use crate::folded::{Content, Folded};
 use crate::index::Index;
 use crate::record::{self, COMPACTIONS, KEY_BUCKET, KeyValue, META_BUCKET, Record};
-use crate::{Checkpoint, Event, Summary, hash, leases, scratch};
+use crate::spool::Spool;
+use crate::{Checkpoint, Event, Summary, hash, leases};
 
 /// The buckets with the authentication switch and its revision, the roles, and the users.
 const AUTH_BUCKETS: [&[u8]; 3] = [b"auth", b"authRoles", b"authUsers"];
+/// A scratch file is swept when it has twice the size that its last sweep left, and at least this many bytes. Doubling keeps
+/// the work of all sweeps proportional to the history.
+const SMALL: u64 = if cfg!(test) { 64 } else { 256 << 10 };
 
 /// A base snapshot and the revisions that were applied to it so far.
 #[derive(Debug)]
 pub struct Replay {
     base: Database,
     base_revision: i64,
-    /// The revision up to which the base may lack history.
+    /// The revision up to which the ledger may lack history.
     compacted: i64,
     /// The base's buckets, with `key` left empty.
     buckets: Buckets,
     index: Index,
-    /// The records after the base, back to back. The ledger has their lengths.
-    spool: BufWriter<File>,
+    spool: Spool,
+    /// The sizes at which the spool and the ledger are swept.
+    spool_limit: u64,
+    ledger_limit: u64,
     /// A buffer for one record.
     record: Vec<u8>,
     revision: i64,
@@ -60,7 +64,9 @@ impl Replay {
             compacted,
             buckets,
             index,
-            spool: scratch::create(scratch)?,
+            spool: Spool::new(scratch)?,
+            spool_limit: SMALL,
+            ledger_limit: SMALL,
             record: Vec::new(),
             revision,
             is_torn: false,
@@ -86,6 +92,7 @@ impl Replay {
             return Err(ReplayError::NotConsecutive { expected, found });
         }
         self.is_torn = true;
+        self.sweep()?;
         for (position, event) in (0..).zip(events) {
             self.append(revision, position, event)?;
         }
@@ -94,6 +101,30 @@ impl Replay {
         }
         (self.revision, self.is_torn) = (revision, false);
         Ok(())
+    }
+
+    /// Drops from the scratch files what no later target needs. Another revision must follow, or the target would lack its
+    /// tombstones.
+    fn sweep(&mut self) -> Result<()> {
+        if self.spool.bytes() >= self.spool_limit {
+            self.spool.retain(|number| self.index.is_live(number))?;
+            self.spool_limit = SMALL.max(2 * self.spool.bytes());
+        }
+        if self.index.ledger.bytes() >= self.ledger_limit {
+            let horizon = hash::horizon(&self.checkpoints, self.compacted, self.revision);
+            if horizon > self.compacted {
+                self.index.ledger.compact(horizon)?;
+                self.compacted = horizon;
+            }
+            self.ledger_limit = SMALL.max(2 * self.index.ledger.bytes());
+        }
+        Ok(())
+    }
+
+    /// Bytes of the scratch files, without the base.
+    #[cfg(test)]
+    pub(crate) fn scratch_bytes(&self) -> u64 {
+        self.spool.bytes() + self.index.ledger.bytes()
     }
 
     fn check_not_torn(&self) -> Result<()> {
@@ -137,7 +168,7 @@ impl Replay {
         let is_tombstone = matches!(event, Event::Delete(_));
         let record = Record::parse(&self.record, record::key_length(is_tombstone));
         let record = record.map_err(|_| invalid(revision, "it is out of range"))?;
-        self.spool.write_all(record.bytes)?;
+        self.spool.push(self.index.next_number(), record.bytes)?;
         let existed = self.index.add(record, &pair)?;
         Ok((pair, existed))
     }
@@ -151,7 +182,7 @@ impl Replay {
         }
     }
 
-    /// Notes a checkpoint, at any time. Those after the target are ignored.
+    /// Notes a checkpoint, at any time, but in the order of the compactions. Those after the target are ignored.
     pub fn checkpoint(&mut self, checkpoint: Checkpoint) {
         self.checkpoints.push(checkpoint);
     }
@@ -178,9 +209,8 @@ impl Replay {
         self.check_not_torn()?;
         self.ensure_record_at_target()?;
         let (revision, keys) = (self.revision, self.index.keys());
-        let (ledger, tombstones) = self.index.finish()?;
-        let verification = hash::verify(&ledger, self.checkpoints, self.compacted, revision)?;
-        let mut kept = ledger.live_at(revision)?;
+        let (ledger, mut kept, tombstones) = self.index.finish()?;
+        let verification = hash::verify(&ledger, &self.checkpoints, self.compacted, revision)?;
         let mut unknown_leases = 0;
         if revision > self.base_revision {
             let bucket = self.buckets.entry(leases::BUCKET.to_vec()).or_default();
@@ -194,7 +224,7 @@ impl Replay {
         }
         let content = Content {
             base: self.base,
-            spool: scratch::close(self.spool)?,
+            spool: self.spool.close()?,
             ledger,
             kept,
             buckets: self.buckets,

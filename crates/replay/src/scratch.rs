@@ -1,7 +1,7 @@
-//! Unnamed files that are written once and then read from the start, any number of times.
+//! Unnamed files that are written in sequence and read from the start, any number of times.
 
 use std::fs::File;
-use std::io::{self, BufReader, BufWriter, IntoInnerError, Read};
+use std::io::{self, BufRead, BufReader, BufWriter, IntoInnerError, Read};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
@@ -17,7 +17,7 @@ pub(crate) fn close(file: BufWriter<File>) -> io::Result<File> {
 }
 
 /// Reads `file` from the start, independently of other readers.
-pub(crate) fn read(file: &File) -> impl Read {
+pub(crate) fn read(file: &File) -> impl BufRead {
     BufReader::with_capacity(BUFFER, Reader { file, offset: 0 })
 }
 

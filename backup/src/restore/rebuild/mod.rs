@@ -81,7 +81,7 @@ impl Rebuild<'_> {
                 continue;
             }
             tracing::info!("building {} from snapshot {key} and {count} segments", point.pinned());
-            let replay = match self.open(&snapshot, names.iter().map(|name| name.size).sum()).await {
+            let replay = match self.open(&snapshot).await {
                 Err(error) if matches!(error.reason, Reason::BackupUnreadable | Reason::BackupMissing) => {
                     route.drop_base(key, error);
                     continue;
@@ -118,12 +118,12 @@ impl Rebuild<'_> {
     /// # Errors
     /// The snapshot is corrupt, or the store, the scratch directory or the cluster with the users fails.
     pub(crate) async fn with_users(&self, snapshot: &ChosenSnapshot) -> Result<Rebuilt, BackupError> {
-        self.finish(self.open(snapshot, 0).await?, snapshot.source()).await
+        self.finish(self.open(snapshot).await?, snapshot.source()).await
     }
 
-    /// Downloads a base, if there is free space for it and at least `more` bytes.
-    async fn open(&self, snapshot: &ChosenSnapshot, more: u64) -> Result<Replay, BackupError> {
-        let mut file = ScratchFile::new(self.scratch, more.saturating_add(snapshot.size().unwrap_or(0)))?;
+    /// Downloads a base, if there is free space for it. What the segments add is unknown: they may only overwrite.
+    async fn open(&self, snapshot: &ChosenSnapshot) -> Result<Replay, BackupError> {
+        let mut file = ScratchFile::new(self.scratch, snapshot.size().unwrap_or(0))?;
         let write = async |part: Bytes| file.write(&part);
         snapshot.pass_on(self.store, self.settings, write).await?;
         let (file, scratch) = (file.finish()?, self.scratch.to_owned());

@@ -60,8 +60,9 @@ impl Unnamed {
 
 pub(super) fn unusable(folder: &Path, why: &dyn Display) -> BackupError {
     BackupError::setting(format!(
-        "cannot use the scratch directory {}: {why}. It must hold the base snapshot and the revisions after it, uncompressed, and \
-         for a rollback the current database too: free some space, or choose another directory with --scratch",
+        "cannot use the scratch directory {}: {why}. It must hold the base snapshot, up to twice the keys and values written \
+         since, and for a rollback the current database. Free some space; for a Job, that is on its node. On the command line, \
+         --scratch chooses another directory",
         folder.display()
     ))
 }

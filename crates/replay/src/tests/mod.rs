@@ -147,6 +147,45 @@ fn the_newest_checkpoint_that_the_base_permits_decides() {
     assert_eq!(verify(&[old, model.checkpoint(7, -1)]), Some(Verification::Verified(6)));
 }
 
+/// Replays with a checkpoint of a compaction every 10 revisions, each of which arrives 10 revisions late. Returns the largest
+/// size of the scratch files, too.
+fn replay_with_checkpoints(model: &Model, base: i64, target: i64) -> (Replay, u64) {
+    let (mut replay, mut peak) = (replay(&model.buckets(base, 0), model, base), 0);
+    for revision in base + 1..=target {
+        if revision % 10 == 0 && revision >= 20 {
+            replay.checkpoint(model.checkpoint(revision - 10, revision - 20));
+        }
+        replay.apply(revision, model.events(revision)).unwrap();
+        peak = peak.max(replay.scratch_bytes());
+    }
+    (replay, peak)
+}
+
+#[test]
+fn sweeps_change_neither_the_result_nor_its_verification() {
+    for seed in 0..25 {
+        let mut random = StdRng::seed_from_u64(seed);
+        let (base, target) = (random.random_range(1..20), random.random_range(100..200));
+        let model = random_history(&mut random, target);
+        let folded = replay_with_checkpoints(&model, base, target).0.finish().unwrap();
+        let key = &b"key"[..];
+        assert!(
+            written(&folded)[key] == model.buckets(target, target)[key],
+            "seed {seed}"
+        );
+        let verified = Verification::Verified(target / 10 * 10 - 10);
+        assert_eq!(folded.summary().verification, verified, "seed {seed}");
+        assert_eq!(folded.write(io::sink()).unwrap(), model.checkpoint(target, target));
+    }
+}
+
+#[test]
+fn the_scratch_files_do_not_grow_with_the_history() {
+    let model = puts(1500);
+    let [short, long] = [150, 1500].map(|target| replay_with_checkpoints(&model, 1, target).1);
+    assert!(long < 2 * short, "{short} and {long} bytes");
+}
+
 #[test]
 fn a_compaction_that_has_only_begun_limits_the_checkpoints() {
     let model = puts(6);
