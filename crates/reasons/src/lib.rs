@@ -65,6 +65,7 @@ reasons! {
     ArchiveBehind: Condition OperatorEvent Backup, "The archiver is not keeping up with the cluster, so recent writes are not in the store.";
     ArchiveCorrupt: Backup, "A segment of the continuous backup is damaged, or contradicts another segment or a checkpoint.";
     ArchiveSuspended: Condition, "The archiver is stopped because its schedule is suspended.";
+    ArchiveWindowLarge: OperatorEvent, "A schedule's window holds more intervals than Muster has been measured with. Archiving continues.";
     ArchiverStarting: Condition, "The archiver's pod is starting and has not caught up with the cluster yet.";
     Archiving: Condition OperatorEvent, "The archiver is writing the cluster's changes to the store.";
     AsExpected: Condition, "There is no problem to report.";

@@ -8,6 +8,7 @@ use clap::Args;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::catalog::Catalog;
+use muster_api::crd::backup::continuous::Continuous;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBackupStatus};
 use serde::Serialize;
@@ -45,6 +46,9 @@ struct Inventory {
     catalogs: BTreeMap<String, Catalog>,
     /// Why the catalog of a continuous schedule is missing, by schedule name.
     unavailable: BTreeMap<String, String>,
+    /// Warnings about the settings of a continuous schedule, by schedule name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    warnings: BTreeMap<String, String>,
 }
 
 /// An EtcdBackup.
@@ -87,7 +91,10 @@ impl Inventory {
         };
         let archives =
             |it: &&EtcdBackupSchedule| it.spec.template.cluster_name == cluster && it.spec.continuous.is_some();
-        for name in schedules.iter().filter(archives).map(|schedule| schedule.name_any()) {
+        for schedule in schedules.iter().filter(archives) {
+            let name = schedule.name_any();
+            let warning = schedule.spec.continuous.as_ref().and_then(Continuous::warning);
+            found.warnings.extend(warning.map(|text| (name.clone(), text)));
             let why = match answers.remove(&name) {
                 Some(Ok(catalog)) => {
                     found.catalogs.insert(name, catalog);
@@ -121,6 +128,10 @@ impl Inventory {
             if catalog.timelines.is_empty() {
                 text.push_str("\nThe archiver has not stored a timeline yet.\n");
             }
+        }
+        for (schedule, warning) in &self.warnings {
+            let warning = format!("Warning for EtcdBackupSchedule {schedule}: {warning}");
+            let _ = write!(text, "\n{}", paragraph("", &warning));
         }
         let missing = self.unavailable.iter().map(|(schedule, why)| {
             format!("Not shown: the snapshots, ranges and gaps in the store of EtcdBackupSchedule {schedule}: {why}.")
@@ -207,6 +218,12 @@ mod tests {
     #[test]
     fn the_catalog_follows_the_etcd_backups() {
         golden("backups", &inventory(&json!({}), Some(Ok(catalog()))));
+    }
+
+    #[test]
+    fn a_window_beyond_the_measured_one_gets_a_warning() {
+        let text = inventory(&json!({ "window": "300d" }), Some(Ok(catalog()))).replace('\n', " ");
+        assert!(text.contains("nightly: The window holds 2592000 intervals"), "{text}");
     }
 
     #[test]

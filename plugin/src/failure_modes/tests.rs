@@ -8,6 +8,7 @@ use super::*;
 const WITHOUT_MODE: &[Reason] = &[
     R::AgentsOutdated,
     R::ArchiveSuspended,
+    R::ArchiveWindowLarge,
     R::ArchiverStarting,
     R::Archiving,
     R::AsExpected,

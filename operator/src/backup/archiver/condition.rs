@@ -35,6 +35,11 @@ pub(super) fn stored(schedule: &EtcdBackupSchedule) -> Option<&Condition> {
     conditions.iter().find(|condition| condition.type_ == ARCHIVING)
 }
 
+/// The warning about a schedule's window, with which its condition ends while it is true.
+pub(super) fn warning(schedule: &EtcdBackupSchedule) -> Option<String> {
+    schedule.spec.continuous.as_ref()?.warning()
+}
+
 pub(super) fn reports_start(condition: &Condition) -> bool {
     condition.reason == Reason::ArchiverStarting.name()
 }
@@ -56,7 +61,9 @@ impl ArchiverView<'_> {
     pub(super) fn finding(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> Finding {
         let name = self.name;
         if self.pod.is_some_and(pod::is_ready) {
-            let message = format!("Changes are being written to {}.", schedule.spec.template.store.name());
+            let store = schedule.spec.template.store.name();
+            let warning = warning(schedule).map(|text| format!(" {text}")).unwrap_or_default();
+            let message = format!("Changes are being written to {store}.{warning}");
             return Finding::new(ARCHIVING, true, Reason::Archiving, message);
         }
         let passes = |obstacle: &Obstacle| PASSING.contains(&obstacle.reason);

@@ -5,17 +5,18 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
+use muster_api::Reason;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::protocol::names::ARCHIVE_MANAGER;
 use serde_json::json;
 
-use super::condition::{reports_start, stored};
+use super::condition::{reports_start, stored, warning};
 use crate::backup::report::{self, schedules};
 use crate::k8s::conditions::{ARCHIVING, previous};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::events::named_event;
+use crate::k8s::events::{event, named_event};
 use crate::k8s::patch::apply_status;
 use crate::runtime::context::Context;
 
@@ -52,6 +53,16 @@ pub(crate) async fn update(
     });
     let written = apply_status(&context.client, &cluster, ARCHIVE_MANAGER, &patch).await;
     written.map_err(ReconcileError::writing("update the condition Archiving"))?;
+    let warns = |it: &&Condition| {
+        schedules
+            .iter()
+            .filter_map(warning)
+            .any(|text| it.message.ends_with(&text))
+    };
+    if let Some(condition) = condition.as_ref().filter(warns) {
+        let event = event(EventType::Warning, Reason::ArchiveWindowLarge, &condition.message);
+        context.events.publish(&cluster, &[event]).await;
+    }
     if let Some(condition) = condition.filter(|now| before.is_none_or(|before| before.reason != now.reason))
         && let Some(type_) = event_type(&condition)
     {
@@ -68,7 +79,7 @@ fn event_type(condition: &Condition) -> Option<EventType> {
     }
 }
 
-/// The most important of the schedules' conditions: failing, then starting, running, and stopped on purpose.
+/// The most important of the schedules' conditions: failing, then starting, running with a warning, running, and stopped on purpose.
 pub(super) fn of_schedules(
     schedules: &[EtcdBackupSchedule],
     before: Option<&Condition>,
@@ -76,8 +87,10 @@ pub(super) fn of_schedules(
 ) -> Option<Condition> {
     let present = schedules.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
     let conditions = present.filter_map(|schedule| Some((schedule, stored(schedule)?)));
-    let (schedule, condition) =
-        conditions.min_by_key(|(_, it)| (!is_failing(it), !reports_start(it), it.status != "True"))?;
+    let (schedule, condition) = conditions.min_by_key(|(schedule, it)| {
+        let is_quiet = warning(schedule).is_none();
+        (!is_failing(it), !reports_start(it), it.status != "True", is_quiet)
+    })?;
     let before = before.filter(|before| before.status == condition.status);
     Some(Condition {
         message: format!("EtcdBackupSchedule {}: {}", schedule.name_any(), condition.message),

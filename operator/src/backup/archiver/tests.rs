@@ -155,6 +155,18 @@ async fn the_condition_follows_the_pod() {
 }
 
 #[tokio::test]
+async fn a_window_beyond_the_measured_one_gets_a_warning_and_an_archiver() {
+    let world = World::archiving().await;
+    assert!(!world.message().contains("window"), "{}", world.message());
+    world.patch(NIGHTLY, json!({ "spec": { "continuous": { "window": "300d" } } }));
+    world.reconciled().await;
+    world.run_pod(ready("True"));
+    assert_eq!(world.reconciled().await, "True Archiving");
+    assert!(world.message().contains("2592000 intervals"), "{}", world.message());
+    assert_eq!(world.replicas(), 1);
+}
+
+#[tokio::test]
 async fn a_start_is_not_a_failure_until_it_takes_too_long() {
     let world = World::archiving().await;
     world.patch("statefulsets/db", json!({ "spec": { "replicas": 4 } }));

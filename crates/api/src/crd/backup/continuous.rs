@@ -22,6 +22,8 @@ pub const DEFAULT_WINDOW: Duration = Duration::from_secs(72 * HOUR);
 pub const INTERVALS: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(5 * MINUTE);
 /// The windows that are allowed.
 pub const WINDOWS: RangeInclusive<Duration> = Duration::from_secs(MINUTE)..=Duration::from_secs(3650 * DAY);
+/// The most intervals in a window that `make bench-month` measures: 30 days of 10 s.
+const MEASURED: u64 = 30 * DAY / 10;
 
 const INTERVAL_MESSAGE: &str = "spec.continuous.interval must be a duration from 1s to 5m, for example 10s";
 const WINDOW_MESSAGE: &str = "spec.continuous.window must be a duration from 1m to 3650d, for example 72h or 7d";
@@ -59,6 +61,25 @@ impl Continuous {
     pub fn window(&self) -> Result<Duration, &'static str> {
         within(self.window.as_deref(), DEFAULT_WINDOW, &WINDOWS).ok_or(WINDOW_MESSAGE)
     }
+
+    /// The [`scale_warning`] for these settings; none if they are invalid.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        scale_warning(self.interval().ok()?, self.window().ok()?)
+    }
+}
+
+/// A warning if the window holds more segments than Muster has been measured with. Such settings are valid.
+#[must_use]
+pub fn scale_warning(interval: Duration, window: Duration) -> Option<String> {
+    let segments = window.as_secs().div_ceil(interval.as_secs().max(1));
+    (segments > MEASURED).then(|| {
+        format!(
+            "The window holds {segments} intervals, and Muster is measured with up to {MEASURED} (30d of 10s). Archiving \
+             continues, but listings take longer, and a restore needs more time and memory. Shorten \
+             spec.continuous.window, or lengthen spec.continuous.interval."
+        )
+    })
 }
 
 fn within(text: Option<&str>, default: Duration, allowed: &RangeInclusive<Duration>) -> Option<Duration> {
@@ -98,4 +119,30 @@ fn window_range() -> Rule {
         ),
         WINDOW_MESSAGE,
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_more_intervals_than_a_month_has_by_default_get_a_warning() {
+        for (interval, window, segments) in [
+            (None, None, None),
+            (None, Some("30d"), None),
+            (Some("1s"), None, None),
+            (Some("5m"), Some("900d"), None),
+            (Some("9s"), Some("30d"), Some(288_000)),
+            (None, Some("31d"), Some(267_840)),
+            (Some("1s"), Some("3650d"), Some(315_360_000)),
+        ] {
+            let settings = Continuous {
+                interval: interval.map(str::to_owned),
+                window: window.map(str::to_owned),
+            };
+            assert!(settings.interval().is_ok() && settings.window().is_ok());
+            let counted = |warning: String| warning.split(' ').nth(3).unwrap().parse::<u64>().unwrap();
+            assert_eq!(settings.warning().map(counted), segments, "{settings:?}");
+        }
+    }
 }
