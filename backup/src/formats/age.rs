@@ -5,10 +5,12 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_api::Reason;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::process::{Child, Command};
+use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
+use super::age_x25519::Identity;
 use crate::error::BackupError;
 
 /// The setting that holds the private keys.
@@ -22,6 +24,8 @@ const BUFFER: usize = 64 << 10;
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The most bytes of its standard error that are reported.
 const LONGEST: u64 = 1000;
+/// The most programs that decrypt for one [`Keys`] at a time.
+const PROGRAMS: usize = 16;
 
 /// The write end of a [`Passage`].
 pub(crate) type Inlet = Box<dyn AsyncWrite + Send + Unpin>;
@@ -177,6 +181,44 @@ impl Age {
     async fn failure(self, status: &std::process::ExitStatus) -> BackupError {
         let error_text = self.error_text.await.unwrap_or_default();
         BackupError::new(self.reason, format!("age failed ({status}): {error_text}"))
+    }
+}
+
+/// The private keys among the settings, for decrypting many small files.
+pub(crate) struct Keys<'a> {
+    settings: Option<&'a Path>,
+    x25519: Vec<Identity>,
+    programs: Semaphore,
+}
+
+impl<'a> Keys<'a> {
+    /// Reads the keys. That there are none is an error only once a file needs one.
+    pub(crate) fn read(settings: Option<&'a Path>) -> Self {
+        let text = settings.and_then(|folder| std::fs::read_to_string(folder.join(IDENTITY)).ok());
+        Self {
+            settings,
+            x25519: text.unwrap_or_default().lines().filter_map(Identity::parse).collect(),
+            programs: Semaphore::new(PROGRAMS),
+        }
+    }
+
+    /// Decrypts a file. `broken` explains a failure of the pipe to `age`.
+    ///
+    /// # Errors
+    /// The file is damaged, or the keys are missing or wrong.
+    pub(crate) async fn decrypt(
+        &self,
+        file: &[u8],
+        broken: impl Fn(std::io::Error) -> BackupError,
+    ) -> Result<Vec<u8>, BackupError> {
+        if let Some(plain) = self.x25519.iter().find_map(|identity| identity.decrypt(file)) {
+            return Ok(plain);
+        }
+        let (_turn, mut plain) = (self.programs.acquire().await, Vec::with_capacity(file.len()));
+        let fill = async |inlet: &mut Inlet| inlet.write_all(file).await.map_err(&broken);
+        let drain = async |mut outlet: Outlet| outlet.read_to_end(&mut plain).await.map_err(&broken);
+        Passage::decrypt(true, self.settings)?.run(fill, drain).await?;
+        Ok(plain)
     }
 }
 

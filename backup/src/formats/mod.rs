@@ -1,4 +1,5 @@
 //! How stored data is encoded: the segments of the continuous backup, and encryption.
 
 pub(crate) mod age;
+mod age_x25519;
 pub(crate) mod segment;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
+use std::rc::Rc;
 
 use futures::future::LocalBoxFuture;
 use futures::stream::FuturesOrdered;
@@ -10,17 +11,19 @@ use muster_bolt::sha256::Sha256;
 
 use super::SnapshotStore;
 use crate::error::BackupError;
+use crate::formats::age::Keys;
 use crate::formats::segment::{PackedSegment, Segment, SegmentName};
 
-/// The most segments that are downloaded and decrypted at a time.
-const AHEAD: usize = 16;
+/// The most segments that are downloaded and decrypted at a time. At 30 ms a request, that stays below the 5,500 reads a
+/// second that S3 allows for a prefix.
+const AHEAD: usize = 128;
 /// The most stored bytes of those segments, unless there is only one.
 const AHEAD_BYTES: u64 = 32 << 20;
 
 /// Reads segments from a store, in order.
 pub(crate) struct SegmentReader<'a> {
     store: &'a SnapshotStore,
-    settings: Option<&'a Path>,
+    keys: Rc<Keys<'a>>,
     cluster: &'a str,
     /// The first ones are those in `loading`.
     names: VecDeque<SegmentName>,
@@ -41,7 +44,7 @@ impl SnapshotStore {
     ) -> SegmentReader<'a> {
         SegmentReader {
             store: self,
-            settings,
+            keys: Rc::new(Keys::read(settings)),
             cluster,
             names: names.into(),
             loading: FuturesOrdered::new(),
@@ -67,8 +70,8 @@ impl SegmentReader<'_> {
             if bytes > AHEAD_BYTES && !self.loading.is_empty() {
                 break;
             }
-            let (store, settings, cluster) = (self.store, self.settings, self.cluster);
-            let load = async move { store.segment(cluster, &name).await?.decrypt(settings).await };
+            let (store, keys, cluster) = (self.store, Rc::clone(&self.keys), self.cluster);
+            let load = async move { store.segment(cluster, &name).await?.decrypt(&keys).await };
             self.loading.push_back(load.boxed_local());
         }
         let Some((packed, name)) = self.loading.next().await.zip(self.names.pop_front()) else {

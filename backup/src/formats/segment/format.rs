@@ -8,7 +8,6 @@
 
 use std::fmt::Display;
 use std::io::{self, Read as _};
-use std::path::Path;
 
 use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
@@ -20,7 +19,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufWriter};
 
 use super::{FORMAT, MAX_BYTES, RevisionDigest, Segment, SegmentName, TimelineId, body};
 use crate::error::BackupError;
-use crate::formats::age::{Inlet, Outlet, Passage};
+use crate::formats::age::{Inlet, Keys, Outlet, Passage};
 
 const MAGIC: &[u8] = b"MUSTERSG";
 const CHECKSUM_BYTES: usize = 32;
@@ -156,21 +155,20 @@ impl EncodedSegment {
         Ok(self.check()?.0.digest)
     }
 
-    /// Checks and decrypts, with the identity among the `settings`.
+    /// Checks and decrypts.
     ///
     /// # Errors
     /// The segment is corrupt or of a newer format, or the identity is missing or wrong.
-    pub(crate) async fn decrypt(self, settings: Option<&Path>) -> Result<PackedSegment, BackupError> {
+    pub(crate) async fn decrypt(self, keys: &Keys<'_>) -> Result<PackedSegment, BackupError> {
         let (name, (header, mut payload)) = (self.name, self.check()?);
         if header.encrypted {
-            let failed = |error: io::Error| name.corrupt(error);
-            let mut plain = Vec::with_capacity(payload.len());
-            let fill = async |inlet: &mut Inlet| inlet.write_all(&payload).await.map_err(failed);
-            let drain = async |mut outlet: Outlet| outlet.read_to_end(&mut plain).await.map_err(failed);
-            let decrypted = Passage::decrypt(true, settings)?.run(fill, drain).await;
-            decrypted
-                .map_err(|error| BackupError::new(error.reason, format!("cannot decrypt segment {name}: {error}")))?;
-            payload = plain.into();
+            let explain = |error: BackupError| match error.reason {
+                // The keys or the program are missing.
+                Reason::InvalidBackup => error,
+                reason => BackupError::new(reason, format!("cannot decrypt segment {name}: {error}")),
+            };
+            let plain = keys.decrypt(&payload, |error| name.corrupt(error)).await;
+            payload = plain.map_err(explain)?.into();
         }
         Ok(PackedSegment { name, header, payload })
     }

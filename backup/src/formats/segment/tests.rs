@@ -8,6 +8,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::samples::{at, name, revision, segment, timeline};
 use super::*;
 use crate::error::BackupError;
+use crate::formats::age::Keys;
 
 /// The name of [`full`] as the first release wrote it, and its bytes in hexadecimal. Never change this file.
 const VERSION_1: &str = include_str!("version1.txt");
@@ -44,7 +45,7 @@ async fn encode(segment: &Segment) -> EncodedSegment {
 }
 
 async fn decode(encoded: EncodedSegment) -> Result<Segment, BackupError> {
-    encoded.decrypt(None).await?.unpack()
+    encoded.decrypt(&Keys::read(None)).await?.unpack()
 }
 
 /// The header and the payload.

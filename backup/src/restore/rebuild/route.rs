@@ -15,6 +15,7 @@ use muster_api::values::restore_target::RestoreTarget;
 use crate::catalog::{History, Plan};
 use crate::cli::PointArguments;
 use crate::error::BackupError;
+use crate::formats::age::Keys;
 use crate::formats::segment::{Segment, SegmentName};
 use crate::store::{SegmentReader, SnapshotStore};
 
@@ -233,7 +234,7 @@ impl<'a> Route<'a> {
     pub(super) async fn read(&mut self, name: SegmentName) -> Result<Option<Segment>, BackupError> {
         let read = async {
             let stored = self.store.segment(self.cluster, &name).await?;
-            stored.decrypt(self.settings).await?.unpack()
+            stored.decrypt(&Keys::read(self.settings)).await?.unpack()
         };
         match read.await {
             Err(error) if error.reason == Reason::ArchiveCorrupt => {
