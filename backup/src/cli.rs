@@ -199,6 +199,9 @@ pub(crate) struct ArchiveArguments {
     /// For tests: the time between checks for compactions and for changes of users
     #[arg(long, hide = true, default_value = "1m", value_parser = interval)]
     pub(crate) check_interval: Duration,
+    /// For tests: the time between rounds of pruning
+    #[arg(long, hide = true, default_value = "10m", value_parser = humantime::parse_duration)]
+    pub(crate) prune_interval: Duration,
 }
 
 fn interval(text: &str) -> Result<Duration, &'static str> {

@@ -4,7 +4,8 @@
 //!   source ▶ follow (recorder) ▶ queue ▶ upload ▶ store      bases ▶ store      upkeep ▶ store      server
 //! ```
 //!
-//! The tasks share only [`Progress`], and each has its own connections, so that none waits for another. None gives up after an
+//! The tasks share only [`Progress`] and the store's [`Index`], and each has its own connections, so that the
+//! watch and the uploads wait for no other. None gives up after an
 //! error: it reports the cause and tries again, with certificates and store settings that it reads again.
 
 mod bases;
@@ -24,14 +25,15 @@ use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use muster_api::Reason;
-use tokio::sync::{mpsc, watch};
+use muster_api::crd::backup::continuous::scale_warning;
+use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::{LocalSet, spawn_local};
 use tokio_util::sync::CancellationToken;
 
 use crate::catalog::Promise;
 use crate::cli::ArchiveArguments;
 use crate::error::BackupError;
-use crate::store::SnapshotStore;
+use crate::store::{Index, SnapshotStore};
 use clock::Clock;
 use progress::{Part, Progress};
 
@@ -45,6 +47,7 @@ struct Context {
     shutdown: CancellationToken,
     clock: Clock,
     progress: watch::Sender<Progress>,
+    index: Mutex<Index>,
 }
 
 impl Context {
@@ -100,9 +103,13 @@ pub(crate) async fn run(
     };
     let (cluster, store) = (&arguments.cluster, &arguments.store.url);
     tracing::info!(schedule = arguments.schedule, "archiving {cluster} to {store}");
+    if let Some(warning) = scale_warning(arguments.interval, arguments.window) {
+        tracing::warn!("{warning}");
+    }
     let ctx = Rc::new(Context {
         progress: watch::Sender::new(Progress::new(arguments.interval, Instant::now())),
         clock: Clock::default(),
+        index: Mutex::new(Index::new(cluster)),
         arguments,
         patience,
         shutdown,
@@ -122,14 +129,9 @@ pub(crate) async fn run(
 async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupError> {
     let (queue, queued) = mpsc::unbounded_channel();
     let uploads = spawn_local(upload::run(Rc::clone(ctx), queued));
-    let bases = spawn_local(bases::run(
-        Rc::clone(ctx),
-        start.pace,
-        start.auth_revision,
-        start.base_version,
-    ));
-    spawn_local(upkeep::run(Rc::clone(ctx)));
-    follow::run(ctx, start.head, start.newest, queue).await;
+    let (head, newest) = (start.head, start.newest);
+    let bases = spawn_local(maintain(Rc::clone(ctx), start));
+    follow::run(ctx, head, newest, queue).await;
     // A base in progress sees the shutdown too, and aborts its upload.
     _ = tokio::time::timeout(FLUSH, futures::future::join(uploads, bases)).await;
     let progress = ctx.progress.borrow();
@@ -142,4 +144,13 @@ async fn archive(ctx: &Rc<Context>, start: start::Start) -> Result<(), BackupErr
         progress.causes()
     );
     Err(BackupError::new(Reason::BackupInterrupted, message))
+}
+
+/// Runs the tasks that need to know the whole store. The watch does not wait for its listing, which grows with the window.
+async fn maintain(ctx: Rc<Context>, start: start::Start) {
+    let listed = ctx.shutdown.run_until_cancelled(start::list(&ctx, start.resumed));
+    if listed.await.is_some() {
+        spawn_local(upkeep::run(Rc::clone(&ctx)));
+        bases::run(ctx, start.pace, start.auth_revision, start.base_version).await;
+    }
 }

@@ -50,6 +50,8 @@ pub(super) struct Progress {
     limit: Duration,
     pub(super) watching: Option<Watching>,
     pub(super) base: Base,
+    /// The first listing of the store has not finished, so a base that counts as missing may exist.
+    pub(super) is_listing: bool,
     /// A base is being uploaded, which takes memory.
     pub(super) is_taking_base: bool,
     /// The end of the last segment that this process wrote.
@@ -80,6 +82,7 @@ impl Progress {
             limit: TOLERATED + 3 * interval,
             watching: None,
             base: Base::Since(now),
+            is_listing: true,
             is_taking_base: false,
             stored: None,
             revision: 0,
@@ -96,9 +99,13 @@ impl Progress {
         }
     }
 
-    /// Takes over the progress of an earlier process, so that a restart does not hide the lag.
-    pub(super) fn inherit(&mut self, revision: i64, safe_at: Instant) {
-        (self.revision, self.safe_at) = (revision, safe_at);
+    /// Takes over the progress of an earlier process, so that a restart does not hide the lag. Its `position` had a base by
+    /// `since`. That base does not serve after a gap or a fork that this process has found meanwhile.
+    pub(super) fn inherit(&mut self, position: Position, safe_at: Instant, since: Instant) {
+        (self.revision, self.safe_at) = (position.revision, safe_at);
+        if self.base == Base::Missing(position) {
+            self.base = Base::Since(since);
+        }
     }
 
     /// Records that the cluster had no revision after `position` at `at`. This counts only if the store has the
@@ -160,6 +167,7 @@ impl Progress {
         let causes: Vec<_> = troubles.map(|(_, (cause, _))| cause.as_str()).collect();
         match self.base {
             _ if !causes.is_empty() => causes.join("; "),
+            _ if self.is_listing => "listing the store".to_owned(),
             Base::Missing(_) => "waiting for a base snapshot".to_owned(),
             Base::Since(_) => "waiting for etcd or the store".to_owned(),
         }
@@ -203,6 +211,7 @@ mod tests {
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut progress = Progress::new(Duration::from_secs(10), start);
         (progress.base, progress.stored) = (Base::Missing(position(5)), Some(position(7)));
+        progress.is_listing = false;
         progress.add_base(position(4), at(1));
         progress.confirm(position(7), at(2));
         assert!(progress.readiness(at(2)).unwrap_err().contains("base snapshot"));
@@ -214,6 +223,20 @@ mod tests {
         progress.confirm(position(7), at(5));
         assert_eq!((progress.revision(), progress.settled()), (7, Some(at(4))));
         assert!(progress.readiness(at(94)).is_ok() && progress.readiness(at(95)).is_err());
+    }
+
+    #[test]
+    fn an_inherited_base_does_not_serve_after_a_gap_during_the_listing() {
+        let start = Instant::now();
+        for (needed, reached) in [(5, 9), (8, 5)] {
+            let mut progress = Progress::new(Duration::from_secs(10), start);
+            (progress.base, progress.stored) = (Base::Missing(position(needed)), Some(position(9)));
+            progress.confirm(position(9), start);
+            assert!(progress.readiness(start).unwrap_err().contains("listing the store"));
+            progress.inherit(position(5), start, start);
+            progress.confirm(position(9), start);
+            assert_eq!(progress.revision(), reached);
+        }
     }
 
     #[test]

@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::progress::Progress;
 use super::{Context, upload};
 use crate::error::BackupError;
+use crate::store::Index;
 
 /// The minimum time for which a catalog is cached.
 const CACHED: Duration = Duration::from_secs(2);
@@ -63,15 +64,16 @@ async fn answer(path: String, progress: watch::Receiver<Progress>, catalogs: mps
     }
 }
 
-/// Lists the store for one request at a time. A listing is finished and kept even if its client has gone.
+/// Refreshes the index for one request at a time. A listing is finished and kept even if its client has gone.
 async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -> Infallible {
     let mut cached: Option<(Answer, Instant)> = None;
     while let Some(request) = requests.recv().await {
         let (answer, expiry) = match cached.take().filter(|(_, expiry)| Instant::now() < *expiry) {
             Some(fresh) => fresh,
             None => {
+                let mut index = ctx.index.lock().await;
                 let began = Instant::now();
-                match catalog(ctx).await {
+                match catalog(ctx, &mut index).await {
                     Ok(answer) => (answer, Instant::now() + CACHED.max(REST * began.elapsed())),
                     Err(error) => {
                         let answer = Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"));
@@ -86,8 +88,8 @@ async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -
     std::future::pending().await
 }
 
-async fn catalog(ctx: &Context) -> Result<Answer, BackupError> {
-    let catalog = upload::open(ctx)?.history(&ctx.arguments.cluster).await?.catalog();
+async fn catalog(ctx: &Context, index: &mut Index) -> Result<Answer, BackupError> {
+    let catalog = index.refresh(&upload::open(ctx)?).await?.catalog();
     Ok(Answer {
         status: StatusCode::OK,
         content_type: JSON,

@@ -10,7 +10,7 @@ use super::progress::{Base, Part, Position};
 use super::recorder::Head;
 use super::{Context, pauses, upkeep, upload};
 use crate::error::BackupError;
-use crate::formats::segment::TimelineId;
+use crate::formats::segment::{SegmentName, TimelineId};
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 
@@ -18,6 +18,8 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 pub(super) struct Start {
     /// Where to resume.
     pub(super) head: Option<Head>,
+    /// The segment that ends there.
+    pub(super) resumed: Option<SegmentName>,
     /// The newest timeline, even if it cannot be resumed.
     pub(super) newest: Option<TimelineId>,
     /// The auth revision of that timeline's last base.
@@ -27,33 +29,59 @@ pub(super) struct Start {
     pub(super) pace: Pace,
 }
 
-/// Reads the state, retrying until the store responds.
+/// Reads where to resume, retrying until the store responds.
 pub(super) async fn read(ctx: &Context) -> Start {
+    retry(ctx, Part::Store, async || attempt(ctx).await).await
+}
+
+/// Lists the whole store, retrying until it responds. Only that shows whether the `resumed` segment has a base.
+pub(super) async fn list(ctx: &Context, resumed: Option<SegmentName>) {
+    let began = Instant::now();
+    let refresh = async || ctx.index.lock().await.refresh(&upload::open(ctx)?).await;
+    let history = retry(ctx, Part::Base, refresh).await;
+    upkeep::count_gaps(ctx, &history);
+    let based = resumed.filter(|last| history.has_base(last.timeline, last.last));
+    ctx.progress.send_modify(|it| {
+        it.is_listing = false;
+        if let Some(last) = based {
+            it.inherit(position(last), instant_of(last.to), began);
+        }
+    });
+}
+
+async fn retry<T>(ctx: &Context, part: Part, attempt: impl AsyncFn() -> Result<T, BackupError>) -> T {
     let mut pauses = pauses(LONGEST_PAUSE);
     loop {
-        match attempt(ctx).await {
-            Ok(start) => {
-                ctx.report(Part::Store, None);
-                return start;
+        match attempt().await {
+            Ok(result) => {
+                ctx.report(part, None);
+                return result;
             }
-            Err(error) => ctx.report_store_error(Part::Store, &error),
+            Err(error) => ctx.report_store_error(part, &error),
         }
         tokio::time::sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
     }
 }
 
+fn position(last: SegmentName) -> Position {
+    Position {
+        timeline: last.timeline,
+        revision: last.last,
+    }
+}
+
 async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
     let (store, cluster) = (upload::open(ctx)?, &ctx.arguments.cluster);
-    let history = store.history(cluster).await?;
+    let snapshots = store.entries(Some(cluster)).await?;
+    let last = store.resume_at(cluster, ctx.arguments.instance.as_deref()).await?;
     ctx.promise(&store).await?;
-    upkeep::count_gaps(ctx, &history);
     let mut start = Start::default();
-    for base in history.snapshots.iter().filter(|it| TimelineId::of_base(it).is_some()) {
+    for base in snapshots.iter().filter(|it| TimelineId::of_base(it).is_some()) {
         if let Ok(taken) = base.taken_at.parse() {
             start.pace.note(base.cluster_id, instant_of(taken));
         }
     }
-    let Some(last) = history.resume_at(ctx.arguments.instance.as_deref()) else {
+    let Some(last) = last else {
         return Ok(start);
     };
     let (timeline, revision) = (last.timeline, last.last);
@@ -67,26 +95,16 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
         Err(error) => return Err(error),
     };
     // Only the digest shows a change of the recipients, and a timeline has none until its first write.
-    let mut bases = history
-        .snapshots
-        .iter()
-        .filter(|it| TimelineId::of_base(it) == Some(timeline));
+    let mut bases = snapshots.iter().filter(|it| TimelineId::of_base(it) == Some(timeline));
     if digest.is_none() && (!ctx.arguments.recipients.is_empty() || bases.any(|base| base.encrypted)) {
         tracing::info!("starting a new timeline: the last one has no write, so its recipients are unknown");
         return Ok(start);
     }
-    if let Some(base) = history
-        .snapshots
-        .iter()
-        .rfind(|it| TimelineId::of_base(it) == Some(timeline))
-    {
+    if let Some(base) = snapshots.iter().rfind(|it| TimelineId::of_base(it) == Some(timeline)) {
         start.auth_revision = store.auth_revision(&base.key).await?;
         start.base_version = Some(base.etcd_version.clone());
     } else {
-        let last = history
-            .snapshots
-            .iter()
-            .rfind(|it| it.cluster_id == timeline.cluster_id);
+        let last = snapshots.iter().rfind(|it| it.cluster_id == timeline.cluster_id);
         start.base_version = last.map(|it| it.etcd_version.clone());
     }
     start.head = Some(Head {
@@ -95,10 +113,8 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
         digest,
     });
     ctx.clock.restart(last.to);
-    ctx.progress.send_modify(|it| match history.is_restorable(&timeline) {
-        true => it.inherit(revision, instant_of(last.to)),
-        false => it.base = Base::Missing(Position { timeline, revision }),
-    });
+    start.resumed = Some(last);
+    ctx.progress.send_modify(|it| it.base = Base::Missing(position(last)));
     Ok(start)
 }
 

@@ -11,14 +11,12 @@ use super::progress::{Base, Part};
 use crate::catalog::{History, Pruner};
 use crate::formats::segment::TimelineId;
 
-/// The time between rounds, unless the window is shorter than four of them. A new base causes one at once.
-const PERIOD: Duration = Duration::from_secs(10 * 60);
-
+/// Runs a round after each prune interval, or a quarter of the window if that is shorter. A new base causes one at once.
 pub(super) async fn run(ctx: Rc<Context>) {
     let (arguments, mut settled) = (&ctx.arguments, None);
     loop {
         let has_new_base = ctx.wait_for(|it| it.settled().is_some_and(|since| Some(since) != settled));
-        _ = tokio::time::timeout(PERIOD.min(arguments.window / 4), has_new_base).await;
+        _ = tokio::time::timeout(arguments.prune_interval.min(arguments.window / 4), has_new_base).await;
         let stored = ctx.progress.borrow().stored;
         settled = ctx.progress.borrow().settled();
         let pruned = async {
@@ -28,7 +26,8 @@ pub(super) async fn run(ctx: Rc<Context>) {
                 promise: &ctx.promise(&store).await?,
                 timeline: stored.map(|it| it.timeline),
             };
-            store.prune(&arguments.cluster, pruner).await
+            ctx.index.lock().await.audit(pruner.timeline);
+            store.prune(&arguments.cluster, &ctx.index, pruner).await
         };
         let history = match pruned.await {
             Ok(history) => history,
@@ -38,9 +37,10 @@ pub(super) async fn run(ctx: Rc<Context>) {
             }
         };
         ctx.report(Part::Pruning, None);
+        tracing::debug!("checked and pruned the store");
         count_gaps(&ctx, &history);
         let is_undisturbed = settled.is_some() && settled == ctx.progress.borrow().settled();
-        if let Some(position) = stored.filter(|it| is_undisturbed && !history.is_restorable(&it.timeline)) {
+        if let Some(position) = stored.filter(|it| is_undisturbed && !history.has_base(it.timeline, i64::MAX)) {
             tracing::warn!("a segment or a snapshot has disappeared from the store: check its lifecycle rules");
             ctx.progress.send_modify(|it| it.base = Base::Missing(position));
         }

@@ -1,10 +1,11 @@
 //! The contents of a store for one cluster, derived from the listing alone. Nothing here does I/O.
 //!
-//! A [`History`] has every segment. It builds the [`Catalog`], which resolves a target to a point; it plans which base
+//! A [`History`] has every segment, or an [`outline`] of them. It builds the [`Catalog`], which resolves a target to a point; it plans which base
 //! and segments reach that point; and it decides what pruning and retention may delete.
 
 #[cfg(test)]
 mod histories;
+mod outline;
 mod plan;
 mod promise;
 #[cfg(test)]
@@ -21,6 +22,7 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::catalog::{Catalog, Point, Span, Timeline};
 use muster_api::protocol::backup_result::SavedSnapshot;
 
+pub(crate) use outline::Landmarks;
 pub(crate) use plan::Plan;
 pub(crate) use promise::Promise;
 pub(crate) use prune::Pruner;
@@ -35,7 +37,7 @@ pub(crate) struct History {
     pub(crate) cluster: String,
     /// The oldest first.
     pub(crate) snapshots: Vec<SavedSnapshot>,
-    /// Sorted.
+    /// Sorted. A plan needs the real names, and all else works with an outline too.
     pub(crate) segments: Vec<SegmentName>,
     /// Objects whose size differs from the size in their name. They count as missing.
     pub(crate) truncated: Vec<SegmentName>,
@@ -44,18 +46,13 @@ pub(crate) struct History {
 }
 
 impl History {
-    /// The segment at which the archiver of this `EtcdCluster` resumes: the last of its newest timeline. The archiver must
-    /// still compare the cluster ID and the digest.
-    pub(crate) fn resume_at(&self, instance: Option<&str>) -> Option<SegmentName> {
-        let own = self.segments.iter().filter(|name| name.timeline.is_of(instance));
-        own.max_by_key(|name| (name.timeline, name.last, name.to)).copied()
-    }
-
-    /// True if the timeline's last revision can be restored. If not, the archiver must take a base.
-    pub(crate) fn is_restorable(&self, timeline: &TimelineId) -> bool {
+    /// True if the segments of a timeline that reach this revision, or else the last ones before it, have a base. If not, the
+    /// archiver must take one.
+    pub(crate) fn has_base(&self, timeline: TimelineId, revision: i64) -> bool {
         let runs = self.runs();
-        let last = runs.iter().rfind(|run| run.timeline == *timeline);
-        last.is_some_and(|run| !run.bases.is_empty())
+        let mut own = runs.iter().filter(|run| run.timeline == timeline);
+        own.rfind(|run| run.begin.revision <= revision)
+            .is_some_and(|run| !run.bases.is_empty())
     }
 
     /// What can be restored.

@@ -175,3 +175,25 @@ fn pruning_keeps_every_time_of_the_window() {
     }
     assert!(pruned > SEEDS * 20, "{pruned}");
 }
+
+#[test]
+fn an_outline_gives_the_same_catalog_and_retention_and_expires_no_more() {
+    let mut joined = 0;
+    for seed in 0..5 * SEEDS {
+        let (mut full, mut random) = (Life::new(seed).history, StdRng::seed_from_u64(seed));
+        full.snapshots.retain(|_| random.random_bool(0.4));
+        // As a copy of the cluster may take them, with revisions that the archiver had not seen.
+        let strays = (0..3).map(|_| snapshot(random.random_range(0..100), random.random_range(0..400)));
+        full.snapshots.extend(strays);
+        let outline = full.outlined([3, 7, 1000][seed as usize % 3]);
+        assert_eq!(outline.catalog(), full.catalog(), "seed {seed}");
+        assert_eq!(outline.needed_bases(), full.needed_bases(), "seed {seed}");
+        let [rough, exact] =
+            [&outline, &full].map(|it| it.expired_for(INSTANCE, SignedDuration::from_secs(100), at(400)));
+        assert_eq!(rough.bases, exact.bases, "seed {seed}");
+        let mut real = rough.segments.iter().filter(|name| full.segments.contains(name));
+        assert!(real.all(|name| exact.segments.contains(name)), "seed {seed}");
+        joined += (full.segments.len() - outline.segments.len()) as u64;
+    }
+    assert!(joined > 5 * SEEDS * 5, "{joined}");
+}

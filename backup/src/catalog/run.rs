@@ -42,11 +42,13 @@ impl<'a> Run<'a> {
         let mut runs = vec![];
         while let Some(first) = segments.first() {
             let (mut length, mut last, mut from, mut to) = (1, first.last, first.from, first.to);
+            let mut reached = vec![to];
             while let Some(next) = segments
                 .get(length)
                 .filter(|it| it.timeline == first.timeline && it.after <= last)
             {
                 (length, last, from, to) = (length + 1, last.max(next.last), from.min(next.from), to.max(next.to));
+                reached.push(to);
             }
             let moment = |revision, time| Moment { revision, time };
             let mut run = Self {
@@ -56,7 +58,11 @@ impl<'a> Run<'a> {
                 end: moment(last, to),
                 bases: vec![],
             };
-            run.bases = candidates.iter().filter(|base| run.continues(base)).copied().collect();
+            run.bases = candidates
+                .iter()
+                .filter(|base| run.continues(base, &reached))
+                .copied()
+                .collect();
             runs.push(run);
             segments = &segments[length..];
         }
@@ -74,8 +80,9 @@ impl<'a> Run<'a> {
     /// True if the snapshot is of this history, and the run has every revision after it.
     ///
     /// Cluster ID and instance do not show that, as both survive a rollback of the volumes. So a snapshot that the archiver did not
-    /// take counts only if the archiver was following the cluster at that time, and saw its revision.
-    fn continues(&self, base: &Base<'_>) -> bool {
+    /// take counts only if the archiver was following the cluster at that time, and saw its revision. `reached` has the
+    /// latest time up to each segment.
+    fn continues(&self, base: &Base<'_>, reached: &[Timestamp]) -> bool {
         let Base { snapshot, taken } = *base;
         let is_within = (self.begin.revision..=self.end.revision).contains(&snapshot.revision);
         if !is_within || snapshot.cluster_id != self.timeline.cluster_id {
@@ -88,7 +95,8 @@ impl<'a> Run<'a> {
             return false;
         }
         let mut has_seen = false;
-        for segment in self.segments.iter().filter(|segment| segment.to >= taken) {
+        let later = &self.segments[reached.partition_point(|time| *time < taken)..];
+        for segment in later.iter().filter(|segment| segment.to >= taken) {
             if segment.catch_up {
                 return false;
             }

@@ -36,6 +36,16 @@ impl History {
         self.plan(&timeline, revision, None)
     }
 
+    /// The history with an outline of each `page` segments.
+    pub(super) fn outlined(&self, page: usize) -> Self {
+        let landmarks = Landmarks::of(&self.snapshots);
+        let pages = self.segments.chunks(page);
+        Self {
+            segments: pages.flat_map(|names| landmarks.outline(names.to_vec())).collect(),
+            ..self.clone()
+        }
+    }
+
     pub(super) fn expired_for(&self, instance: Option<&str>, window: SignedDuration, now: Timestamp) -> prune::Expired {
         let promise = &Promise::new(instance, Some("nightly"), window.try_into().unwrap());
         self.expired(
@@ -116,10 +126,11 @@ fn only_snapshots_of_the_same_history_are_bases() {
 fn a_missing_segment_is_a_gap_until_the_next_base() {
     let mut history = history(10, 100);
     history.segments.remove(3);
-    assert!(!history.is_restorable(&timeline(0)));
+    assert!(!history.has_base(timeline(0), i64::MAX));
+    assert!(history.has_base(timeline(0), 40));
     assert_refused(history.plan_end(None), &["revision 100", "restored: revision 40 at"]);
     history.snapshots.push(snapshot(70, 70));
-    assert!(history.is_restorable(&timeline(0)));
+    assert!(history.has_base(timeline(0), i64::MAX));
     assert_eq!(bases(&history.plan_end(None).unwrap()), [70]);
     let words = ["in a gap", "revision 40 at", "and revision 70 at"];
     assert_refused(history.plan_revision(60, None), &words);
@@ -173,8 +184,6 @@ fn after_a_rollback_of_the_volumes_a_shared_revision_needs_a_timeline() {
     assert_refused(history.plan_revision(90, None), &["may have used that revision too"]);
     assert_eq!(history.plan_revision(90, Some(&old)).unwrap().timeline, timeline(0));
     assert_eq!(history.found(RestoreTarget::Time(at(210)), None).unwrap().0, new);
-    assert_eq!(history.resume_at(INSTANCE).map(|it| it.last), Some(80));
-    assert_eq!(history.resume_at(Some("copy")), None);
 }
 
 #[test]

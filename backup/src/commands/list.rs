@@ -18,7 +18,7 @@ pub(crate) async fn run(arguments: &ListArguments, patience: Duration) -> Result
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let cluster = arguments.cluster.as_deref();
     if let (ListOutput::Json, Some(cluster)) = (arguments.output, cluster) {
-        let catalog = serde_json::to_string_pretty(&store.history(cluster).await?.catalog());
+        let catalog = serde_json::to_string_pretty(&store.outline(cluster).await?.catalog());
         return Ok(catalog.map_err(|error| BackupError::setting(error.to_string()))? + "\n");
     }
     let all = Catalog {
@@ -36,7 +36,7 @@ pub(crate) async fn run(arguments: &ListArguments, patience: Duration) -> Result
     }
     let mut parts = vec![all.snapshot_table()];
     for (cluster, snapshots) in clusters {
-        match store.history_with(cluster, snapshots).await.map(|it| it.catalog()) {
+        match store.outline_with(cluster, snapshots).await.map(|it| it.catalog()) {
             Ok(catalog) if catalog.timelines.is_empty() => {}
             Ok(catalog) => parts.push(format!("Continuous backup of {cluster}:\n{}", catalog.timeline_table())),
             // The snapshots can still be restored.

@@ -112,7 +112,7 @@ async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64
     let (cluster, _) = key.rsplit_once('/').filter(|_| is_own(key))?;
     // A restore by key works with credentials that cannot list.
     let warn = |error: &BackupError| tracing::warn!("cannot check the store for higher revisions: {error}");
-    let history = store.history(cluster).await.inspect_err(warn).ok()?;
+    let history = store.outline(cluster).await.inspect_err(warn).ok()?;
     history.catalog().highest_revision()
 }
 

@@ -185,7 +185,7 @@ async fn tidy(store: &SnapshotStore, new: &SavedSnapshot, arguments: &SaveArgume
     if arguments.keep == Keep::default() || new.doubtful {
         return;
     }
-    match store.history(&arguments.cluster).await {
+    match store.outline(&arguments.cluster).await {
         Ok(history) => {
             let superfluous = retention::deletable(&history, new, arguments.keep, Timestamp::now());
             store.delete(&superfluous, gone).await;

@@ -1,5 +1,7 @@
 //! Reads and writes entries, the metadata files that say which snapshots a store has.
 
+use std::collections::BTreeMap;
+
 use backon::{ExponentialBuilder, Retryable as _};
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::jiff::Timestamp;
@@ -19,8 +21,11 @@ use super::{
 use crate::error::BackupError;
 
 /// The number of concurrent reads.
-const AT_A_TIME: usize = 8;
+const AT_A_TIME: usize = 32;
 const UNWRITTEN: &str = "cannot write to the store";
+
+/// Entries by key, each with its file as it was listed.
+pub(super) type KnownEntries = BTreeMap<String, (ObjectMeta, SavedSnapshot)>;
 
 /// A reserved key for a new snapshot.
 #[derive(Debug, Clone)]
@@ -182,14 +187,29 @@ impl SnapshotStore {
     /// # Errors
     /// The store refuses.
     pub(crate) async fn entries(&self, cluster: Option<&str>) -> Result<Vec<SavedSnapshot>, BackupError> {
-        let keys = self.keys(cluster).await?;
-        let entries = futures::stream::iter(keys).map(async |key| match self.entry(&key).await {
-            Ok(entry) => Ok(Some(entry)),
-            Err(error) if matches!(error.reason, Reason::BackupMissing | Reason::BackupUnreadable) => {
-                tracing::warn!("{error}");
-                Ok(None)
+        let entries = self.entries_again(cluster, &KnownEntries::new()).await?;
+        Ok(entries.into_values().map(|(_, snapshot)| snapshot).collect())
+    }
+
+    /// As [`Self::entries`], but reads only those that are not `known`, or have changed.
+    pub(super) async fn entries_again(
+        &self,
+        cluster: Option<&str>,
+        known: &KnownEntries,
+    ) -> Result<KnownEntries, BackupError> {
+        let entries = futures::stream::iter(self.keys(cluster).await?).map(async |(key, file)| {
+            let read = match known.get(&key).filter(|(listed, _)| *listed == file) {
+                Some((_, entry)) => Ok(entry.clone()),
+                None => self.entry(&key).await,
+            };
+            match read {
+                Ok(entry) => Ok(Some((key, (file, entry)))),
+                Err(error) if matches!(error.reason, Reason::BackupMissing | Reason::BackupUnreadable) => {
+                    tracing::warn!("{error}");
+                    Ok(None)
+                }
+                Err(error) => Err(error),
             }
-            Err(error) => Err(error),
         });
         entries
             .buffered(AT_A_TIME)
@@ -198,17 +218,14 @@ impl SnapshotStore {
             .await
     }
 
-    /// Lists the keys that have an entry, the oldest of each cluster first.
-    async fn keys(&self, cluster: Option<&str>) -> Result<Vec<String>, BackupError> {
+    /// Lists the keys that have an entry, with its file. The oldest of each cluster comes first.
+    async fn keys(&self, cluster: Option<&str>) -> Result<BTreeMap<String, ObjectMeta>, BackupError> {
         let files = self.files(cluster).await.map_err(refusal("cannot list the store"))?;
-        let mut keys: Vec<_> = files
-            .iter()
-            .filter_map(|file| split(&file.location))
-            .filter(|(key, end)| *end == ENTRY && is_own(key))
-            .map(|(key, _)| key.to_owned())
-            .collect();
-        keys.sort();
-        Ok(keys)
+        let keyed = |file: ObjectMeta| {
+            let (key, _) = split(&file.location).filter(|(key, end)| *end == ENTRY && is_own(key))?;
+            Some((key.to_owned(), file))
+        };
+        Ok(files.into_iter().filter_map(keyed).collect())
     }
 
     /// Lists the files of a cluster, or of all, folder by folder: there can be thousands of segments for each snapshot.
@@ -235,7 +252,7 @@ impl SnapshotStore {
     /// The store refuses.
     pub(crate) async fn snapshot_catalog(&self, cluster: &str) -> Result<Catalog, BackupError> {
         let snapshots = self.entries(Some(cluster)).await?;
-        match self.history_with(cluster, snapshots.clone()).await {
+        match self.outline_with(cluster, snapshots.clone()).await {
             Err(error) if error.reason == Reason::BackupUnreadable => {
                 tracing::warn!("ignoring the continuous backup: {error}");
                 Ok(Catalog {
@@ -254,7 +271,7 @@ impl SnapshotStore {
     /// It cannot be read, or the store refuses.
     pub(crate) async fn check_newest_entry(&self, catalog: &Catalog) -> Result<(), BackupError> {
         let newest = catalog.snapshots.last().map(|entry| &entry.key);
-        match self.keys(Some(&catalog.cluster)).await?.last() {
+        match self.keys(Some(&catalog.cluster)).await?.keys().next_back() {
             Some(key) if Some(key) != newest => self.entry(key).await.map(drop),
             _ => Ok(()),
         }

@@ -9,10 +9,11 @@
 //! ```
 
 mod client;
+mod directory;
 pub(crate) mod download;
 mod endpoint;
 mod entries;
-mod listing;
+mod index;
 mod missing;
 mod object;
 mod open;
@@ -21,6 +22,7 @@ mod proxy;
 mod reader;
 mod refusal;
 mod remains;
+mod scan;
 mod segments;
 mod settings;
 #[cfg(test)]
@@ -36,6 +38,7 @@ use k8s_openapi::jiff::civil;
 use object_store::ObjectStore;
 use object_store::path::Path;
 
+pub(crate) use index::Index;
 pub(crate) use reader::SegmentReader;
 pub(crate) use refusal::refusal;
 

@@ -7,16 +7,19 @@ use hyper::body::Bytes;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::protocol::backup_result::SavedSnapshot;
+use object_store::ObjectStoreExt as _;
 use object_store::path::Path;
-use object_store::{ObjectStore as _, ObjectStoreExt as _};
+use tokio::sync::Mutex;
 
+use super::index::{Deletion, Index};
 use super::refusal::is_rejected;
-use super::{SEGMENTS, SnapshotStore, listing, refusal, remains, volume};
-use crate::catalog::{History, Pruner};
+use super::scan::Range;
+use super::{SEGMENTS, SnapshotStore, refusal, remains, volume};
+use crate::catalog::{History, Landmarks, Pruner};
 use crate::error::BackupError;
-use crate::formats::segment::{EncodedSegment, FORMAT, MAX_BYTES, SegmentName, newer_format};
+use crate::formats::segment::{EncodedSegment, MAX_BYTES, SegmentName};
 
-/// The number of concurrent deletions.
+/// The number of concurrent deletions, and of timelines that are listed at a time.
 const AT_A_TIME: usize = 8;
 
 fn folder(cluster: &str) -> Path {
@@ -88,94 +91,131 @@ impl SnapshotStore {
         Ok(EncodedSegment { name: *name, data })
     }
 
-    /// Lists the snapshots and segments of a cluster. No segment is read.
+    /// Lists the snapshots and all segments of a cluster. No segment is read.
     ///
     /// # Errors
     /// The store refuses, or has a segment of a newer format.
     pub(crate) async fn history(&self, cluster: &str) -> Result<History, BackupError> {
-        self.history_with(cluster, self.entries(Some(cluster)).await?).await
+        self.list(cluster, self.entries(Some(cluster)).await?, None).await
     }
 
-    /// As [`Self::history`], for snapshots that are already listed.
+    /// As [`Self::history`], with only an outline of the segments.
     ///
     /// # Errors
     /// The same.
-    pub(crate) async fn history_with(
+    pub(crate) async fn outline(&self, cluster: &str) -> Result<History, BackupError> {
+        self.outline_with(cluster, self.entries(Some(cluster)).await?).await
+    }
+
+    /// As [`Self::outline`], for snapshots that are already listed.
+    ///
+    /// # Errors
+    /// The same.
+    pub(crate) async fn outline_with(
         &self,
         cluster: &str,
         snapshots: Vec<SavedSnapshot>,
     ) -> Result<History, BackupError> {
+        let landmarks = Landmarks::of(&snapshots);
+        self.list(cluster, snapshots, Some(&landmarks)).await
+    }
+
+    async fn list(
+        &self,
+        cluster: &str,
+        snapshots: Vec<SavedSnapshot>,
+        landmarks: Option<&Landmarks>,
+    ) -> Result<History, BackupError> {
+        let (promises, timelines) = futures::try_join!(self.promises(cluster), self.timelines(cluster))?;
         let mut history = History {
             cluster: cluster.to_owned(),
             snapshots,
-            promises: self.promises(cluster).await?,
+            promises,
             ..History::default()
         };
-        (history.segments, history.truncated) = self.list_segments(cluster).await?;
-        // A bucket lists in the order of the names, which is that of the writes.
-        if self.folder.is_some() && listing::has_hole(&history.segments) {
-            history.segments = listing::settled(&history.segments, self.list_segments(cluster).await?.0);
+        let scans = futures::stream::iter(timelines).map(|timeline| timeline.scan(Range::default(), landmarks));
+        let mut scans = scans.buffered(AT_A_TIME);
+        while let Some(pages) = scans.try_next().await? {
+            for page in pages {
+                history.segments.extend(page.segments);
+                history.truncated.extend(page.truncated);
+            }
         }
         Ok(history)
     }
 
-    /// The complete segments, sorted, and the truncated ones.
-    async fn list_segments(&self, cluster: &str) -> Result<(Vec<SegmentName>, Vec<SegmentName>), BackupError> {
-        let (mut segments, mut truncated) = (Vec::new(), Vec::new());
-        let prefix = format!("{}/", folder(cluster));
-        let mut objects = self.objects.list(Some(&folder(cluster)));
-        while let Some(object) = objects.try_next().await.map_err(refusal("cannot list the segments"))? {
-            let below = object.location.as_ref().strip_prefix(&prefix).unwrap_or_default();
-            if let Some(format) = SegmentName::format_of(below).filter(|format| *format > FORMAT) {
-                return Err(newer_format(&object.location, format));
-            }
-            let parts = below.split_once('/');
-            match parts.and_then(|(timeline, file)| SegmentName::parse(timeline.parse().ok()?, file)) {
-                Some(name) if name.size == object.size => segments.push(name),
-                Some(name) => truncated.push(name),
-                None => tracing::debug!("ignoring {}, which is not a segment", object.location),
+    /// The segment at which the archiver of this `EtcdCluster` resumes: the last of its newest timeline. The archiver must
+    /// still compare the cluster ID and the digest. Only the ends of timelines are listed.
+    ///
+    /// # Errors
+    /// The store refuses, or this timeline or a later one ends with a segment of a newer format.
+    pub(crate) async fn resume_at(
+        &self,
+        cluster: &str,
+        instance: Option<&str>,
+    ) -> Result<Option<SegmentName>, BackupError> {
+        for timeline in self.timelines(cluster).await?.into_iter().rev() {
+            let pages = timeline.scan(timeline.ending().await?, None).await?;
+            let names = pages.into_iter().flat_map(|page| page.segments);
+            let last = names.max_by_key(|name| (name.last, name.to));
+            if last.is_some() && timeline.id.is_of(instance) {
+                return Ok(last);
             }
         }
-        segments.sort_unstable();
-        Ok((segments, truncated))
+        Ok(None)
     }
 
-    /// Deletes the segments and the archiver's own snapshots that the window no longer needs, and returns what is left. It may be
-    /// cancelled at any point. A refused deletion is logged, as a bucket may keep objects by a rule of its own.
+    /// Deletes the segments and the archiver's own snapshots that the window no longer needs, and returns an outline of what is
+    /// left. It may be cancelled at any point, and leaves the index unlocked while it deletes. A refused deletion is logged, as a
+    /// bucket may keep objects by a rule of its own.
     ///
     /// # Errors
     /// The store cannot be listed.
-    pub(crate) async fn prune(&self, cluster: &str, pruner: Pruner<'_>) -> Result<History, BackupError> {
-        let mut history = self.history(cluster).await?;
-        let expired = history.expired(pruner, Timestamp::now());
-        let delete = |name: SegmentName| async move {
-            match self.objects.delete(&segment_path(cluster, &name)).await {
-                Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(name),
-                Err(error) => Err(refusal("cannot delete an expired segment")(error)),
+    pub(crate) async fn prune(
+        &self,
+        cluster: &str,
+        index: &Mutex<Index>,
+        pruner: Pruner<'_>,
+    ) -> Result<History, BackupError> {
+        let (now, mut previous, mut segments, mut keys) = (Timestamp::now(), vec![], 0, vec![]);
+        // Only a round that had nothing to delete is certain to leave the index up to date.
+        let is_current = loop {
+            let next = index.lock().await.next_deletion(self, pruner, now).await?;
+            match next {
+                Deletion::Bases(bases) => {
+                    self.delete(&bases, &mut keys).await;
+                    break bases.is_empty();
+                }
+                // Some stores list an object for a while after its deletion.
+                Deletion::Segments(names) if names.is_empty() || names == previous => break false,
+                Deletion::Segments(names) => {
+                    if let Err(error) = self.delete_segments(cluster, &names).await {
+                        tracing::warn!("{error}");
+                        break false;
+                    }
+                    (segments, previous) = (segments + names.len(), names);
+                }
             }
         };
-        let mut deletions = futures::stream::iter(expired.segments).map(delete).buffered(AT_A_TIME);
-        let mut gone = std::collections::BTreeSet::new();
-        let deleted = loop {
-            match deletions.try_next().await {
-                Ok(Some(name)) => _ = gone.insert(name),
-                end => break end,
-            }
-        };
-        history.segments.retain(|name| !gone.contains(name));
-        history.truncated.retain(|name| !gone.contains(name));
-        let mut keys = vec![];
-        match deleted {
-            Ok(_) => self.delete(&expired.bases, &mut keys).await,
-            Err(error) => tracing::warn!("{error}"),
-        }
-        history.snapshots.retain(|snapshot| !keys.contains(&snapshot.key));
-        if !gone.is_empty() || !keys.is_empty() {
-            tracing::info!("pruned {} segments and {} base snapshots", gone.len(), keys.len());
+        if segments > 0 || !keys.is_empty() {
+            tracing::info!("pruned {segments} segments and {} base snapshots", keys.len());
         }
         if let Some(folder) = self.file(&folder(cluster)) {
             _ = tokio::task::spawn_blocking(move || remains::sweep_timelines(&folder)).await;
         }
-        Ok(history)
+        let mut index = index.lock().await;
+        match is_current {
+            true => Ok(index.outline()),
+            false => index.refresh(self).await,
+        }
+    }
+
+    async fn delete_segments(&self, cluster: &str, names: &[SegmentName]) -> Result<(), BackupError> {
+        let delete = async |name| match self.objects.delete(&segment_path(cluster, name)).await {
+            Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
+            Err(error) => Err(refusal("cannot delete an expired segment")(error)),
+        };
+        let deletions = futures::stream::iter(names).map(delete);
+        deletions.buffered(AT_A_TIME).try_collect().await
     }
 }

@@ -5,7 +5,8 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Empty};
-use hyper::body::{Bytes, Incoming};
+use hyper::body::{Body, Bytes, Incoming};
+use hyper::service::Service;
 use hyper::{Request, Response};
 use muster_api::Reason;
 use tempfile::TempDir;
@@ -17,7 +18,7 @@ use crate::error::BackupError;
 use crate::formats::segment::samples::{CLUSTER, INSTANCE, base, segment, snapshot, timeline};
 use crate::formats::segment::{Segment, SegmentName};
 
-fn open(url: &str, settings: Option<PathBuf>) -> SnapshotStore {
+pub(super) fn open(url: &str, settings: Option<PathBuf>) -> SnapshotStore {
     let url = url.parse().unwrap();
     SnapshotStore::open(&StoreArguments { url, settings }, Duration::from_secs(5)).unwrap()
 }
@@ -49,13 +50,15 @@ async fn prune(store: &SnapshotStore, schedule: &str, seconds: u64) -> Result<cr
     store
         .prune(
             CLUSTER,
+            &Index::new(CLUSTER).into(),
             Pruner {
                 instance: INSTANCE,
                 promise,
                 timeline: None,
             },
         )
-        .await
+        .await?;
+    store.history(CLUSTER).await
 }
 
 async fn read_all(store: &SnapshotStore) -> Result<Vec<i64>, BackupError> {
@@ -107,7 +110,6 @@ async fn pruning_deletes_what_a_later_base_replaces() {
     let (_folder, store) = folder(&segments).await;
     store.write_entry(&snapshot(45, 45), None).await.unwrap();
     let left = prune(&store, "a", 20).await.unwrap();
-    assert_eq!(left, store.history(CLUSTER).await.unwrap());
     assert_eq!(left.snapshots, [snapshot(45, 45)]);
     assert_eq!(left.segments[0].after, 31);
 }
@@ -149,8 +151,13 @@ async fn an_empty_cluster_does_not_hide_one_that_has_only_the_archivers_snapshot
     assert_eq!(store.latest(CLUSTER).await.unwrap_err().reason, Reason::BackupAmbiguous);
 }
 
-/// A bucket that answers with the status that `answer` gives a request, and says that objects have `size`. Returns the statuses, too.
-async fn bucket(size: u64, answer: fn(&Request<Incoming>) -> u16) -> (SnapshotStore, Arc<Mutex<Vec<u16>>>) {
+/// The store `s3://bucket/etcd` at this service.
+pub(super) async fn serve<S, B>(service: S) -> SnapshotStore
+where
+    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send> + Clone + Send + 'static,
+    B: Body<Data = Bytes, Error = Infallible> + Send + 'static,
+{
+    _ = rustls::crypto::ring::default_provider().install_default();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let settings = tempfile::tempdir().unwrap();
     let endpoint = format!("http://{}", listener.local_addr().unwrap());
@@ -162,6 +169,17 @@ async fn bucket(size: u64, answer: fn(&Request<Incoming>) -> u16) -> (SnapshotSt
     ] {
         std::fs::write(settings.path().join(name), value).unwrap();
     }
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let server = hyper::server::conn::http1::Builder::new();
+            tokio::spawn(server.serve_connection(hyper_util::rt::TokioIo::new(stream), service.clone()));
+        }
+    });
+    open("s3://bucket/etcd", Some(settings.path().to_owned()))
+}
+
+/// A bucket that answers with the status that `answer` gives a request, and says that objects have `size`. Returns the statuses, too.
+async fn bucket(size: u64, answer: fn(&Request<Incoming>) -> u16) -> (SnapshotStore, Arc<Mutex<Vec<u16>>>) {
     let statuses = Arc::new(Mutex::new(vec![]));
     let noted = Arc::clone(&statuses);
     let service = hyper::service::service_fn(move |request: Request<Incoming>| {
@@ -178,18 +196,11 @@ async fn bucket(size: u64, answer: fn(&Request<Incoming>) -> u16) -> (SnapshotSt
             )
         }
     });
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = listener.accept().await {
-            let server = hyper::server::conn::http1::Builder::new();
-            tokio::spawn(server.serve_connection(hyper_util::rt::TokioIo::new(stream), service.clone()));
-        }
-    });
-    (open("s3://bucket/etcd", Some(settings.path().to_owned())), statuses)
+    (serve(service).await, statuses)
 }
 
 #[tokio::test]
 async fn a_bucket_needs_no_checksums_conditions_or_overwriting() {
-    _ = rustls::crypto::ring::default_provider().install_default();
     let plain = |request: &Request<Incoming>| {
         let has = |name| request.headers().contains_key(name);
         if has("x-amz-checksum-sha256") || has("if-none-match") {

@@ -158,7 +158,7 @@ fn is_unsupported(error: &io::Error) -> bool {
     )
 }
 
-async fn blocking<T: Send + 'static>(
+pub(super) async fn blocking<T: Send + 'static>(
     path: &Path,
     work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
 ) -> object_store::Result<T> {

@@ -175,6 +175,7 @@ fn a_target_gives_the_data_of_its_own_cluster_or_a_refusal() {
     let (mut points, mut newest) = (0, 0);
     for (seed, mut world) in worlds() {
         let catalog = world.store.catalog();
+        assert_eq!(world.store.outlined(5).catalog(), catalog, "seed {seed}");
         points += (0..3).map(|_| check_points(seed, &mut world, &catalog)).sum::<u64>();
         newest += check_newest(seed, &world, &catalog);
         check_promised_times(seed, &world, &catalog);

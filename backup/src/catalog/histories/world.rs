@@ -200,7 +200,7 @@ impl World {
                 last: Some(1),
                 ..Keep::default()
             };
-            let gone = retention::deletable(&self.store, &new, keep, at(self.now));
+            let gone = retention::deletable(&self.store.outlined(5), &new, keep, at(self.now));
             self.store
                 .snapshots
                 .retain(|it| gone.iter().all(|gone| gone.key != it.key));
