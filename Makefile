@@ -322,6 +322,14 @@ backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,
 bench-backup: ## measure snapshots against etcdctl, and the continuous backup's lost writes, restores, memory and effect on clients (ETCD= PERCENT= SCENARIO=)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(backup_benchmarks))
 
+.PHONY: bench-month
+bench-month: ## measure the archiver and restores with a month of continuous backup in a slow store (SCENARIO=archiver, segments or disk; Linux)
+	$(call say,bench-month)
+	@cargo build --locked -q --release -p muster-backup
+	@MUSTER_BACKUP_PROGRAM=$$(realpath "$${CARGO_TARGET_DIR:-target}/release/muster-backup") \
+		MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')") \
+		cargo test --locked -q --workspace --test program month::$(SCENARIO) -- --ignored --nocapture --test-threads=1
+
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)

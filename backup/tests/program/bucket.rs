@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
@@ -27,6 +28,8 @@ pub(crate) struct State {
     /// By key in the bucket `bucket`.
     pub(crate) objects: BTreeMap<String, Bytes>,
     pub(crate) requests: Vec<Parts>,
+    /// The time that each request waits.
+    pub(crate) delay: Duration,
     parts: BTreeMap<usize, Bytes>,
 }
 
@@ -92,6 +95,10 @@ impl Bucket {
 async fn answer(request: Request<Incoming>, state: Arc<Mutex<State>>) -> Result<Response<Full<Bytes>>, Infallible> {
     let (head, body) = request.into_parts();
     let body = body.collect().await.map(|body| body.to_bytes()).unwrap_or_default();
+    let delay = state.lock().unwrap().delay;
+    if !delay.is_zero() {
+        tokio::time::sleep(delay).await;
+    }
     let mut state = state.lock().unwrap();
     let (code, body) = match state.serve(&head, body) {
         Ok(body) => (200, body),
@@ -141,19 +148,33 @@ impl State {
         Ok(Bytes::new())
     }
 
+    /// Lists up to 1,000 objects and folders, as S3 does.
     fn list(&self, request: &Parts) -> Bytes {
         let prefix = parameter(request, "prefix").unwrap_or_default();
-        let mut text = "<ListBucketResult>".to_owned();
-        let mut folders = BTreeSet::new();
-        for (key, data) in self.objects.iter().filter(|(key, _)| key.starts_with(&prefix)) {
-            if let Some((folder, _)) = parameter(request, "delimiter").and(key[prefix.len()..].split_once('/')) {
+        let (token, delimiter) = (
+            parameter(request, "continuation-token"),
+            parameter(request, "delimiter"),
+        );
+        let start = token.or_else(|| Some(parameter(request, "start-after")? + "\0"));
+        let mut objects = self.objects.range(start.unwrap_or_default().max(prefix.clone())..);
+        let (mut text, mut folders) = ("<ListBucketResult>".to_owned(), BTreeSet::new());
+        for count in 0.. {
+            let Some((key, data)) = objects.next().filter(|(key, _)| key.starts_with(&prefix)) else {
+                break;
+            };
+            if count == 1000 {
+                folders.insert(format!("<NextContinuationToken>{key}</NextContinuationToken>"));
+                break;
+            } else if let Some((folder, _)) = delimiter.as_ref().and_then(|it| key[prefix.len()..].split_once(it)) {
                 folders.insert(format!(
                     "<CommonPrefixes><Prefix>{prefix}{folder}/</Prefix></CommonPrefixes>"
                 ));
-                continue;
+                // `0` follows `/`.
+                objects = self.objects.range(format!("{prefix}{folder}0")..);
+            } else {
+                let (size, time) = (data.len(), "<LastModified>2020-01-01T00:00:00Z</LastModified>");
+                text += &format!("<Contents><Key>{key}</Key><Size>{size}</Size>{time}</Contents>");
             }
-            let (size, time) = (data.len(), "<LastModified>2020-01-01T00:00:00Z</LastModified>");
-            text += &format!("<Contents><Key>{key}</Key><Size>{size}</Size>{time}</Contents>");
         }
         text.extend(folders);
         (text + "</ListBucketResult>").into()

@@ -5,7 +5,11 @@ use std::sync::LazyLock;
 
 use tokio::process::Command;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_muster-backup");
+/// The benchmarks name an optimised build.
+static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+    let named = std::env::var_os("MUSTER_BACKUP_PROGRAM");
+    named.map_or(env!("CARGO_BIN_EXE_muster-backup").into(), Into::into)
+});
 
 static LIBRARY: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
@@ -17,7 +21,7 @@ static LIBRARY: LazyLock<PathBuf> = LazyLock::new(|| {
     assert!(compiler.arg("-ldl").status().unwrap().success());
     let library = folder.join("confine.so");
     built.persist(&library).unwrap();
-    let mut proof = std::process::Command::new(PROGRAM);
+    let mut proof = std::process::Command::new(&*PROGRAM);
     proof.arg("--version").env("PROVE_CONFINED", "1");
     let status = proof.env("LD_PRELOAD", &library).status().unwrap();
     assert_eq!(status.code(), Some(42), "the program does not load {library:?}");
@@ -25,7 +29,7 @@ static LIBRARY: LazyLock<PathBuf> = LazyLock::new(|| {
 });
 
 pub(crate) fn program() -> Command {
-    let mut command = Command::new(PROGRAM);
+    let mut command = Command::new(&*PROGRAM);
     command.env_clear().env("LD_PRELOAD", &*LIBRARY);
     command.env("PATH", std::env::var_os("PATH").unwrap());
     command

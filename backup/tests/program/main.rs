@@ -21,6 +21,8 @@ mod foreign;
 #[cfg(test)]
 mod ill_stores;
 #[cfg(test)]
+mod month;
+#[cfg(test)]
 mod real_etcd;
 #[cfg(test)]
 mod released;

@@ -23,8 +23,8 @@ use crate::encryption::{command_path, key};
 use crate::world::{CLUSTER, World};
 
 /// A running `muster-backup archive`.
-pub(super) struct Archiver {
-    pub(super) process: Child,
+pub(crate) struct Archiver {
+    pub(crate) process: Child,
     port: Port,
 }
 
@@ -36,7 +36,7 @@ pub(super) async fn get(address: &str, path: &str) -> Result<(u16, String)> {
 
 impl Archiver {
     /// Starts an archiver. All archivers of a world write to one log.
-    pub(super) fn start(world: &World, endpoints: &str, flags: &[&str]) -> Self {
+    pub(crate) fn start(world: &World, endpoints: &str, flags: &[&str]) -> Self {
         let port = Port::reserve().unwrap();
         let mut command = world.command(&["archive", "--cluster", CLUSTER, "--endpoints", endpoints]);
         command.args(["--listen", &port.address.to_string()]).args(flags);
@@ -48,19 +48,19 @@ impl Archiver {
         Self { process, port }
     }
 
-    pub(super) async fn get(&self, path: &str) -> Result<(u16, String)> {
+    pub(crate) async fn get(&self, path: &str) -> Result<(u16, String)> {
         get(&self.port.address.to_string(), path).await
     }
 
     /// The metric `muster_archive_NAME`.
-    pub(super) async fn metric(&self, name: &str) -> Result<f64> {
+    pub(crate) async fn metric(&self, name: &str) -> Result<f64> {
         let (text, name) = (self.get("/metrics").await?.1, format!("muster_archive_{name} "));
         let value = text.lines().find_map(|line| line.strip_prefix(&name));
         Ok(value.context("no such metric")?.parse()?)
     }
 
     /// Waits until the store has this revision, and returns the last one that it has.
-    pub(super) async fn reach(&self, revision: i64) -> i64 {
+    pub(crate) async fn reach(&self, revision: i64) -> i64 {
         let stored = async || -> Result<i64> {
             let stored = self.metric("revision").await? as i64;
             ensure!(stored >= revision, "revision {stored}");

@@ -14,12 +14,12 @@ fn builder(size: usize) -> LocalEtcdBuilder {
 }
 
 /// An empty cluster that serves.
-pub(super) async fn start_etcd(size: usize) -> LocalEtcd {
+pub(crate) async fn start_etcd(size: usize) -> LocalEtcd {
     builder(size).start().await.unwrap()
 }
 
 /// One member with the data of a snapshot, which `etcdutl snapshot restore` has checked.
-pub(super) async fn restore_etcd(snapshot: &Path) -> LocalEtcd {
+pub(crate) async fn restore_etcd(snapshot: &Path) -> LocalEtcd {
     builder(1).snapshot(snapshot, &[]).start().await.unwrap()
 }
 
@@ -31,6 +31,6 @@ pub(super) fn program(name: &str) -> Command {
 }
 
 /// Runs a command that has to succeed, and returns what it prints.
-pub(super) async fn output(command: &mut Command) -> String {
+pub(crate) async fn output(command: &mut Command) -> String {
     muster_test_support::process::output(command).await.unwrap()
 }

@@ -3,10 +3,10 @@
 //! `make archive` runs these tests with each minor version.
 
 mod archiving;
-mod bench;
+pub(crate) mod bench;
 mod cases;
 mod damage;
-mod members;
+pub(crate) mod members;
 mod recipients;
 mod sample;
 mod seeded;
