@@ -9,19 +9,22 @@ use crate::http_get::http_get;
 
 /// The revision up to which etcd has forgotten its history: -1 before the first time.
 const FORGOTTEN: &str = "etcd_debugging_mvcc_compact_revision";
-/// The time at which etcd last finished to forget: 0 until it has once since it started.
-const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_last";
+/// The numbers of compactions that etcd has begun and finished since it started.
+const BEGUN: &str = "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count";
+const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
 
 /// The metrics of one program.
 pub(crate) struct MetricsPage(String);
 
 /// The last time that etcd forgot old revisions.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LastCompaction {
     /// The revision up to which it did; none if it never has.
     pub(crate) revision: Option<i64>,
-    /// Seconds since 1970 of its end; none if etcd has not finished one since it started.
-    pub(crate) finished: Option<f64>,
+    /// Whether etcd is still deleting revisions.
+    pub(crate) running: bool,
+    /// Whether etcd has finished a compaction since it started.
+    pub(crate) any_finished: bool,
 }
 
 impl MetricsPage {
@@ -50,11 +53,28 @@ impl MetricsPage {
 
     /// The last time that this etcd forgot old revisions.
     pub(crate) fn last_compaction(&self) -> LastCompaction {
-        let positive = |name| self.sum(name, "").filter(|value| *value > 0.0);
+        let revision = self.sum(FORGOTTEN, "").filter(|value| *value > 0.0);
         LastCompaction {
-            revision: positive(FORGOTTEN).map(|revision| revision as i64),
-            finished: positive(FINISHED),
+            revision: revision.map(|revision| revision as i64),
+            running: self.count(BEGUN, "") > self.count(FINISHED, ""),
+            any_finished: self.count(FINISHED, "") > 0,
         }
+    }
+
+    /// The number of snapshots that this etcd is sending to clients and to other members.
+    pub(crate) fn snapshots(&self) -> u64 {
+        let streams = |name| self.count(name, r#"grpc_method="Snapshot""#);
+        let to_clients = streams("grpc_server_started_total").saturating_sub(streams("grpc_server_handled_total"));
+        to_clients + self.count("etcd_network_snapshot_send_inflights_total", "")
+    }
+
+    /// Whether a watcher of this etcd has yet to be sent past revisions.
+    pub(crate) fn has_slow_watchers(&self) -> bool {
+        self.count("etcd_debugging_mvcc_slow_watcher_total", "") > 0
+    }
+
+    fn count(&self, name: &str, label: &str) -> u64 {
+        self.sum(name, label).unwrap_or(0.0) as u64
     }
 }
 
@@ -72,16 +92,14 @@ mod tests {
     /// As etcd 3.5.21 and 3.7.3 write them.
     #[test]
     fn a_compaction_is_known_from_its_end_on() {
-        let page = |revision: &str, finished: &str| {
-            let text = format!("# TYPE {FORGOTTEN} gauge\n{FORGOTTEN} {revision}\n{FINISHED} {finished}\n");
-            MetricsPage::from(text.as_str()).last_compaction()
+        let page = |revision: &str, begun: u32, finished: u32| {
+            let text =
+                format!("# TYPE {FORGOTTEN} gauge\n{FORGOTTEN} {revision}\n{BEGUN} {begun}\n{FINISHED} {finished}\n");
+            let found = MetricsPage::from(text.as_str()).last_compaction();
+            (found.revision, found.running, found.any_finished)
         };
-        let known = |revision, finished| LastCompaction { revision, finished };
-        assert_eq!(page("-1", "0"), known(None, None));
-        assert_eq!(page("3", "0"), known(Some(3), None));
-        assert_eq!(
-            page("1.234567e+06", "1.797887537e+09"),
-            known(Some(1_234_567), Some(1_797_887_537.0))
-        );
+        assert_eq!(page("-1", 0, 0), (None, false, false));
+        assert_eq!(page("3", 1, 0), (Some(3), true, false));
+        assert_eq!(page("1.234567e+06", 2, 2), (Some(1_234_567), false, true));
     }
 }

@@ -7,7 +7,7 @@
 //! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
 //! request.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, ensure};
 use futures::future::join_all;
@@ -24,8 +24,11 @@ use crate::secure_get::KeptConnections;
 use crate::sidecar::context::Context;
 use crate::sidecar::observe::read_report;
 
-/// The interval between checks.
-const PAUSE: Duration = Duration::from_secs(60);
+/// The interval between checks, in seconds. They begin with each minute of the clock, so that all agents pick the same
+/// compaction, even if etcd compacts every few seconds.
+const PERIOD: u64 = 60;
+/// The time between the two reads of the metrics that show whether a hash is ready.
+const CONFIRMATION: Duration = Duration::from_secs(5);
 /// The timeout for each request.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The number of hashes to keep, because other agents may not have fetched the newest one yet.
@@ -57,7 +60,6 @@ impl HashCheck {
             url: ctx.local_url(),
             config: ctx.config.clone(),
             member: None,
-            before: None,
             asked: None,
             judged: None,
             data,
@@ -84,8 +86,6 @@ struct HashCheckWorker {
     config: Config,
     /// The member that the hashes are of.
     member: Option<MemberId>,
-    /// The last compaction, as of the previous check.
-    before: Option<LastCompaction>,
     /// The revision whose hash was asked for last.
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
@@ -96,7 +96,9 @@ struct HashCheckWorker {
 impl HashCheckWorker {
     async fn work(mut self) {
         loop {
-            sleep(PAUSE).await;
+            let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+            let into_period = Duration::new(clock.as_secs() % PERIOD, clock.subsec_nanos());
+            sleep(Duration::from_secs(PERIOD).saturating_sub(into_period)).await;
             if let Err(error) = self.look().await {
                 tracing::debug!("cannot compare the members' data: {error:#}");
             }
@@ -107,13 +109,10 @@ impl HashCheckWorker {
         let own = self.etcd.status(&self.url, PATIENCE).await?;
         let member = own.status.identity.member;
         if self.member != Some(member) {
-            (self.member, self.before, self.asked, self.judged) = (Some(member), None, None, None);
+            (self.member, self.asked, self.judged) = (Some(member), None, None);
             self.data.send_replace(HashCheckResult::default());
         }
-        let now = MetricsPage::read(&self.url, METRICS_PORT, PATIENCE).await?;
-        let now = now.last_compaction();
-        let before = self.before.replace(now);
-        if let Some(revision) = hashed(before, now).filter(|revision| self.asked != Some(*revision)) {
+        if let Some(revision) = self.new_hash().await? {
             self.asked = Some(revision);
             let hash = self.etcd.data_hash(&self.url, revision, PATIENCE).await?;
             // One that was made just now covers less than those of the others.
@@ -126,6 +125,8 @@ impl HashCheckWorker {
                 let superfluous = data.hashes.len().saturating_sub(KEPT);
                 data.hashes.drain(..superfluous);
             });
+            // The other agents are fetching theirs.
+            sleep(CONFIRMATION).await;
         }
         let newest = self.data.borrow().hashes.last().map(|hash| hash.revision);
         // The others may have been replaced since, or scaled away.
@@ -134,6 +135,23 @@ impl HashCheckWorker {
             self.compare(&own).await?;
         }
         Ok(())
+    }
+
+    /// The revision of the last compaction, if its hash is ready and has not been asked for.
+    async fn new_hash(&self) -> Result<Option<i64>> {
+        let read = async || {
+            anyhow::Ok(
+                MetricsPage::read(&self.url, METRICS_PORT, PATIENCE)
+                    .await?
+                    .last_compaction(),
+            )
+        };
+        let before = read().await?;
+        if before.revision.is_none() || before.revision == self.asked {
+            return Ok(None);
+        }
+        sleep(CONFIRMATION).await;
+        Ok(hashed(before, read().await?))
     }
 
     /// Compares the hashes with those of the other voters, as far as their agents answer.
@@ -171,12 +189,11 @@ impl HashCheckWorker {
     }
 }
 
-/// The revision of the last hash that etcd has ready: it has finished a compaction since the last check, or has not
-/// begun another.
-fn hashed(before: Option<LastCompaction>, now: LastCompaction) -> Option<i64> {
-    let (before, finished) = (before?, now.finished?);
-    let is_ready = before.revision == now.revision || before.finished != Some(finished);
-    now.revision.filter(|_| is_ready)
+/// The revision of the compaction `before`, if etcd will not hash its whole database for it, which blocks writes. That is so
+/// if the compaction has finished, or if a later one has begun: etcd then has the hash, or refuses at once.
+fn hashed(before: LastCompaction, now: LastCompaction) -> Option<i64> {
+    let is_ready = now.any_finished && (now.revision > before.revision || !now.running);
+    before.revision.filter(|_| is_ready)
 }
 
 /// The result of a comparison.
@@ -260,14 +277,15 @@ mod tests {
 
     #[test]
     fn a_hash_is_ready_when_etcd_has_finished() {
-        let at = |revision: i64, finished: f64| LastCompaction {
+        let at = |revision, running, any_finished| LastCompaction {
             revision: Some(revision),
-            finished: Some(finished).filter(|at| *at > 0.0),
+            running,
+            any_finished,
         };
-        assert_eq!(hashed(None, at(7, 1.0)), None, "it may be of another run");
-        assert_eq!(hashed(Some(at(7, 1.0)), at(7, 1.0)), Some(7));
-        assert_eq!(hashed(Some(at(7, 1.0)), at(9, 1.0)), None, "it is at work");
-        assert_eq!(hashed(Some(at(7, 1.0)), at(9, 2.0)), Some(9));
-        assert_eq!(hashed(Some(at(9, 2.0)), at(9, 0.0)), None, "etcd has started anew");
+        let before = at(7, true, true);
+        assert_eq!(hashed(before, at(7, false, true)), Some(7));
+        assert_eq!(hashed(before, at(7, true, true)), None, "it is at work");
+        assert_eq!(hashed(before, at(9, true, true)), Some(7), "never the running one");
+        assert_eq!(hashed(before, at(7, false, false)), None, "etcd has started anew");
     }
 }

@@ -8,10 +8,6 @@ use muster_api::protocol::names::{AGENT_PORT, METRICS_PORT};
 use super::turn::VolumeStats;
 use crate::pod_metrics::MetricsPage;
 
-/// The counters of started and finished snapshot streams.
-const BEGUN: &str = "grpc_server_started_total";
-const ENDED: &str = "grpc_server_handled_total";
-const SNAPSHOTS: &str = r#"grpc_method="Snapshot""#;
 const FREE: &str = "muster_agent_volume_free_bytes";
 
 /// Reads the metrics of the agent and the etcd in the pod with this client URL.
@@ -27,10 +23,9 @@ pub(super) async fn figures(url: &str, within: Duration) -> Result<VolumeStats> 
 }
 
 fn read(agent: &MetricsPage, etcd: &MetricsPage) -> Option<VolumeStats> {
-    let snapshots = |name| etcd.sum(name, SNAPSHOTS).unwrap_or(0.0) as u64;
     Some(VolumeStats {
         free: agent.sum(FREE, "")? as u64,
-        sends: snapshots(BEGUN).saturating_sub(snapshots(ENDED)),
+        sends: etcd.snapshots(),
     })
 }
 
