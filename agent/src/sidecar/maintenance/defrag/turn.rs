@@ -19,7 +19,8 @@ const ENOUGH_IF_SCARCE: u64 = 20;
 /// writes and compactions, a database soon grows back.
 const REST: Duration = Duration::from_secs(24 * 3_600);
 const REST_IF_SCARCE: Duration = Duration::from_secs(3_600);
-/// The size of the smallest cluster that tolerates one unresponsive voter.
+/// The size of the smallest cluster that tolerates one unresponsive voter. A smaller one is defragmented only while it
+/// refuses writes anyway.
 const FEWEST: usize = 3;
 /// The number of entries by which a member may lag and still count as caught up.
 const MOST_LAG: u64 = 1_000;
@@ -103,13 +104,16 @@ pub(super) fn next(me: MemberId, activity: Activity, members: &[Candidate], brie
         .filter(|(member, status)| member.compacted || is_due(status.usage, member.rested))
         .collect();
     due.sort_by_key(|(member, _)| member.id == me);
-    let Some((first, status)) = due.first().filter(|_| members.len() >= FEWEST) else {
+    let Some((first, status)) = due
+        .first()
+        .filter(|(_, status)| status.usage.full || members.len() >= FEWEST)
+    else {
         return DefragStep::Idle;
     };
     let why = activity.why().map(str::to_owned);
     let why = why
         .or_else(|| unrest(me, members))
-        .or_else(|| defragmentation_defect(&status.release.version));
+        .or_else(|| defragmentation_defect(&status.release.version).map(|defect| format!("{defect}, so upgrade etcd")));
     if let Some(why) = why {
         return DefragStep::Wait(waits(first, &why));
     }

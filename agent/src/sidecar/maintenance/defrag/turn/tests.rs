@@ -123,6 +123,18 @@ fn a_cluster_that_would_notice_is_left_alone() {
     assert_eq!(turn(&[large(1), large(2)]), DefragStep::Idle);
 }
 
+#[test]
+fn one_or_two_members_are_defragmented_while_they_refuse_writes() {
+    let full = |mut member: Candidate| {
+        member.status.as_mut().unwrap().usage.full = true;
+        member
+    };
+    let defragment = |id| DefragStep::Defragment(MemberId(id));
+    assert_eq!(turn(&[full(large(1))]), defragment(1));
+    assert_eq!(turn(&[full(large(1)), full(large(2))]), defragment(2));
+    assert_eq!(turn(&[full(large(1)), full(small(2))]), defragment(1));
+}
+
 /// The sentence about a cluster that was changed so.
 fn why(change: impl FnOnce(&mut [Candidate; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
