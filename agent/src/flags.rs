@@ -83,10 +83,8 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     if seat.certificates.are_used() {
         flags.extend(tls_flags(seat));
     }
-    // Whoever only names the usual mode has not asked to keep everything.
-    let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
     // The leader compacts for all members, and the old cluster may keep its history on purpose.
-    if !seat.migrating && !seat.options.iter().any(differs) {
+    if !seat.migrating && has_default_compaction(seat.options) {
         flags.extend(USUAL_COMPACTION.map(str::to_owned));
     }
     flags.extend_from_slice(seat.options);
@@ -113,6 +111,13 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
         ]),
     }
     flags
+}
+
+/// Whether Muster's default auto-compaction applies with these options. Naming only the default mode does not ask to keep
+/// every revision.
+pub(crate) fn has_default_compaction(options: &[String]) -> bool {
+    let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
+    !options.iter().any(differs)
 }
 
 /// The URLs at which etcd listens for clients, and those for HTTP alone, which leave the former to gRPC.

@@ -12,7 +12,8 @@ use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
-use muster_api::{EtcdCluster, EtcdClusterStatus, Names};
+use muster_api::values::flags::limits::QUOTA;
+use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -64,6 +65,14 @@ impl PermissionPart {
     }
 }
 
+impl SpecPart {
+    /// etcd's space quota, in bytes.
+    pub(crate) fn quota(&self) -> u64 {
+        let field = self.storage.quota.as_deref().and_then(quantity);
+        field.map_or_else(|| QUOTA.of(&self.etcd_options), |bytes| bytes as u64)
+    }
+}
+
 /// The part of `spec.network` that commands use.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -97,6 +106,7 @@ pub(crate) struct RestorePart {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StoragePart {
     pub(crate) size: Option<String>,
+    pub(crate) quota: Option<String>,
     pub(crate) storage_class_name: Option<String>,
     /// Set if the data is deleted with the pods.
     #[serde(default)]

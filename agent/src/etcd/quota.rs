@@ -3,11 +3,16 @@
 //! A member that exceeds its quota raises the `NOSPACE` alarm, and all members refuse writes until it is disarmed. The
 //! quota applies to the file, which never shrinks by itself: defragmentation reclaims the space of compacted revisions.
 
-use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, StatusResponse};
+use std::time::Duration;
+
+use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, CompactionOptions, StatusResponse};
 use muster_api::values::flags::limits::QUOTA;
 use muster_membership::MemberId;
 
 use super::{ALARMS_TIMEOUT, Etcd, Failure, LIST_TIMEOUT};
+
+/// The timeout for a compaction, which reads every key.
+const COMPACTION_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The database size and the alarms that a member reports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -49,8 +54,13 @@ impl DatabaseUsage {
         }
     }
 
+    /// This percentage of the quota, in bytes.
+    pub(crate) fn share(&self, percent: u64) -> u64 {
+        self.quota.unwrap_or_else(|| QUOTA.of(&[])) / 100 * percent
+    }
+
     fn exceeds(&self, percent: u64) -> bool {
-        self.size > self.quota.unwrap_or_else(|| QUOTA.of(&[])) / 100 * percent
+        self.size > self.share(percent)
     }
 
     /// Whether writes would be accepted for a while. Just below the quota, the alarm would return at once.
@@ -122,6 +132,22 @@ impl Etcd {
             Ok(disarmed)
         };
         self.ask(url, ALARMS_TIMEOUT, disarm).await
+    }
+
+    /// Compacts the history before `revision`, and waits until this member has deleted it. It is no error if a later
+    /// revision is already compacted.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub(crate) async fn compact(&self, url: &str, revision: u64) -> Result<(), Failure> {
+        let options = CompactionOptions::new().with_physical();
+        let compact = |mut client: Client| async move {
+            match client.compact(revision.cast_signed(), Some(options)).await {
+                Err(error) if error.to_string().contains("required revision has been compacted") => Ok(()),
+                answer => answer.map(drop),
+            }
+        };
+        self.ask(url, COMPACTION_TIMEOUT, compact).await
     }
 
     /// Disarms the `NOSPACE` alarm of every member.

@@ -10,6 +10,7 @@ use kube::api::DynamicObject;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::is_etcd_cluster;
+use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::protocol::birth::rollback;
 use muster_api::protocol::declared_users;
@@ -54,6 +55,8 @@ pub(crate) struct WorkloadReader {
     has_order: watch::Sender<bool>,
     /// True if a rollback is announced, as seen last.
     has_rollback: watch::Sender<bool>,
+    /// The setting of early compaction, as seen last.
+    early_compaction: watch::Sender<EarlyCompaction>,
     /// The settings for defragmentation, as seen last.
     defragmentation: watch::Sender<Defragmentation>,
     /// True if pods are of an earlier template, as seen last.
@@ -77,6 +80,7 @@ impl WorkloadReader {
             retires: watch::Sender::new(false),
             has_order: watch::Sender::new(false),
             has_rollback: watch::Sender::new(false),
+            early_compaction: watch::Sender::new(EarlyCompaction::Disabled),
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             rolls: watch::Sender::new(false),
         }
@@ -130,6 +134,11 @@ impl WorkloadReader {
     /// True if a rollback is announced, as seen last.
     pub(crate) fn has_rollback(&self) -> bool {
         *self.has_rollback.borrow()
+    }
+
+    /// The setting of early compaction, as seen last.
+    pub(crate) fn early_compaction(&self) -> EarlyCompaction {
+        *self.early_compaction.borrow()
     }
 
     /// The settings for defragmentation, as seen last.
@@ -248,6 +257,7 @@ impl WorkloadReader {
         self.has_order.send_replace(replacement::order(set).is_some());
         self.has_rollback
             .send_replace(set.annotations().contains_key(rollback::HINT));
+        self.early_compaction.send_replace(EarlyCompaction::of(set));
         self.defragmentation.send_replace(Defragmentation::of(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));

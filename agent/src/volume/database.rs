@@ -33,8 +33,8 @@ pub(crate) fn check_version(file: &Path, image: &str) -> Result<(), TooNew> {
 /// A database with which etcd would refuse every write.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the database has {size} bytes, so etcd would reject all writes with its quota of {quota}: set \
-     --quota-backend-bytes={} or more in spec.etcdOptions",
+    "the database has {size} bytes, so etcd would reject all writes with its quota of {quota}: raise \
+     spec.storage.quota, or set --quota-backend-bytes={} or more in spec.etcdOptions",
     size.saturating_mul(2)
 )]
 pub(crate) struct OverQuota {

@@ -83,6 +83,10 @@ fn an_invalid_spec_is_refused_with_a_message() {
         (json!({ "size": 1, "version": "3.8.0" }), "supported etcd version"),
         (json!({ "size": 1, "image": "a", "repository": "b" }), "not both"),
         (
+            json!({ "size": 1, "storage": { "quota": "4Gi" }, "etcdOptions": ["--quota-backend-bytes=1"] }),
+            "remove the flag",
+        ),
+        (
             json!({ "size": 1, "imagePullSecrets": [{ "name": "a" }, { "name": "" }] }),
             "must name a Secret",
         ),

@@ -128,6 +128,7 @@ reasons! {
     HealingWithdrawn: OperatorEvent, "The order to replace a member was withdrawn before the member was removed.";
     Hibernated: Condition OperatorEvent Backup, "spec.size is 0 and there are no pods. PVCs keep the data; ephemeral storage does not.";
     Hibernating: Condition OperatorEvent, "spec.size is 0 and the pods are terminating. No member is removed.";
+    HistoryShortened: AgentEvent, "The leader's agent compacted early to stay within the space quota; the message says how much history is left.";
     ImagePullBackOff: Condition OperatorEvent Backup, "A container image cannot be pulled.";
     InvalidBackup: Backup, "A backup setting is invalid; the message names it.";
     InvalidSpec: Condition OperatorEvent, "The spec is invalid; the message names the field.";

@@ -104,7 +104,8 @@ impl EventLog {
         event.filter(|event| self.is_new(event, now))
     }
 
-    fn is_new(&mut self, event: &SeatEvent, now: Time) -> bool {
+    /// Records the Event. Returns false if one like it was sent recently.
+    pub(crate) fn is_new(&mut self, event: &SeatEvent, now: Time) -> bool {
         self.published.retain(|_, at| now.since(*at) < REPEAT_AFTER);
         let key = (event.reason, event.member);
         let new = !self.published.contains_key(&key);

@@ -4,6 +4,7 @@
 //! task's input from a [`MemberView`].
 
 mod auth;
+mod compaction;
 mod defrag;
 mod downgrade;
 mod former_alarms;
@@ -13,9 +14,13 @@ mod task;
 mod users;
 pub(crate) mod wal_upgrade;
 
+use std::sync::Arc;
+
 use muster_api::protocol::status_report::DataHash;
+use muster_membership::Time;
 
 use self::auth::Auth;
+use self::compaction::{Compaction, Reclaim};
 use self::defrag::Defrag;
 use self::downgrade::Downgrade;
 use self::former_alarms::FormerAlarms;
@@ -26,6 +31,7 @@ use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
 use super::member::MemberView;
 use crate::kubernetes::Publisher;
+use crate::kubernetes::events::SeatEvent;
 
 /// All maintenance tasks of one agent.
 #[derive(Debug)]
@@ -35,6 +41,7 @@ pub(crate) struct Maintenance {
     downgrade: Downgrade,
     quota_alarm: QuotaAlarm,
     former_alarms: FormerAlarms,
+    compaction: Compaction,
     defrag: Defrag,
     hash_check: HashCheck,
     wal_upgrade: WalUpgrade,
@@ -45,13 +52,14 @@ impl Maintenance {
     ///
     /// # Errors
     /// The etcd options cannot be parsed.
-    pub(crate) fn start(ctx: &Context, publisher: &Publisher) -> anyhow::Result<Self> {
+    pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher) -> anyhow::Result<Self> {
         Ok(Self {
             auth: Auth::start(ctx, publisher.auth.clone()),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
             quota_alarm: QuotaAlarm::start(ctx)?,
             former_alarms: FormerAlarms::start(ctx),
+            compaction: Compaction::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             hash_check: HashCheck::start(ctx),
             wal_upgrade: WalUpgrade::start(ctx),
@@ -64,6 +72,7 @@ impl Maintenance {
         self.downgrade.update(view);
         self.quota_alarm.update(view);
         self.former_alarms.update(view);
+        self.compaction.update(view);
         self.defrag.update(view);
         self.auth.update(view);
         self.users.update(view);
@@ -73,6 +82,20 @@ impl Maintenance {
     /// Whether the local database is close to its quota.
     pub(crate) fn database_is_nearly_full(&self) -> bool {
         self.quota_alarm.is_nearly_full()
+    }
+
+    /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
+    pub(crate) fn database_message(&self) -> String {
+        let state = self.defrag.message();
+        self.compaction.message(match self.defrag.is_automatic() {
+            true => Reclaim::Automatic(&state),
+            false => Reclaim::Manual,
+        })
+    }
+
+    /// The Event of an early compaction that has just ended.
+    pub(crate) fn compaction_event(&self, now: Time) -> Option<SeatEvent> {
+        self.compaction.event(now)
     }
 
     /// Describes the running or pending defragmentation; empty if there is none.

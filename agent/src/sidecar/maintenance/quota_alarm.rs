@@ -1,7 +1,7 @@
 //! Disarms the `NOSPACE` alarm. The leader's agent does this. etcd never disarms it, and keeps refusing writes even
 //! after space was freed or the quota was raised.
 //!
-//! [`super::defrag`] frees space if enough has been compacted. Anything else is up to an administrator.
+//! [`super::compaction`] and [`super::defrag`] free the space that history takes. Live data is up to an administrator.
 
 use std::time::Duration;
 

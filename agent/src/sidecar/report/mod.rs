@@ -132,6 +132,10 @@ impl Reporter {
                 self.events.send(event);
             }
         }
+        let compacted = maintenance.compaction_event(now);
+        if let Some(event) = compacted.filter(|event| self.event_log.is_new(event, now)) {
+            self.events.send(event);
+        }
     }
 
     /// Records the phase, reason and message. A change is logged and sent to the waiting preStop hooks.
@@ -165,6 +169,7 @@ impl Reporter {
             clock_ahead_seconds: self.ctx.api.clock.ahead(),
             alarms: alarms(member),
             database_is_nearly_full: facts.maintenance.database_is_nearly_full(),
+            database_message: facts.maintenance.database_message(),
             differs_at: facts.maintenance.data_differs_at(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,

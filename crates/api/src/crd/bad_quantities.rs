@@ -59,7 +59,10 @@ fn visit(path: &str, value: &Value, found: &mut Vec<BadQuantity>) {
         let mut one = |name: &str, measure| found.extend(judge(&format!("{path}.{name}"), &field[name], measure));
         match name.as_str() {
             "resources" => resources(&path, field, found),
-            "storage" => one("size", Measure::Bytes),
+            "storage" => {
+                one("size", Measure::Bytes);
+                one("quota", Measure::Bytes);
+            }
             "emptyDir" | "ephemeral" => one("sizeLimit", Measure::Bytes),
             "resourceFieldRef" => one("divisor", Measure::Other),
             _ => {}

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::crd::auth::Auth;
 use crate::crd::backup::restore::Bootstrap;
 use crate::crd::backup::rules::{one_origin, same_bootstrap};
+use crate::crd::compaction::EarlyCompaction;
 use crate::crd::defragmentation::Defragmentation;
 use crate::crd::deprecated::{Scheduling, one_placement, one_retention};
 use crate::crd::healing::Healing;
@@ -57,7 +58,7 @@ use crate::values::revision::RevisionScale;
     validation = same_bootstrap()
 )]
 #[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
-#[x_kube(validation = permissions_need_auth(), validation = users_need_tls())]
+#[x_kube(validation = permissions_need_auth(), validation = users_need_tls(), validation = rules::one_quota())]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterSpec {
     /// Desired number of members, from 0 to 9. Prefer an odd number: an even number of
@@ -195,6 +196,12 @@ pub struct EtcdClusterSpec {
     #[x_kube(merge_strategy = ListMerge::Map(vec!["name".into()]))]
     pub users: Vec<User>,
 
+    /// Whether the agents compact before history fills the database, and when it has:
+    /// Enabled, Disabled or Auto. Auto is on unless etcdOptions configures
+    /// auto-compaction. Changing this replaces no pods. Default: Auto.
+    #[serde(default, skip_serializing_if = "EarlyCompaction::is_default")]
+    pub early_compaction: EarlyCompaction,
+
     /// Defragmentation of the members' databases, which returns free space to the file
     /// system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -320,6 +327,13 @@ pub struct Storage {
     #[schemars(length(max = 32))]
     pub size: Option<String>,
 
+    /// etcd's space quota, as a Kubernetes quantity such as 4Gi. etcd rejects writes
+    /// when a database file reaches it. Changing it replaces the pods. Do not also set
+    /// --quota-backend-bytes in etcdOptions. Default: 2Gi.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    pub quota: Option<String>,
+
     /// StorageClass of the volumes. After a change, run kubectl muster replace for each
     /// pod to give it a volume of the new class. Default: the default StorageClass of
     /// the Kubernetes cluster.
@@ -443,6 +457,7 @@ impl EtcdClusterSpec {
             tls: None,
             auth: None,
             users: Vec::new(),
+            early_compaction: EarlyCompaction::default(),
             defragmentation: None,
             healing: None,
             revision_scale: None,

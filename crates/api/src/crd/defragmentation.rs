@@ -12,8 +12,8 @@ use crate::protocol::workload::{DEFRAGMENTATION, Replicated};
 pub struct Defragmentation {
     /// How defragmentation is triggered. With Automatic, the agents defragment a
     /// database that is mostly free space, one member at a time and the leader last.
-    /// This applies only to clusters with at least 3 members. With Manual, or with
-    /// ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
+    /// With 1 or 2 members, they do so only when etcd rejects writes. With Manual, or
+    /// with ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
     #[serde(default)]
     pub mode: DefragmentationMode,
     /// Maintenance window in which the agents may start to defragment a member. A

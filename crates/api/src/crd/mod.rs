@@ -7,6 +7,7 @@ pub mod auth;
 pub mod backup;
 pub mod bad_quantities;
 pub mod cluster;
+pub mod compaction;
 pub mod conditions;
 pub mod defragmentation;
 pub mod deprecated;

@@ -134,6 +134,15 @@ pub(crate) fn one_image() -> Rule {
     )
 }
 
+/// Two ways to set the space quota would contradict each other.
+pub(crate) fn one_quota() -> Rule {
+    rule(
+        "!(has(self.storage) && has(self.storage.quota) && has(self.etcdOptions) && \
+         self.etcdOptions.exists(option, option.startsWith('--quota-backend-bytes')))",
+        "set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag",
+    )
+}
+
 /// Only Services of type NodePort or LoadBalancer have node ports.
 pub(crate) fn node_port() -> Rule {
     rule(

@@ -254,6 +254,10 @@ pub struct SeatStatus {
     /// True if the member's database has less than 20% of its space quota left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub database_is_nearly_full: bool,
+    /// What fills the database, or that its history is compacted early, with the next
+    /// step. Only the leader's seat has it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub database_message: String,
     /// Revision at which the member's data was found to differ from that of the
     /// majority. Absent if the data is consistent, or if that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]

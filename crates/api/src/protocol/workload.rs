@@ -75,6 +75,9 @@ pub const RETIRE: &str = "etcd.etcd.io/retire";
 /// Annotation: the EtcdCluster's defragmentation settings, unless they are the defaults.
 pub const DEFRAGMENTATION: &str = "etcd.etcd.io/defragmentation";
 
+/// Annotation: the EtcdCluster's setting of early compaction, unless it is the default.
+pub const EARLY_COMPACTION: &str = "etcd.etcd.io/early-compaction";
+
 /// Annotation: the IDs, separated by commas, of the etcd clusters that this one has replaced. This copy outlives the
 /// birth record, because members of those clusters may return at any time, and must not serve beside this one.
 pub const PREDECESSORS: &str = "etcd.etcd.io/predecessors";
@@ -104,6 +107,7 @@ pub const ANNOTATIONS: &[&str] = &[
     BACKUP_ASKED,
     RETIRE,
     DEFRAGMENTATION,
+    EARLY_COMPACTION,
     PREDECESSORS,
     DIFFERING,
 ];

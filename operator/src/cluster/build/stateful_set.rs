@@ -14,7 +14,7 @@ use muster_api::protocol::declared_users;
 use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
-    DOWNGRADE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, VERSION,
+    DOWNGRADE, EARLY_COMPACTION, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, VERSION,
 };
 
 use super::{metadata, selector};
@@ -77,6 +77,8 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend((!before.is_empty()).then(|| (PREDECESSORS.to_owned(), before.join(","))));
         let settings = cluster.spec.defragmentation.text();
         annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
+        let early = cluster.spec.early_compaction.text();
+        annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
         metadata.annotations = Some(annotations);
     }
     StatefulSet {

@@ -100,7 +100,7 @@ impl ExistingData {
             let present = self.version.to_complete(spec.version, &refusal).ok_or(refusal)?;
             wanted.version = Some(present.version.to_string());
             (wanted.image, wanted.repository) = (Some(present.image), None);
-            wanted.etcd_options = present.options;
+            (wanted.etcd_options, wanted.storage.quota) = (present.options, None);
             versions.next = Some(present.next);
             spec = validate(cluster, &wanted)?;
         }

@@ -93,6 +93,9 @@ pub(crate) enum Invalid {
     /// Both `image` and `repository` are set.
     #[error("set image or repository, not both: image is a complete reference")]
     TwoImages,
+    /// Both `storage.quota` and its flag are set.
+    #[error("set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag")]
+    TwoQuotas,
     /// `repository` has a tag, a digest or a scheme.
     #[error(
         "the field spec.repository is {0:?}, but takes no tag, digest or scheme: write, for example, \
@@ -125,7 +128,7 @@ pub(crate) enum Invalid {
     HibernationDuringMigration,
     /// The quota is lowered during a migration. A seat that exceeds it would stop all writes in the old cluster.
     #[error(
-        "spec.etcdOptions lowers --quota-backend-bytes during a migration, which could make the old cluster refuse all writes: keep the value until the old members have left"
+        "the spec lowers the space quota (spec.storage.quota or --quota-backend-bytes) during a migration, which could make the old cluster refuse all writes: keep the value until the old members have left"
     )]
     QuotaLowered,
     /// The birth record shows a migration that the spec omits or gives other endpoints for. The seats would remain

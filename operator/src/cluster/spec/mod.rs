@@ -8,6 +8,7 @@ use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::{
     AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
 };
+use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::crd::healing::HealingSettings;
 use muster_api::crd::migration::Migration;
@@ -87,6 +88,7 @@ pub(crate) struct ValidSpec {
     /// The transport that the pods use once any switch to or from TLS is complete.
     pub(crate) transport: Transport,
     pub(crate) defragmentation: Defragmentation,
+    pub(crate) early_compaction: EarlyCompaction,
     pub(crate) healing: HealingSettings,
     /// The retention of PVCs when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
@@ -187,7 +189,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         pods: PodOptions {
             image: image(spec, version)?,
             image_pull_secrets: spec.image_pull_secrets.clone(),
-            options: spec.etcd_options.clone(),
+            options: quantities::etcd_options(spec)?,
             resources: spec.resources.clone(),
             agent_resources: agent.resources,
             agent_log: agent.log_level,
@@ -210,6 +212,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         users: users::check(cluster, spec),
         transport,
         defragmentation: defragmentation(spec)?,
+        early_compaction: spec.early_compaction,
         healing: spec.healing.clone().unwrap_or_default().settings()?,
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,

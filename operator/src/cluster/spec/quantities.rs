@@ -1,9 +1,33 @@
 //! Validates the quantities of a spec.
 
-use muster_api::crd::bad_quantities;
+use muster_api::crd::bad_quantities::{self, FEWEST_BYTES};
 use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
+use muster_api::quantity;
+use muster_api::values::flags::limits::QUOTA;
 
 use super::Invalid;
+
+/// `spec.etcdOptions`, with the flag for `spec.storage.quota`.
+///
+/// # Errors
+/// Both set the quota, or it is not a usable size.
+pub(super) fn etcd_options(spec: &EtcdClusterSpec) -> Result<Vec<String>, Invalid> {
+    let mut options = spec.etcd_options.clone();
+    let Some(quota) = &spec.storage.quota else {
+        return Ok(options);
+    };
+    if options.iter().any(|option| option.starts_with(QUOTA.flag)) {
+        return Err(Invalid::TwoQuotas);
+    }
+    let usable = f64::from(FEWEST_BYTES)..i64::MAX as f64;
+    let bytes = quantity(quota).filter(|bytes| usable.contains(bytes)).ok_or_else(|| {
+        Invalid::Quantity(format!(
+            "spec.storage.quota {quota:?} is not a size from 1M to 7Ei: write, for example, 4Gi"
+        ))
+    })?;
+    options.push(format!("{}={}", QUOTA.flag, bytes as u64));
+    Ok(options)
+}
 
 /// The messages about quantities that work, but probably not as meant.
 ///
@@ -41,6 +65,23 @@ mod tests {
             validate(&cluster, &cluster.spec).unwrap_err().to_string(),
             r#"the field spec.agent.resources.limits.memory "512" is a number of bytes: write, for example, 512Mi"#
         );
+    }
+
+    #[test]
+    fn the_quota_becomes_etcds_flag_unless_it_is_unusable_or_set_twice() {
+        let options = |quota: &str, options: &[&str]| {
+            let cluster = cluster(json!({ "size": 3, "storage": { "quota": quota }, "etcdOptions": options }));
+            let valid = validate(&cluster, &cluster.spec);
+            valid.map_or_else(|invalid| invalid.to_string(), |spec| spec.pods.options.join(" "))
+        };
+        assert_eq!(
+            options("1.5Gi", &["--pre-vote"]),
+            "--pre-vote --quota-backend-bytes=1610612736"
+        );
+        assert!(options("4Gi", &["--quota-backend-bytes=1"]).contains("not both"));
+        for quota in ["4", "512m", "0", "-1Gi", "4GB", "9Ei"] {
+            assert!(options(quota, &[]).contains("spec.storage.quota"), "{quota}");
+        }
     }
 
     #[test]

@@ -25,8 +25,8 @@ pub(super) fn quota(spec: &ValidSpec) -> Option<Finding> {
     let quota = QUOTA.of(&spec.pods.options);
     let needed = quota.checked_add(BESIDE_DATABASE).filter(|needed| bytes < *needed)?;
     let lower = match bytes.saturating_sub(BESIDE_DATABASE) {
-        0 => String::new(),
-        room => format!(", or set {}={room} or less in spec.etcdOptions", QUOTA.flag),
+        ..0x10_0000 => String::new(),
+        room => format!(", or set spec.storage.quota to {}Mi or less", room >> 20),
     };
     let message = format!(
         "{field} is {size} ({bytes} bytes), too small for etcd's space quota of {quota} bytes and its WAL: the disk \
@@ -68,7 +68,7 @@ mod tests {
     fn a_volume_has_to_hold_the_quota_and_the_wal() {
         let small = warned(json!({ "size": "1Gi" }), 0).unwrap();
         assert!(
-            small.contains("at least 3Gi, or set --quota-backend-bytes=536870912"),
+            small.contains("at least 3Gi, or set spec.storage.quota to 512Mi"),
             "{small}"
         );
         assert!(warned(json!({}), 8 << 30).unwrap().contains("at least 9Gi"));

@@ -17,7 +17,13 @@ const CPUS: &str = "must be a number of CPUs such as 2, \"0.5\" or 500m, where m
 /// The checks for the field at `place`, if it holds quantities.
 pub(super) fn checks(schema: &mut JSONSchemaProps, place: &Place) -> Vec<Check> {
     let name = place.to_string();
-    if name == "spec.storage.size" || name == "spec.storage.ephemeral.sizeLimit" {
+    if [
+        "spec.storage.size",
+        "spec.storage.quota",
+        "spec.storage.ephemeral.sizeLimit",
+    ]
+    .contains(&name.as_str())
+    {
         explain_numbers(schema, place);
         vec![bytes(place.clone(), name.ends_with("Limit"))]
     } else if name.ends_with(".emptyDir.sizeLimit") {

@@ -16,10 +16,6 @@ use crate::view::detail::ClusterDetail;
 use crate::view::messages::split;
 use crate::view::rank::affected_pod;
 
-/// etcd's default quota, in bytes.
-const DEFAULT_QUOTA: u64 = 2 << 30;
-/// The flag that overrides the quota.
-const QUOTA: &str = "--quota-backend-bytes";
 /// Database size, in percent of the quota, that triggers a warning.
 const NEARLY_FULL: u64 = 80;
 /// Minimum reclaimable bytes for which a defragmentation is recommended.
@@ -228,12 +224,12 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
 }
 
 fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let options = &examined.cluster.spec.etcd_options;
-    let named = options
-        .iter()
-        .find_map(|option| option.strip_prefix(QUOTA)?.strip_prefix('=')?.parse().ok());
-    let named = named.filter(|quota| *quota > 0).unwrap_or(DEFAULT_QUOTA);
-    let mut found = vec![];
+    let named = examined.cluster.spec.quota();
+    let seats = examined.cluster.status.iter().flat_map(|status| &status.seats);
+    let told = seats.filter(|seat| !seat.database_message.is_empty()).take(1);
+    let mut found: Vec<_> = told
+        .map(|seat| Diagnosis::warning(&seat.database_message, "See docs/guides/defragmentation.md."))
+        .collect();
     for (name, figures) in answering(examined) {
         let size = figures.database_bytes;
         let quota = figures.database_quota_bytes.unwrap_or(named);
@@ -244,7 +240,7 @@ fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
                 bytes(size),
                 percent(size, quota)
             );
-            let advice = format!("Compact and defragment, or raise {QUOTA} in spec.etcdOptions.");
+            let advice = "Compact and defragment, or raise spec.storage.quota.";
             found.push(Diagnosis::warning(sentence, advice));
         } else if free >= WORTH_IT && free > size / 2 {
             let sentence = format!(

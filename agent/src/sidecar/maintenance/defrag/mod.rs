@@ -105,6 +105,11 @@ impl Defrag {
         self.message.borrow().clone()
     }
 
+    /// Whether the agents defragment at all.
+    pub(super) fn is_automatic(&self) -> bool {
+        self.workload.defragmentation().mode == DefragmentationMode::Automatic
+    }
+
     fn input(&self, view: &MemberView<'_>) -> DefragInput {
         let list = view.observed.local_list.as_ref()?;
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
@@ -285,8 +290,10 @@ impl DefragWorker {
     }
 }
 
-/// The compaction revision of the etcd at this client URL; `None` if it has never compacted, or does not report it.
+/// The compaction revision of the etcd at this client URL; `None` if it has never compacted, is still
+/// compacting, or does not report it.
 async fn compaction_revision(url: &str) -> Option<i64> {
     let page = MetricsPage::read(url, METRICS_PORT, ANSWER_TIMEOUT).await.ok()?;
-    page.last_compaction().revision
+    let compaction = page.last_compaction();
+    compaction.revision.filter(|_| !compaction.running)
 }

@@ -24,16 +24,20 @@ impl HealthInput<'_> {
             (
                 Reason::DatabaseFull,
                 "etcd is rejecting writes because a member has reached its space quota (alarm NOSPACE). Raise \
-                 --quota-backend-bytes in spec.etcdOptions or on the old members, whichever is lower, then run \
+                 spec.storage.quota, or --quota-backend-bytes on the old members, whichever is lower, then run \
                  `etcdctl alarm disarm`: the agents do not clear the alarm during a migration.",
             )
         } else if self.is_raised("NOSPACE") {
-            (
-                Reason::DatabaseFull,
-                "etcd is rejecting writes because it has reached its space quota (alarm NOSPACE). Compact old \
-                 revisions (`etcdctl compact`) and defragment (`kubectl muster defrag`), or raise \
-                 --quota-backend-bytes in spec.etcdOptions. The alarm clears automatically once there is free space.",
-            )
+            let cure = self.database_message().unwrap_or(
+                "Compact old revisions (`etcdctl compact`, or spec.earlyCompaction: Enabled) and defragment (`kubectl \
+                 muster defrag`), or raise spec.storage.quota. The alarm clears automatically once there is free space.",
+            );
+            return Some(Trouble {
+                reason: Reason::DatabaseFull,
+                message: format!(
+                    "etcd is rejecting writes because it has reached its space quota (alarm NOSPACE). {cure}"
+                ),
+            });
         } else {
             return self.difference().map(|message| Trouble {
                 reason: Reason::MembersDiffer,
@@ -71,16 +75,24 @@ impl HealthInput<'_> {
         })
     }
 
+    /// What the leader's agent says about the database.
+    fn database_message(&self) -> Option<&str> {
+        let seats = self.current_seats().filter(|seat| self.is_ready(seat));
+        seats
+            .map(|seat| seat.database_message.as_str())
+            .find(|message| !message.is_empty())
+    }
+
     /// The message about databases that are near their space quota.
     pub(super) fn nearly_full(&self) -> Option<String> {
         let full = self.current_seats().filter(|seat| seat.database_is_nearly_full);
         let names: Vec<&str> = full.map(|seat| seat.name.as_str()).collect();
         (!names.is_empty()).then(|| {
+            let usage = format!("See what fills it with `kubectl muster usage {}`.", self.names());
             format!(
-                "The database of {} has less than 20% of its space quota left. etcd rejects writes at the quota. \
-                 Check usage with `kubectl muster status {} --output wide`.",
+                "The database of {} has less than 20% of its space quota left. etcd rejects writes at the quota. {}",
                 names.join(" and "),
-                self.names()
+                self.database_message().unwrap_or(&usage)
             )
         })
     }

@@ -49,3 +49,16 @@ fn a_database_near_its_quota_is_warned_about_and_nothing_else() {
     assert!(health.finding(DATABASE_NEARLY_FULL).unwrap().message.contains("db-2"));
     assert_eq!((health.phase.name(), health.holds(READY)), ("Ready", Some(true)));
 }
+
+#[test]
+fn the_leaders_agent_gives_the_cause_and_the_cure_before_and_at_the_quota() {
+    let mut case = at_rest(3);
+    case.status.seats[0].database_message = "Live data.".to_owned();
+    case.status.seats[2].database_is_nearly_full = true;
+    case.status.seats[2].alarms = vec!["NOSPACE".to_owned()];
+    let health = case.assess();
+    for kind in [DATABASE_NEARLY_FULL, DEGRADED] {
+        let message = &health.finding(kind).unwrap().message;
+        assert!(message.ends_with(". Live data."), "{message}");
+    }
+}

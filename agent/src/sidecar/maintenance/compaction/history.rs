@@ -1,0 +1,164 @@
+//! Estimates when the revisions that etcd still has were written, and how much space they take. etcd reports neither, so
+//! this follows the revision and the bytes in use. No I/O and no clock.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use muster_membership::Time;
+
+use crate::etcd::DatabaseUsage;
+
+/// The number of spans above which the older ones are merged.
+const MOST_SPANS: usize = 256;
+/// The period over which the write rate is averaged.
+const RATE_PERIOD: Duration = Duration::from_secs(10);
+
+/// Consecutive revisions.
+#[derive(Debug, Clone, Copy)]
+struct Span {
+    /// The last of them.
+    revision: u64,
+    /// When it was first seen. All of them are at least that old.
+    seen: Time,
+    /// By how much they made the database grow. New keys count too, although no compaction frees them.
+    bytes: u64,
+}
+
+/// The revisions since the last known compaction.
+#[derive(Debug, Clone)]
+pub(super) struct History {
+    compacted: u64,
+    /// When that revision was first seen.
+    oldest: Time,
+    /// Oldest first.
+    spans: VecDeque<Span>,
+    /// The latest revision.
+    revision: u64,
+    /// The most bytes in use since the last compaction. The figure wavers by a few pages, which is not growth.
+    peak: u64,
+    bytes_per_revision: u64,
+    /// The growth within [`RATE_PERIOD`].
+    recent: VecDeque<(Time, u64)>,
+    started: Time,
+}
+
+impl History {
+    /// Starts with a database whose past is unknown: all of it may be history, and may have been written just now.
+    pub(super) fn new(usage: DatabaseUsage, now: Time) -> Self {
+        let all = Span {
+            revision: usage.revision,
+            seen: now,
+            bytes: usage.used,
+        };
+        Self {
+            compacted: 0,
+            oldest: now,
+            spans: [all].into(),
+            revision: usage.revision,
+            peak: usage.used,
+            bytes_per_revision: 0,
+            recent: VecDeque::new(),
+            started: now,
+        }
+    }
+
+    /// Records the revisions since the last call.
+    pub(super) fn record(&mut self, usage: DatabaseUsage, now: Time) {
+        self.recent.retain(|(at, _)| now.since(*at) < RATE_PERIOD);
+        let revisions = usage.revision.saturating_sub(self.revision);
+        if revisions == 0 {
+            return;
+        }
+        let bytes = if usage.used < self.peak - self.peak / 100 {
+            // A compaction hides what was written meanwhile.
+            self.peak = usage.used;
+            (revisions.saturating_mul(self.bytes_per_revision)).min(usage.used)
+        } else {
+            let grown = usage.used.saturating_sub(self.peak);
+            self.peak += grown;
+            self.bytes_per_revision = grown / revisions;
+            grown
+        };
+        self.revision = usage.revision;
+        self.recent.push_back((now, bytes));
+        self.spans.push_back(Span {
+            revision: usage.revision,
+            seen: now,
+            bytes,
+        });
+        if self.spans.len() > MOST_SPANS {
+            self.merge_older_half();
+        }
+    }
+
+    fn merge_older_half(&mut self) {
+        let older: Vec<Span> = self.spans.drain(..MOST_SPANS / 2).collect();
+        for [first, second] in older.as_chunks().0.iter().rev() {
+            self.spans.push_front(Span {
+                bytes: first.bytes + second.bytes,
+                ..*second
+            });
+        }
+    }
+
+    /// Records that etcd has compacted up to `revision`, at anybody's request.
+    pub(super) fn compact(&mut self, revision: u64) {
+        while let Some(span) = self.spans.front_mut().filter(|_| self.compacted < revision) {
+            self.oldest = span.seen;
+            if span.revision > revision {
+                span.bytes = share(span.bytes, span.revision - revision, span.revision - self.compacted);
+                break;
+            }
+            self.compacted = span.revision;
+            self.spans.pop_front();
+        }
+        self.compacted = self.compacted.max(revision.min(self.revision));
+    }
+
+    /// The revision of the last known compaction.
+    pub(super) fn compacted(&self) -> u64 {
+        self.compacted
+    }
+
+    /// The latest revision.
+    pub(super) fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    /// The most that a compaction frees if it keeps the revisions of the last `period`.
+    pub(super) fn bytes_before(&self, period: Duration, now: Time) -> u64 {
+        let older = self.spans.iter().take_while(|span| now.since(span.seen) >= period);
+        older.map(|span| span.bytes).sum()
+    }
+
+    /// The revision up to which the oldest revisions take `bytes`.
+    pub(super) fn revision_after(&self, mut bytes: u64) -> u64 {
+        let mut start = self.compacted;
+        for span in &self.spans {
+            let revisions = span.revision.saturating_sub(start);
+            if bytes <= span.bytes {
+                return start + share(revisions, bytes, span.bytes).max(1).min(revisions);
+            }
+            (bytes, start) = (bytes - span.bytes, span.revision);
+        }
+        start
+    }
+
+    /// The time since the oldest revision was written, at least.
+    pub(super) fn age(&self, now: Time) -> Duration {
+        now.since(self.oldest)
+    }
+
+    /// The bytes that would be written within `period` at the recent rate.
+    pub(super) fn growth(&self, period: Duration, now: Time) -> u64 {
+        let known = now.since(self.started).clamp(Duration::from_secs(1), RATE_PERIOD);
+        let bytes = self.recent.iter().map(|(_, bytes)| bytes).sum();
+        share(bytes, period.as_secs(), known.as_secs())
+    }
+}
+
+/// `amount * part / whole`, without overflow.
+fn share(amount: u64, part: u64, whole: u64) -> u64 {
+    let exact = u128::from(amount) * u128::from(part) / u128::from(whole.max(1));
+    u64::try_from(exact).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,184 @@
+//! Compacts early, before history fills the database, and when it has. The leader's agent does this. Every agent follows
+//! the growth of its database, so that a new leader's agent knows the history.
+//!
+//! No lock is needed: etcd refuses a compaction that another one has overtaken.
+
+mod history;
+mod message;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use muster_api::Reason;
+use muster_api::protocol::names::METRICS_PORT;
+use muster_membership::{Identity, Time};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+pub(super) use self::message::Reclaim;
+use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
+use super::task::Task;
+use crate::etcd::{DatabaseUsage, Failure};
+use crate::flags::has_default_compaction;
+use crate::kubernetes::events::SeatEvent;
+use crate::pod_metrics::MetricsPage;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
+
+/// The timeout for a member's metrics. A member that is down must not delay a compaction for long.
+const METRICS_TIMEOUT: Duration = Duration::from_millis(500);
+/// The pause after a failed compaction.
+const FAILURE_PAUSE: Duration = Duration::from_secs(2);
+/// For how long after a compaction its Event is offered.
+const NEWS: Duration = Duration::from_secs(10);
+
+/// The local member's Status.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Sample {
+    identity: Identity,
+    usage: DatabaseUsage,
+    now: Time,
+    /// Whether this agent may compact.
+    acts: bool,
+}
+
+/// What the leader's agent has to report.
+#[derive(Debug, Default)]
+struct Outcome {
+    finding: Option<Finding>,
+    last: Option<Compacted>,
+    /// Why the compaction that is due has failed.
+    failure: Option<Failure>,
+}
+
+/// Keeps the history within the quota.
+#[derive(Debug)]
+pub(super) struct Compaction {
+    ctx: Arc<Context>,
+    options: Vec<String>,
+    outcome: watch::Receiver<Outcome>,
+    task: Task<Option<Sample>>,
+}
+
+impl Compaction {
+    /// Starts the task.
+    ///
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
+        let (sender, outcome) = watch::channel(Outcome::default());
+        Ok(Self {
+            options: ctx.config.options()?,
+            task: Task::spawn(|samples| work(ctx.clone(), samples, sender)),
+            ctx: ctx.clone(),
+            outcome,
+        })
+    }
+
+    /// Passes on the local member's Status.
+    ///
+    /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
+    /// `CORRUPT` is raised, because etcd refuses.
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        let is_on = (self.ctx.workload.early_compaction()).is_on(has_default_compaction(&self.options));
+        let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
+        self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
+            identity: status.identity,
+            usage: view.usage.with_options(&self.options),
+            now: view.now,
+            acts: view.leads && is_on && !migrates && !view.usage.corrupt,
+        }));
+    }
+
+    /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
+    pub(super) fn message(&self, reclaim: Reclaim<'_>) -> String {
+        let outcome = self.outcome.borrow();
+        if let Some(failure) = &outcome.failure {
+            return format!(
+                "The leader's agent cannot compact the history ({failure}). Run `etcdctl compact` as root."
+            );
+        }
+        outcome.finding.map_or_else(String::new, |finding| {
+            let config = &self.ctx.config;
+            message::message(finding, reclaim, &format!("{} -n {}", config.cluster, config.namespace))
+        })
+    }
+
+    /// The Event of a compaction that has just ended. The caller drops repetitions.
+    pub(super) fn event(&self, now: Time) -> Option<SeatEvent> {
+        let kept = self
+            .outcome
+            .borrow()
+            .last
+            .filter(|last| now.since(last.at) < NEWS)?
+            .kept;
+        Some(SeatEvent {
+            warning: kept < MINIMUM,
+            reason: Reason::HistoryShortened,
+            note: format!(
+                "compacted early to stay within the space quota; about {} s of history are left",
+                kept.as_secs()
+            ),
+            seat: self.ctx.seat,
+            member: None,
+        })
+    }
+}
+
+async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, outcome: watch::Sender<Outcome>) {
+    let mut known: Option<(Identity, Compactor)> = None;
+    while samples.changed().await.is_ok() {
+        let Some(sample) = *samples.borrow_and_update() else {
+            outcome.send_replace(Outcome::default());
+            continue;
+        };
+        known = known.filter(|(identity, _)| *identity == sample.identity);
+        let (_, compactor) = known.get_or_insert_with(|| (sample.identity, Compactor::new(sample.usage, sample.now)));
+        let mut failure = None;
+        if compactor.observe(sample.usage, sample.now) && sample.acts {
+            let target = compactor.decide(survey(&ctx).await);
+            let still_acts = (*samples.borrow()).is_some_and(|now| now.acts && now.identity == sample.identity);
+            if let Some(revision) = target.filter(|_| still_acts) {
+                failure = compact(&ctx, compactor, revision).await.err();
+            }
+        }
+        let has_failed = failure.is_some();
+        outcome.send_replace(Outcome {
+            finding: compactor.report().filter(|_| sample.acts),
+            last: compactor.last(),
+            failure,
+        });
+        if has_failed {
+            sleep(FAILURE_PAUSE).await;
+        }
+    }
+}
+
+async fn compact(ctx: &Context, compactor: &mut Compactor, revision: u64) -> Result<(), Failure> {
+    let done = ctx.etcd.compact(&ctx.local_url(), revision).await;
+    done.inspect_err(|error| tracing::info!(revision, %error, "failed to compact"))?;
+    compactor.compacted(revision, ctx.now());
+    let kept_seconds = compactor.last().map(|last| last.kept.as_secs());
+    tracing::info!(revision, kept_seconds, "compacted early to stay within the space quota");
+    Ok(())
+}
+
+/// Reads the members' metrics; `None` if the local member's are unavailable.
+async fn survey(ctx: &Context) -> Option<Survey> {
+    let read = async |url: &str| MetricsPage::read(url, METRICS_PORT, METRICS_TIMEOUT).await.ok();
+    let url = ctx.local_url();
+    let members = ctx.etcd.listed_members(&url).await.unwrap_or_default();
+    let others = members.iter().filter(|member| member.name != ctx.config.pod);
+    let (local, others) = tokio::join!(read(&url), join_all(others.map(|member| read(&member.url))));
+    let local = local?;
+    let compaction = local.last_compaction();
+    Some(Survey {
+        compacted: compaction.revision.map_or(0, i64::unsigned_abs),
+        busy: compaction.running || local.snapshots() > 0,
+        slow_watchers: local.has_slow_watchers() || others.iter().flatten().any(MetricsPage::has_slow_watchers),
+    })
+}

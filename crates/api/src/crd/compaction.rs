@@ -1,0 +1,71 @@
+//! The setting of early compaction.
+
+use kube::ResourceExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::workload::{EARLY_COMPACTION, Replicated};
+
+/// Whether the agents compact before history fills the database.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum EarlyCompaction {
+    /// They do, unless etcdOptions configures auto-compaction.
+    #[default]
+    Auto,
+    /// They do.
+    Enabled,
+    /// They do not.
+    Disabled,
+}
+
+impl EarlyCompaction {
+    /// Whether it is on, in a cluster that has Muster's default auto-compaction or its own.
+    #[must_use]
+    pub fn is_on(self, has_default_compaction: bool) -> bool {
+        self == Self::Enabled || (self == Self::Auto && has_default_compaction)
+    }
+
+    /// The value of the annotation [`EARLY_COMPACTION`]; `None` for the default.
+    #[must_use]
+    pub fn text(self) -> Option<&'static str> {
+        match self {
+            Self::Auto => None,
+            Self::Enabled => Some("Enabled"),
+            Self::Disabled => Some("Disabled"),
+        }
+    }
+
+    /// The setting of a StatefulSet. A value from a later release counts as [`Self::Disabled`].
+    pub fn of(set: &impl Replicated) -> Self {
+        match set.annotations().get(EARLY_COMPACTION).map(String::as_str) {
+            None | Some("Auto") => Self::Auto,
+            Some("Enabled") => Self::Enabled,
+            Some(_) => Self::Disabled,
+        }
+    }
+
+    pub(super) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use k8s_openapi::api::apps::v1::StatefulSet;
+
+    use super::*;
+
+    #[test]
+    fn agents_follow_the_setting_and_by_default_only_musters_own_compaction() {
+        let is_on = |text: Option<&str>| {
+            let mut set = StatefulSet::default();
+            let annotation = text.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned()));
+            set.annotations_mut().extend(annotation);
+            [true, false].map(|has_default| EarlyCompaction::of(&set).is_on(has_default))
+        };
+        assert_eq!(is_on(EarlyCompaction::Auto.text()), [true, false]);
+        assert_eq!(is_on(EarlyCompaction::Enabled.text()), [true, true]);
+        assert_eq!(is_on(EarlyCompaction::Disabled.text()), [false, false]);
+        assert_eq!(is_on(Some("Sundays")), [false, false]);
+    }
+}
