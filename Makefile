@@ -16,7 +16,7 @@
 # SNAPSHOT=file          bench-operator: load the clusters from this file, or write it if it does not exist
 # LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
-# PERCENT=n              bench-backup, rollback-times: a smaller trial, with this share of the data and the rounds
+# PERCENT=n              bench-backup, bench-history, rollback-times: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -329,6 +329,10 @@ bench-month: ## measure the archiver and restores with a month of continuous bac
 	@MUSTER_BACKUP_PROGRAM=$$(realpath "$${CARGO_TARGET_DIR:-target}/release/muster-backup") \
 		MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')") \
 		cargo test --locked -q --workspace --test program month::$(SCENARIO) -- --ignored --nocapture --test-threads=1
+
+.PHONY: bench-history
+bench-history: ## measure early compaction under overwrites, against an etcd with room to spare (ETCD= PERCENT= SCENARIO=; 25 GB of disk)
+	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),history-small$(comma)history-large)
 
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)

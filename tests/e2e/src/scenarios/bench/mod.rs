@@ -3,6 +3,7 @@
 mod backup_times;
 mod client_load;
 mod continuous_backup;
+mod history;
 mod recovery_times;
 mod rollback_times;
 
@@ -14,4 +15,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     backup_times::SCENARIOS,
     rollback_times::SCENARIOS,
     continuous_backup::SCENARIOS,
+    history::SCENARIOS,
 ];

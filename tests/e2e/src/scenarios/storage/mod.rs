@@ -3,6 +3,7 @@
 mod copied_volumes;
 mod data_protection;
 mod deleted_pvc;
+mod early_compaction;
 mod foreign_volume;
 mod inconsistent_data;
 mod lost_volumes;
@@ -18,6 +19,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     pvc_retention::SCENARIOS,
     copied_volumes::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
+    early_compaction::SCENARIOS,
     inconsistent_data::SCENARIOS,
     data_protection::SCENARIOS,
     deleted_pvc::SCENARIOS,

@@ -41,11 +41,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 const QUOTA: u32 = 200;
 const NEARLY: u32 = 170;
 
-/// Creates three members with the small quota and this defragmentation mode. Their window is hours away.
+/// Creates three members with the small quota, no early compaction and this defragmentation mode. Their window is hours away.
 async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> {
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["version"] = json!(version.trim_start_matches('v'));
     manifest["spec"]["etcdOptions"] = json!([format!("--quota-backend-bytes={QUOTA}000000")]);
+    manifest["spec"]["earlyCompaction"] = json!("Disabled");
     manifest["spec"]["defragmentation"] = window_in(12);
     manifest["spec"]["defragmentation"]["mode"] = json!(mode);
     cluster.cx.kubectl.apply(&manifest).await?;
