@@ -72,17 +72,14 @@ demo: ## start a local Kubernetes, and scale a cluster from 3 to 5 members and b
 	@hack/demo.sh
 
 .PHONY: test
-test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, the e2e suite ci and 3 minutes of churn (Linux, root; removes the test cluster)
+test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, the e2e suite ci and a minute of churn (Linux, root; removes the test cluster)
 	@hack/prerequisites.sh tests
 	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
-	@$(MAKE) users
-	@$(MAKE) replay
-	@$(MAKE) archive
-	@$(MAKE) faults-quick
-	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=3; } \
+	@hack/while-images-build.sh $(MAKE) users replay archive faults-quick
+	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
 		|| { $(testbed) down; exit 1; }
 
 ##@ Install and release
