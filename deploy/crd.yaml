@@ -1137,8 +1137,8 @@ spec:
                     description: |-
                       How defragmentation is triggered. With Automatic, the agents defragment a
                       database that is mostly free space, one member at a time and the leader last.
-                      This applies only to clusters with at least 3 members. With Manual, or with
-                      ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
+                      With 1 or 2 members, they do so only when etcd rejects writes. With Manual, or
+                      with ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
                     enum:
                     - Automatic
                     - Manual
@@ -1178,6 +1178,16 @@ spec:
                   admission policies. It does not protect against deleting the namespace or the
                   CRD. Default: false.
                 type: boolean
+              earlyCompaction:
+                description: |-
+                  Whether the agents compact before history fills the database, and when it has:
+                  Enabled, Disabled or Auto. Auto is on unless etcdOptions configures
+                  auto-compaction. Changing this replaces no pods. Default: Auto.
+                enum:
+                - Auto
+                - Enabled
+                - Disabled
+                type: string
               etcdOptions:
                 description: |-
                   Additional etcd flags, each written as --flag or --flag=value. Muster manages
@@ -5148,6 +5158,17 @@ spec:
                         description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
+                  quota:
+                    description: |-
+                      etcd's space quota, as a Kubernetes quantity such as 4Gi. etcd rejects writes
+                      when a database file reaches it. Changing it replaces the pods. Do not also set
+                      --quota-backend-bytes in etcdOptions. Default: 2Gi.
+                    maxLength: 32
+                    nullable: true
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: spec.storage.quota must be a string with a unit, for example 8Gi
+                      rule: type(self) == string
                   retention:
                     description: Deprecated alias of whenDeleted. Setting both to different values is rejected.
                     enum:
@@ -5533,6 +5554,8 @@ spec:
               rule: "!has(self.users) || (has(self.auth) && self.auth.enabled) || self.users.all(user, !has(user.permissions) || size(user.permissions) == 0)"
             - message: "spec.users requires TLS: change spec.tls.mode, or remove the users"
               rule: "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'"
+            - message: "set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag"
+              rule: "!(has(self.storage) && has(self.storage.quota) && has(self.etcdOptions) && self.etcdOptions.exists(option, option.startsWith('--quota-backend-bytes')))"
           status:
             default:
               observedGeneration: -1
@@ -5925,6 +5948,11 @@ spec:
                     databaseIsNearlyFull:
                       description: True if the member's database has less than 20% of its space quota left.
                       type: boolean
+                    databaseMessage:
+                      description: |-
+                        What fills the database, or that its history is compacted early, with the next
+                        step. Only the leader's seat has it.
+                      type: string
                     differsAt:
                       description: |-
                         Revision at which the member's data was found to differ from that of the
@@ -6614,6 +6642,12 @@ spec:
         - fieldPath: .spec.storage.ephemeral.sizeLimit
           message: "spec.storage.ephemeral.sizeLimit must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
           rule: "!(has(self.spec.storage) && has(self.spec.storage.ephemeral) && has(self.spec.storage.ephemeral.sizeLimit)) || [self.spec.storage.ephemeral.sizeLimit].all(v, (type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0 || double(v) == 0.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.ephemeral.sizeLimit)) || has(oldSelf.spec.storage) && has(oldSelf.spec.storage.ephemeral) && has(oldSelf.spec.storage.ephemeral.sizeLimit) && v in [oldSelf.spec.storage.ephemeral.sizeLimit])"
+        - fieldPath: .spec.storage.quota
+          message: "spec.storage.quota must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
+          rule: "has(self.status) || !(has(self.spec.storage) && has(self.spec.storage.quota)) || [self.spec.storage.quota].all(v, type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.quota))"
+        - fieldPath: .spec.storage.quota
+          message: "spec.storage.quota must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
+          rule: "!(has(self.spec.storage) && has(self.spec.storage.quota)) || [self.spec.storage.quota].all(v, (type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.quota)) || has(oldSelf.spec.storage) && has(oldSelf.spec.storage.quota) && v in [oldSelf.spec.storage.quota])"
         - fieldPath: .spec.storage.size
           message: "spec.storage.size must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
           rule: "has(self.status) || !(has(self.spec.storage) && has(self.spec.storage.size)) || [self.spec.storage.size].all(v, type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.size))"

@@ -1147,8 +1147,8 @@ spec:
                     description: |-
                       How defragmentation is triggered. With Automatic, the agents defragment a
                       database that is mostly free space, one member at a time and the leader last.
-                      This applies only to clusters with at least 3 members. With Manual, or with
-                      ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
+                      With 1 or 2 members, they do so only when etcd rejects writes. With Manual, or
+                      with ephemeral storage, run kubectl muster defrag yourself. Default: Automatic.
                     enum:
                     - Automatic
                     - Manual
@@ -1188,6 +1188,16 @@ spec:
                   admission policies. It does not protect against deleting the namespace or the
                   CRD. Default: false.
                 type: boolean
+              earlyCompaction:
+                description: |-
+                  Whether the agents compact before history fills the database, and when it has:
+                  Enabled, Disabled or Auto. Auto is on unless etcdOptions configures
+                  auto-compaction. Changing this replaces no pods. Default: Auto.
+                enum:
+                - Auto
+                - Enabled
+                - Disabled
+                type: string
               etcdOptions:
                 description: |-
                   Additional etcd flags, each written as --flag or --flag=value. Muster manages
@@ -5158,6 +5168,17 @@ spec:
                         description: Labels to add. Labels reserved by Muster or Kubernetes are rejected.
                         type: object
                     type: object
+                  quota:
+                    description: |-
+                      etcd's space quota, as a Kubernetes quantity such as 4Gi. etcd rejects writes
+                      when a database file reaches it. Changing it replaces the pods. Do not also set
+                      --quota-backend-bytes in etcdOptions. Default: 2Gi.
+                    maxLength: 32
+                    nullable: true
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: spec.storage.quota must be a string with a unit, for example 8Gi
+                      rule: type(self) == string
                   retention:
                     description: Deprecated alias of whenDeleted. Setting both to different values is rejected.
                     enum:
@@ -5543,6 +5564,8 @@ spec:
               rule: "!has(self.users) || (has(self.auth) && self.auth.enabled) || self.users.all(user, !has(user.permissions) || size(user.permissions) == 0)"
             - message: "spec.users requires TLS: change spec.tls.mode, or remove the users"
               rule: "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'"
+            - message: "set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag"
+              rule: "!(has(self.storage) && has(self.storage.quota) && has(self.etcdOptions) && self.etcdOptions.exists(option, option.startsWith('--quota-backend-bytes')))"
           status:
             default:
               observedGeneration: -1
@@ -5935,6 +5958,11 @@ spec:
                     databaseIsNearlyFull:
                       description: True if the member's database has less than 20% of its space quota left.
                       type: boolean
+                    databaseMessage:
+                      description: |-
+                        What fills the database, or that its history is compacted early, with the next
+                        step. Only the leader's seat has it.
+                      type: string
                     differsAt:
                       description: |-
                         Revision at which the member's data was found to differ from that of the
@@ -6624,6 +6652,12 @@ spec:
         - fieldPath: .spec.storage.ephemeral.sizeLimit
           message: "spec.storage.ephemeral.sizeLimit must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
           rule: "!(has(self.spec.storage) && has(self.spec.storage.ephemeral) && has(self.spec.storage.ephemeral.sizeLimit)) || [self.spec.storage.ephemeral.sizeLimit].all(v, (type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0 || double(v) == 0.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.ephemeral.sizeLimit)) || has(oldSelf.spec.storage) && has(oldSelf.spec.storage.ephemeral) && has(oldSelf.spec.storage.ephemeral.sizeLimit) && v in [oldSelf.spec.storage.ephemeral.sizeLimit])"
+        - fieldPath: .spec.storage.quota
+          message: "spec.storage.quota must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
+          rule: "has(self.status) || !(has(self.spec.storage) && has(self.spec.storage.quota)) || [self.spec.storage.quota].all(v, type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.quota))"
+        - fieldPath: .spec.storage.quota
+          message: "spec.storage.quota must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
+          rule: "!(has(self.spec.storage) && has(self.spec.storage.quota)) || [self.spec.storage.quota].all(v, (type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.quota)) || has(oldSelf.spec.storage) && has(oldSelf.spec.storage.quota) && v in [oldSelf.spec.storage.quota])"
         - fieldPath: .spec.storage.size
           message: "spec.storage.size must be a size such as 512Mi or 8Gi: a number without a unit is bytes, m is thousandths of a byte, and GB and gi are not units"
           rule: "has(self.status) || !(has(self.spec.storage) && has(self.spec.storage.size)) || [self.spec.storage.size].all(v, type(v) == int || ['0','1','2','3','4','5','6','7','8','9'].exists(d, v.endsWith(d)) ? (double(v) >= 1000000.0) : !v.startsWith('-') && (['Ki','Mi','Gi','Ti','Pi','Ei','k','M','G','T','P','E'].exists(u, v.endsWith(u) && size(v) > size(u) && !v.endsWith(' ' + u)) || v.endsWith('m') && size(v) > 10) && isQuantity(self.spec.storage.size))"
@@ -9007,41 +9041,43 @@ spec:
       oldObject.spec.defragmentation) && has(object.spec.deletionProtection) ==
       has(oldObject.spec.deletionProtection) && (!has(object.spec.deletionProtection) ||
       object.spec.deletionProtection == oldObject.spec.deletionProtection) &&
-      has(object.spec.etcdOptions) == has(oldObject.spec.etcdOptions) && (!has(object.spec.etcdOptions) ||
-      object.spec.etcdOptions == oldObject.spec.etcdOptions) && has(object.spec.healing) ==
-      has(oldObject.spec.healing) && (!has(object.spec.healing) || object.spec.healing
-      == oldObject.spec.healing) && has(object.spec.image) == has(oldObject.spec.image)
-      && (!has(object.spec.image) || object.spec.image == oldObject.spec.image) &&
-      has(object.spec.imagePullSecrets) == has(oldObject.spec.imagePullSecrets) &&
-      (!has(object.spec.imagePullSecrets) || object.spec.imagePullSecrets ==
-      oldObject.spec.imagePullSecrets) && has(object.spec.network) == has(oldObject.spec.network) &&
-      (!has(object.spec.network) || object.spec.network == oldObject.spec.network) &&
-      has(object.spec.paused) == has(oldObject.spec.paused) && (!has(object.spec.paused) ||
-      object.spec.paused == oldObject.spec.paused) &&
+      has(object.spec.earlyCompaction) == has(oldObject.spec.earlyCompaction) &&
+      (!has(object.spec.earlyCompaction) || object.spec.earlyCompaction == oldObject.spec.earlyCompaction) &&
+      has(object.spec.etcdOptions) == has(oldObject.spec.etcdOptions) &&
+      (!has(object.spec.etcdOptions) || object.spec.etcdOptions == oldObject.spec.etcdOptions) &&
+      has(object.spec.healing) == has(oldObject.spec.healing) && (!has(object.spec.healing) ||
+      object.spec.healing == oldObject.spec.healing) && has(object.spec.image) ==
+      has(oldObject.spec.image) && (!has(object.spec.image) || object.spec.image ==
+      oldObject.spec.image) && has(object.spec.imagePullSecrets) ==
+      has(oldObject.spec.imagePullSecrets) && (!has(object.spec.imagePullSecrets) || object.spec.imagePullSecrets ==
+      oldObject.spec.imagePullSecrets) && has(object.spec.network) ==
+      has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
+      oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused) &&
+      (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
       has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
-      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget == oldObject.spec.podDisruptionBudget)
-      && has(object.spec.podTemplate) == has(oldObject.spec.podTemplate) &&
-      (!has(object.spec.podTemplate) || object.spec.podTemplate == oldObject.spec.podTemplate) &&
-      has(object.spec.repository) == has(oldObject.spec.repository) &&
-      (!has(object.spec.repository) || object.spec.repository == oldObject.spec.repository) &&
-      has(object.spec.resources) == has(oldObject.spec.resources) &&
+      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
+      oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
+      oldObject.spec.podTemplate) && has(object.spec.repository) == has(oldObject.spec.repository)
+      && (!has(object.spec.repository) || object.spec.repository ==
+      oldObject.spec.repository) && has(object.spec.resources) == has(oldObject.spec.resources) &&
       (!has(object.spec.resources) || object.spec.resources == oldObject.spec.resources) &&
       has(object.spec.revisionScale) == has(oldObject.spec.revisionScale) &&
-      (!has(object.spec.revisionScale) || object.spec.revisionScale == oldObject.spec.revisionScale) &&
-      has(object.spec.scheduling) == has(oldObject.spec.scheduling) && (!has(object.spec.scheduling)
-      || object.spec.scheduling == oldObject.spec.scheduling) &&
-      has(object.spec.service) == has(oldObject.spec.service) && (!has(object.spec.service) ||
-      object.spec.service == oldObject.spec.service) && has(object.spec.serviceAccount) ==
-      has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount) ||
-      object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
+      (!has(object.spec.revisionScale) || object.spec.revisionScale == oldObject.spec.revisionScale)
+      && has(object.spec.scheduling) == has(oldObject.spec.scheduling) &&
+      (!has(object.spec.scheduling) || object.spec.scheduling == oldObject.spec.scheduling) &&
+      has(object.spec.service) == has(oldObject.spec.service) && (!has(object.spec.service)
+      || object.spec.service == oldObject.spec.service) &&
+      has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount)
+      || object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
       has(object.spec.statefulSetScalePolicy) == has(oldObject.spec.statefulSetScalePolicy) &&
       (!has(object.spec.statefulSetScalePolicy) || object.spec.statefulSetScalePolicy ==
-      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) == has(oldObject.spec.storage) &&
-      (!has(object.spec.storage) || object.spec.storage == oldObject.spec.storage) &&
-      has(object.spec.tls) == has(oldObject.spec.tls) && (!has(object.spec.tls) ||
-      object.spec.tls == oldObject.spec.tls) && has(object.spec.users) ==
-      has(oldObject.spec.users) && (!has(object.spec.users) || object.spec.users == oldObject.spec.users)
-      && has(object.spec.version) == has(oldObject.spec.version) &&
+      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
+      has(oldObject.spec.storage) && (!has(object.spec.storage) || object.spec.storage ==
+      oldObject.spec.storage) && has(object.spec.tls) == has(oldObject.spec.tls) &&
+      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) && has(object.spec.users) ==
+      has(oldObject.spec.users) && (!has(object.spec.users) || object.spec.users ==
+      oldObject.spec.users) && has(object.spec.version) == has(oldObject.spec.version) &&
       (!has(object.spec.version) || object.spec.version == oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
   - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
