@@ -22,6 +22,8 @@ jobs:
           - name: oldest supported Kubernetes
             command: make e2e SUITE=ci JOBS=3
             kubernetes: "1.29"
+          - name: churn
+            command: make churn MINUTES=30 SEED=1,2,3
           - name: plugin
             command: make plugin
           - name: continuous backup
