@@ -341,19 +341,23 @@ spec:
           value: registry.invalid/muster/backup:0.2.0
         image: registry.invalid/muster/operator:0.2.0
         livenessProbe:
+          failureThreshold: 6
           httpGet:
             path: /livez
             port: 8080
           periodSeconds: 10
+          timeoutSeconds: 10
         name: operator
         ports:
         - containerPort: 8080
           name: http
         readinessProbe:
+          failureThreshold: 3
           httpGet:
             path: /readyz
             port: 8080
           periodSeconds: 2
+          timeoutSeconds: 10
         resources:
           limits:
             memory: 256Mi

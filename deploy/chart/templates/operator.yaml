@@ -172,11 +172,15 @@ spec:
               path: /livez
               port: 8080
             periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
           readinessProbe:
             httpGet:
               path: /readyz
               port: 8080
             periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 3
           {{- with .Values.resources }}
           resources:
             {{- toYaml . | nindent 12 }}

@@ -226,8 +226,8 @@ impl Installation<'_> {
                 container_port: PORT,
                 ..ContainerPort::default()
             }]),
-            liveness_probe: Some(probe("/livez", 10)),
-            readiness_probe: Some(probe("/readyz", 2)),
+            liveness_probe: Some(probe("/livez", 10, 6)),
+            readiness_probe: Some(probe("/readyz", 2, 3)),
             resources: Some(ResourceRequirements {
                 requests: Some(quantities(&[("cpu", "10m"), ("memory", "32Mi")])),
                 limits: Some(quantities(&[("memory", "256Mi")])),
@@ -277,7 +277,8 @@ pub(super) fn role_ref(kind: &str, name: &str) -> RoleRef {
     }
 }
 
-fn probe(path: &str, period: i32) -> Probe {
+/// On a node with saturated CPU, a response can take longer than the default timeout of 1 s, and a restart only adds load.
+fn probe(path: &str, period: i32, failures: i32) -> Probe {
     Probe {
         http_get: Some(HTTPGetAction {
             path: Some(path.into()),
@@ -285,6 +286,8 @@ fn probe(path: &str, period: i32) -> Probe {
             ..HTTPGetAction::default()
         }),
         period_seconds: Some(period),
+        timeout_seconds: Some(10),
+        failure_threshold: Some(failures),
         ..Probe::default()
     }
 }
