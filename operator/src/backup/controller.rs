@@ -9,47 +9,56 @@
 //!   a CronJob's spec        ─▶ its schedule
 //! ```
 
+use std::convert::Infallible;
+use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::channel::mpsc::{UnboundedSender, unbounded};
-use futures::future::{join, ready};
-use futures::{Future, FutureExt, StreamExt, TryStreamExt};
+use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
+use futures::future::{BoxFuture, join, ready};
+use futures::{Future, FutureExt, Stream, StreamExt, TryStreamExt};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::PartialObjectMeta;
-use kube::runtime::controller::{Action, Config, Error as ControllerError};
+use kube::runtime::controller::{Action, Error as ControllerError};
+use kube::runtime::reflector::store::Writer;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher::Event;
-use kube::runtime::{Controller, WatchStreamExt, reflector};
+use kube::runtime::{Controller, WatchStreamExt, reflector, watcher};
 use kube::{Client, Resource, ResourceExt};
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::protocol::names::{ARCHIVER_LABEL, BACKUP_ENDED, BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL};
+use serde::de::DeserializeOwned;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::run::repair;
-use super::watch::{BackupFeed, Generations, ObjectPlace, place};
+use super::watch::{BackupFeed, Generations, ObjectPlace, is_same_refusal, lane, place};
 use super::{BackupKey, ScheduleKey, archiver, report, run, schedule};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::ownership::controller;
+use crate::runtime::concurrency::ConcurrencyLimits;
 use crate::runtime::context::Context;
-use crate::runtime::per_object::PerObject;
-use crate::runtime::retry::Backoff;
+use crate::runtime::retry::{Backoff, Next, Retries};
 
-/// The number of concurrent reconciliations in each queue. It is low because EtcdClusters have priority.
-const CONCURRENCY: u16 = 4;
+/// The number of concurrent updates of clusters that have lost a schedule.
+const CONCURRENCY: usize = 4;
 /// Timeout for one reconciliation.
 const DEADLINE: Duration = Duration::from_secs(60);
 /// Attempts to update a cluster that has lost a schedule. The schedule is no longer in a queue that would retry.
 const ATTEMPTS: usize = 10;
 
-/// The state that both queues share.
-struct ControllerState {
+/// Reconciles one object. The future is boxed, because thousands of reconciliations may wait for their turn.
+type Reconcile<K> = for<'a> fn(&'a K, &'a Context) -> BoxFuture<'a, Result<Next, ReconcileError>>;
+
+/// The state of one of the two controllers.
+struct ControllerState<K: Resource<DynamicType = ()> + 'static> {
     context: Arc<Context>,
-    /// The backoffs of objects whose last reconciliation failed, by kind, namespace and name.
-    failures: PerObject<Backoff>,
+    reconcile: Reconcile<K>,
+    known: Store<K>,
+    limits: ConcurrencyLimits,
+    retries: Arc<Retries>,
 }
 
 /// Runs both controllers until `stop` completes. `watching` is the client for watches.
@@ -79,42 +88,88 @@ pub(crate) async fn run(
     watches.spawn(repair::watch(feed.objects::<EtcdBackup>(), context.client.clone()));
     let (to_clusters, for_clusters) = unbounded();
     let shared = context.clone();
-    watches.spawn(
-        for_clusters.for_each_concurrent(usize::from(CONCURRENCY), move |cluster| {
-            unblock(shared.clone(), cluster)
-        }),
-    );
-    let state = Arc::new(ControllerState {
-        context,
-        failures: PerObject::default(),
-    });
+    watches.spawn(for_clusters.for_each_concurrent(CONCURRENCY, move |cluster| unblock(shared.clone(), cluster)));
     let stop = stop.shared();
-    let config = || Config::default().concurrency(CONCURRENCY);
     let running = feed.keys(&format!("!{BACKUP_ENDED}"), "/spec/clusterName");
-    let running = Controller::for_stream(running.reflect(backup_writer).applied_objects(), backups)
-        .with_config(config())
-        .reconcile_on(for_backups)
-        .graceful_shutdown_on(stop.clone())
-        .run(reconcile_backup, retry, state.clone())
-        .for_each(|result| {
-            note(&state, result.map(drop));
-            ready(())
-        });
     let repeated = feed.keys("", "/spec/template/clusterName").inspect_ok(move |event| {
         if let Some(cluster) = left_cluster(&queues.schedules, event) {
             let _ = to_clusters.unbounded_send(cluster);
         }
     });
-    let repeated = Controller::for_stream(repeated.reflect(schedule_writer).applied_objects(), schedules)
-        .with_config(config())
-        .reconcile_on(for_schedules)
-        .graceful_shutdown_on(stop)
-        .run(reconcile_schedule, retry, state.clone())
-        .for_each(|result| {
-            note(&state, result.map(drop));
-            ready(())
-        });
-    join(running, repeated).await;
+    let backups = ControllerState::new(&context, backups, |key, context| run::reconcile(key, context).boxed());
+    let schedules = ControllerState::new(&context, schedules, |key, context| {
+        schedule::reconcile(key, context).boxed()
+    });
+    join(
+        backups.run(running, backup_writer, for_backups, stop.clone()),
+        schedules.run(repeated, schedule_writer, for_schedules, stop),
+    )
+    .await;
+}
+
+impl<K> ControllerState<K>
+where
+    K: Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned + Send + Sync + 'static,
+{
+    fn new(context: &Arc<Context>, known: Store<K>, reconcile: Reconcile<K>) -> Self {
+        Self {
+            context: context.clone(),
+            reconcile,
+            known,
+            limits: ConcurrencyLimits::of_backups(),
+            retries: Arc::default(),
+        }
+    }
+
+    /// Reconciles the objects of a watch, and those in `changes`, until `stop` completes.
+    async fn run(
+        self,
+        events: impl Stream<Item = watcher::Result<Event<K>>> + Send + 'static,
+        writer: Writer<K>,
+        changes: UnboundedReceiver<ObjectRef<K>>,
+        stop: impl Future<Output = ()> + Send + Sync + 'static,
+    ) {
+        let known = self.known.clone();
+        let events = events.try_filter(move |event| ready(!is_same_refusal(&known, event)));
+        // No concurrency limit here: reconciliations wait for `ConcurrencyLimits` themselves.
+        Controller::for_stream(events.reflect(writer).applied_objects(), self.known.clone())
+            .reconcile_on(changes)
+            .reconcile_on(self.retries.clone().released(self.known.clone()))
+            .graceful_shutdown_on(stop)
+            .run(
+                |key, state: Arc<Self>| async move { Ok(state.attempt(&key).await) },
+                |_, never: &Infallible, _| match *never {},
+                Arc::new(self),
+            )
+            .for_each(|result| {
+                match result {
+                    Ok(_) | Err(ControllerError::ObjectNotFound(_)) => {}
+                    Err(error) => tracing::warn!(%error, "backup work queue failed"),
+                }
+                ready(())
+            })
+            .await;
+    }
+
+    /// Reconciles an object unless its namespace is terminating, logs a failure, and returns when to reconcile it again.
+    async fn attempt(&self, key: &K) -> Action {
+        let _turn = self.limits.turn(|| lane(key)).await;
+        if self.retries.is_terminating(key) {
+            return Action::await_change();
+        }
+        let result = timeout(DEADLINE, (self.reconcile)(key, &self.context)).await;
+        let result = result.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)));
+        let next = result.unwrap_or_else(Next::failed);
+        let object = format!("{} {}", K::kind(&()), named(key));
+        match next.error.as_ref().filter(|error| !error.is_conflict()) {
+            None => {}
+            Some(error) if error.is_namespace_terminating() => {
+                tracing::info!(object, "the namespace is terminating; its backups are not reconciled")
+            }
+            Some(error) => tracing::warn!(object, %error, "backup reconciliation failed"),
+        }
+        self.retries.record(key, &next, false, &self.known)
+    }
 }
 
 /// The cluster that loses a schedule through this event: the schedule was deleted, or now names another cluster.
@@ -144,65 +199,6 @@ async fn unblock(context: Arc<Context>, (namespace, cluster): ObjectPlace) {
         }
         let pause = backoff.after_failure(&error, rand::random());
         tokio::time::sleep(pause).await;
-    }
-}
-
-async fn reconcile_backup(key: Arc<BackupKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
-    finished(
-        &*key,
-        &state,
-        timeout(DEADLINE, run::reconcile(&key, &state.context)).await,
-    )
-}
-
-async fn reconcile_schedule(key: Arc<ScheduleKey>, state: Arc<ControllerState>) -> Result<Action, ReconcileError> {
-    finished(
-        &*key,
-        &state,
-        timeout(DEADLINE, schedule::reconcile(&key, &state.context)).await,
-    )
-}
-
-/// Turns a timeout into an error, logs a failure, and resets the backoff after a success.
-fn finished<K: Resource<DynamicType = ()>>(
-    key: &K,
-    state: &ControllerState,
-    result: Result<Result<Action, ReconcileError>, tokio::time::error::Elapsed>,
-) -> Result<Action, ReconcileError> {
-    let result = result.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)));
-    match &result {
-        Ok(_) => state.failures.reset(&called(key)),
-        Err(error) if error.is_conflict() => {}
-        Err(error) => tracing::warn!(object = called(key), %error, "backup reconciliation failed"),
-    }
-    result
-}
-
-fn retry<K: Resource<DynamicType = ()>>(key: Arc<K>, error: &ReconcileError, state: Arc<ControllerState>) -> Action {
-    let pause = state
-        .failures
-        .update(&called(&*key), |backoff| backoff.after_failure(error, rand::random()));
-    Action::requeue(pause)
-}
-
-/// The key for logs and backoffs. It includes the kind, because a backup may have its schedule's name.
-fn called<K: Resource<DynamicType = ()>>(key: &K) -> String {
-    format!("{} {}", K::kind(&()), named(key))
-}
-
-/// Handles errors of the queue itself. [`finished`] has already logged those of the reconciler.
-fn note<E: std::error::Error + 'static>(
-    state: &ControllerState,
-    result: Result<(), ControllerError<ReconcileError, E>>,
-) {
-    match result {
-        Err(ControllerError::ObjectNotFound(gone)) => {
-            let namespace = gone.namespace.as_deref().unwrap_or_default();
-            let name = format!("{} {namespace}/{}", gone.dyntype.kind, gone.name);
-            state.failures.reset(&name);
-        }
-        Ok(()) | Err(ControllerError::ReconcilerFailed(..)) => {}
-        Err(error) => tracing::warn!(%error, "backup work queue failed"),
     }
 }
 
@@ -308,5 +304,53 @@ where
     };
     for key in known.state().iter().filter(|key| of_cluster(key)) {
         let _ = queue.unbounded_send(ObjectRef::from_obj(&**key));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::backup::tests::cluster;
+    use crate::cluster::reconcile::tests::context;
+    use crate::k8s::tests::{ApiServer, store};
+
+    /// A running cluster with the EtcdBackups `a` and `b`, and their controller.
+    fn backups(server: &ApiServer) -> ([BackupKey; 2], ControllerState<BackupKey>) {
+        let context = context(server.client()).context;
+        let mut objects = server.objects();
+        objects.patch("etcdclusters/db", &json!({ "spec": { "size": 3 } }));
+        objects.patch("statefulsets/db", &json!({ "spec": cluster(3, true).1.spec }));
+        let spec = json!({ "clusterName": "db", "store": { "url": "s3://bucket" } });
+        let keys = ["etcdbackups/a", "etcdbackups/b"].map(|key| {
+            objects.patch(key, &json!({ "spec": spec }));
+            serde_json::from_value(objects.get(key)).unwrap()
+        });
+        let state = ControllerState::new(&context, store(&keys), |key, it| run::reconcile(key, it).boxed());
+        (keys, state)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn backups_in_a_terminating_namespace_are_left_alone() {
+        let server = ApiServer::default();
+        let (keys, state) = backups(&server);
+        server.objects().terminating = true;
+        state.attempt(&keys[0]).await;
+        server.objects().requests = 0;
+        assert_eq!(state.attempt(&keys[1]).await, Action::await_change());
+        assert_eq!(server.objects().requests, 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_backup_whose_job_stays_refused_waits_for_its_turn() {
+        let server = ApiServer::default();
+        let (keys, state) = backups(&server);
+        server.objects().rejected.insert("jobs/a", "exceeded quota");
+        assert_ne!(state.attempt(&keys[0]).await, Action::await_change());
+        tokio::time::sleep(Duration::from_secs(20)).await;
+        assert_eq!(state.attempt(&keys[0]).await, Action::await_change());
+        let mut released = Box::pin(state.retries.clone().released(state.known.clone()));
+        assert_eq!(released.next().await.unwrap().name, "a");
     }
 }

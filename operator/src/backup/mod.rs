@@ -13,6 +13,8 @@
 //!
 //! Only `muster-backup` accesses the store. Nothing here connects to it or deletes a snapshot.
 
+use std::time::Duration;
+
 use kube::api::PartialObjectMeta;
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
@@ -20,6 +22,7 @@ use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::protocol::backup_result::BackupFailure;
 
 use crate::k8s::diagnose::Obstacle;
+use crate::runtime::retry::Next;
 
 pub(crate) mod archiver;
 pub(crate) mod controller;
@@ -31,7 +34,7 @@ pub(crate) mod schedule;
 pub(crate) mod tests;
 mod watch;
 
-/// An EtcdBackup in the queue: its name, with its cluster as a label.
+/// An EtcdBackup in the queue: its name and UID, with its cluster as a label.
 type BackupKey = PartialObjectMeta<EtcdBackup>;
 /// A schedule in the queue, in the same form.
 type ScheduleKey = PartialObjectMeta<EtcdBackupSchedule>;
@@ -49,6 +52,15 @@ impl BackupCause {
         Self {
             reason: reason.name().to_owned(),
             message: message.into(),
+        }
+    }
+
+    /// When to check again whether a cluster can be backed up. One that has no StatefulSet may be one of thousands that
+    /// are refused, and the watch of StatefulSets reports its start.
+    fn poll(&self, interval: Duration) -> Next {
+        match self.known_reason() {
+            Reason::ClusterNotRunning => Next::refused(),
+            _ => Next::after(interval),
         }
     }
 

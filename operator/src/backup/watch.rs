@@ -11,15 +11,28 @@ use futures::{Stream, StreamExt, future};
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, DynamicObject, ObjectMeta, PartialObjectMeta};
+use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use kube::runtime::watcher::Event;
 use kube::{Api, Client, Resource, ResourceExt};
+use muster_api::Reason;
 use muster_api::protocol::names::{BACKUP_OF, CLUSTER_LABEL};
 use muster_api::protocol::workload::DIFFERING;
 
+use crate::k8s::conditions::{digest_without_messages, reason_among};
 use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};
 use crate::k8s::watch_health::WatchHealth;
+use crate::runtime::concurrency::Lane;
+
+/// The reasons of a backup or a schedule that is retried until something else changes.
+const REFUSALS: &[Reason] = &[
+    Reason::RefusedByKubernetes,
+    Reason::ForeignObject,
+    Reason::FailedCreate,
+    Reason::ScheduleBlocked,
+    Reason::ClusterNotRunning,
+];
 
 /// A namespace and a name.
 pub(super) type ObjectPlace = (String, String);
@@ -99,13 +112,16 @@ fn working<E: Send>(
     })
 }
 
-/// Reduces an object to a queue key: its name, with its cluster as a label.
+/// Reduces an object to a queue key: its name and UID, with its cluster as a label. Only the key of a refused object has a
+/// resource version, which is a digest that does not change with the messages.
 fn key<K>(object: &DynamicObject, cluster: &str) -> PartialObjectMeta<K> {
     let cluster = object.data.pointer(cluster).and_then(|name| name.as_str());
     let label = cluster.map(|name| BTreeMap::from([(CLUSTER_LABEL.to_owned(), name.to_owned())]));
     let metadata = ObjectMeta {
         name: object.metadata.name.clone(),
         namespace: object.metadata.namespace.clone(),
+        uid: object.metadata.uid.clone(),
+        resource_version: reason_among(&object.data["status"], REFUSALS).map(|_| digest_without_messages(object)),
         labels: label,
         ..ObjectMeta::default()
     };
@@ -114,6 +130,24 @@ fn key<K>(object: &DynamicObject, cluster: &str) -> PartialObjectMeta<K> {
         metadata,
         _phantom: PhantomData,
     }
+}
+
+/// The lane of a key. It follows from the stored status, so it is known right after a restart of the operator.
+pub(super) fn lane(key: &impl Resource) -> Lane {
+    match key.meta().resource_version {
+        Some(_) => Lane::Failing,
+        None => Lane::Routine,
+    }
+}
+
+/// Whether an event changes no more than the messages of a refused object that is `known`.
+pub(super) fn is_same_refusal<K>(known: &Store<K>, event: &Event<K>) -> bool
+where
+    K: Resource<DynamicType = ()> + Clone,
+{
+    let Event::Apply(key) = event else { return false };
+    let before = known.get(&ObjectRef::from_obj(key));
+    lane(key) == Lane::Failing && before.is_some_and(|before| before.meta() == key.meta())
 }
 
 fn mapped<A, B>(event: Event<A>, change: impl Fn(A) -> B) -> Event<B> {
@@ -209,6 +243,21 @@ mod tests {
         assert_eq!(changed(Event::InitApply(set("c", 1))), nothing);
         assert_eq!(changed(Event::InitDone), ["b"]);
         assert_eq!(changed(Event::Delete(set("a", 3))), ["a"]);
+    }
+
+    #[test]
+    fn a_new_message_alone_does_not_queue_a_refused_object() {
+        let stored = |reason: &str, message: &str, generation: i64| -> PartialObjectMeta<StatefulSet> {
+            let metadata = json!({ "name": "b", "namespace": "ns", "generation": generation });
+            let object = json!({ "metadata": metadata, "status": { "reason": reason, "message": message } });
+            key(&serde_json::from_value(object).unwrap(), "/spec/clusterName")
+        };
+        let is_same = |before, after| is_same_refusal(&crate::k8s::tests::store(&[before]), &Event::Apply(after));
+        let refused = stored("RefusedByKubernetes", "request 1", 1);
+        assert_eq!(lane(&refused), Lane::Failing);
+        assert!(is_same(refused.clone(), stored("RefusedByKubernetes", "request 2", 1)));
+        assert!(!is_same(refused, stored("RefusedByKubernetes", "request 1", 2)));
+        assert!(!is_same(stored("", "", 1), stored("", "", 2)));
     }
 
     #[test]

@@ -19,8 +19,6 @@ use std::time::{Duration, Instant};
 
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::runtime::controller::Action;
-use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::status::EtcdClusterStatus;
 
 use self::rollback::Advance;
@@ -37,6 +35,7 @@ use super::status::{Outcome, report_unreadable};
 use super::steady::is_steady;
 use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
+use crate::runtime::retry::{LONGEST, Next};
 
 mod healing;
 mod restore;
@@ -49,37 +48,38 @@ mod writes;
 /// The longest time that one reconciliation may take once it has its turn.
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// Brings a cluster one step closer to its spec, unless the cache shows that it is in a steady state.
-///
-/// # Errors
-/// A request to the API server failed, and the reconciliation has to be repeated.
-pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> Result<Action, ReconcileError> {
+/// Brings a cluster one step closer to its spec, unless the cache shows that it is in a steady state, or its namespace is
+/// terminating.
+pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> Next {
     let name = named(cluster);
-    let has_changed = || state.cache.has_changed(&name);
-    let check = state.limits.cache_check(has_changed).await;
+    let check = state.limits.cache_check(|| state.cache.has_changed(&name)).await;
     if let Some(next) = when_steady(&name, state) {
         state.timers(cluster, Timers::settled);
-        return Ok(next);
+        return next;
     }
     drop(check);
-    let _turn = state.limits.turn(has_changed).await;
+    let _turn = state.limits.turn(|| state.lane(cluster)).await;
+    if state.retries.is_terminating(cluster) {
+        return Next::default();
+    }
     // The future is large, and thousands of reconciliations may wait for their turn.
     let work = Box::pin(tokio::time::timeout(DEADLINE, observe_and_act(cluster, state)));
-    work.await.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)))
+    let result = work.await.unwrap_or(Err(ReconcileError::Deadline(DEADLINE)));
+    result.unwrap_or_else(|error| Next::failed(error).within(requeue::without_plan(state.cache.is_running(&name))))
 }
 
 /// The next action if the cluster is in a steady state. A separate function, so that waiting futures hold no decoded cluster.
-fn when_steady(name: &str, state: &ControllerState) -> Option<Action> {
+fn when_steady(name: &str, state: &ControllerState) -> Option<Next> {
     let (cached, now) = (state.cache.get(name)?, Timestamp::now());
     let next = CertificateState::on(&cached.set).and_then(|certificates| certificates.next(now));
     let users = state.users(name, cached.cluster.metadata.uid.as_deref());
     // A check that is overdue in a steady state belongs to a paused or invalid cluster.
     let next = next.into_iter().chain(users.next_check.filter(|at| now < *at)).min();
-    is_steady(cached, users, state.pod_defaults(), now).then(|| after(next.map(|at| requeue::until(at, now))))
+    is_steady(cached, users, state.pod_defaults(), now).then(|| Next::after(next.map(|at| requeue::until(at, now))))
 }
 
 /// Reads the cluster from the API server, and acts on a rollback and on the spec.
-async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Result<Action, ReconcileError> {
+async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Result<Next, ReconcileError> {
     let context = &state.context;
     let namespace = cluster.namespace().unwrap_or_default();
     let observed = match observe(&context.client, &namespace, &cluster.name_any()).await {
@@ -90,11 +90,11 @@ async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Resul
         }
         Ok(None) => {
             state.timers(cluster, Timers::settled);
-            return Ok(Action::await_change());
+            return Ok(Next::default());
         }
         Err(ReconcileError::Unreadable(unreadable)) => {
             report_unreadable(context, &unreadable).await?;
-            return Ok(Action::await_change());
+            return Ok(Next::default());
         }
         Err(error) => return Err(error),
     };
@@ -102,35 +102,36 @@ async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Resul
     // Before the spec is validated, so that an order can be refused or cancelled whatever else is wrong.
     let rollback = rollback::advance(context, &observed).await;
     if let Ok(Advance::Written) = rollback {
-        return Ok(Action::requeue(Duration::ZERO));
+        return Ok(Next::after(Duration::ZERO));
     }
     let next = follow_spec(state, &observed).await?;
-    Ok(match rollback? {
-        Advance::Waiting => Action::requeue(rollback::POLL),
-        Advance::Idle | Advance::Written => next,
+    Ok(match rollback {
+        Ok(Advance::Waiting) => next.within(rollback::POLL),
+        Ok(Advance::Idle | Advance::Written) => next,
+        // An order expires, so it does not wait for the retries of other clusters.
+        Err(error) => Next::failed(error).within(LONGEST),
     })
 }
 
 /// Validates the spec, and acts on it.
-async fn follow_spec(state: &ControllerState, observed: &ObservedCluster) -> Result<Action, ReconcileError> {
+async fn follow_spec(state: &ControllerState, observed: &ObservedCluster) -> Result<Next, ReconcileError> {
     let (context, published) = (&state.context, observed.published());
     let existing = ExistingData::of(observed, &published);
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
         Err(invalid) => {
             stop::with_outcome(context, observed, Outcome::invalid(&invalid)).await?;
-            return Ok(Action::await_change());
+            return Ok(Next::default());
         }
     };
 
-    match act(state, observed, &published, &existing, resolved).await {
+    Ok(match act(state, observed, &published, &existing, resolved).await {
+        Ok(next) => next,
         Err(error) => {
-            let persists = state.timers(&observed.cluster, |timers| timers.failures.persists());
-            stop::with_error(context, observed, error, persists).await?;
-            Ok(after_backoff(state, &observed.cluster))
+            let next = stop::with_error(state, observed, error).await;
+            next.within(requeue::without_plan(observed.is_running()))
         }
-        done => done,
-    }
+    })
 }
 
 /// Ensures the prerequisites, derives the desired state, and converges on it.
@@ -140,7 +141,7 @@ async fn act(
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     resolved: ResolvedSpec,
-) -> Result<Action, ReconcileError> {
+) -> Result<Next, ReconcileError> {
     let name = named(&observed.cluster);
     let is_shared = |trust: &str, anchors: &[String]| state.cache.shares_trust(&name, trust, anchors);
     let users = state.users(&name, observed.cluster.metadata.uid.as_deref());
@@ -161,7 +162,10 @@ async fn act(
     state.set_users(&name, results.user_state.clone());
     let desired = DesiredCluster::new(observed, published, existing, resolved, results, state.pod_defaults());
     let next = converge(state, observed, published, &desired).await?;
-    deferred.map_or(Ok(next), Err)
+    match deferred {
+        Some(error) if next.error.is_none() => Err(error),
+        _ => Ok(next),
+    }
 }
 
 /// Plans, builds and writes.
@@ -170,37 +174,38 @@ async fn converge(
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     desired: &DesiredCluster,
-) -> Result<Action, ReconcileError> {
+) -> Result<Next, ReconcileError> {
     let (context, cluster) = (&state.context, &observed.cluster);
     let mut plan = plan(observed, published, desired, Timestamp::now())?;
     plan.healing.unless_braked(|| state.hold_healing(cluster));
+    let settled = || match observed.is_running() || observed.obstacles.is_empty() {
+        true => Next::after(requeue::when_settled(observed, desired, &plan, Timestamp::now())),
+        // Kubernetes refuses to create or to schedule the pods.
+        false => Next::refused(),
+    };
     if desired.spec.paused {
         let health = HealthInput::new(desired, observed, published, &plan, observed.set.as_ref());
         stop::with_outcome(context, observed, Outcome::Paused(health)).await?;
-        return Ok(after(requeue::when_settled(observed, desired, &plan, Timestamp::now())));
+        return Ok(settled());
     }
     let revert_delay = state.timers(cluster, |timers| timers.revert_delay(Instant::now()));
     if let Some(delay) = revert_delay.filter(|_| plan.revert.is_some()) {
         stop::without_outcome(context, observed).await?;
-        return Ok(Action::requeue(delay));
+        return Ok(Next::after(delay));
     }
 
     let prepared = prepare(desired, observed, &plan, state.cache.dependents(&named(cluster)));
-    let must_poll = Writes::new(state, observed, published, desired, &plan)
-        .run(prepared)
-        .await?;
-    if must_poll {
-        return Ok(after_backoff(state, cluster));
-    }
-    state.timers(cluster, |timers| timers.blocked.reset());
-    Ok(after(requeue::when_settled(observed, desired, &plan, Timestamp::now())))
-}
-
-fn after(delay: Option<Duration>) -> Action {
-    delay.map_or_else(Action::await_change, Action::requeue)
-}
-
-/// The next action for a cluster that waits for something which no watch reports.
-fn after_backoff(state: &ControllerState, cluster: &EtcdCluster) -> Action {
-    Action::requeue(state.timers(cluster, |timers| timers.blocked.while_blocked(rand::random())))
+    let writes = Writes::new(state, observed, published, desired, &plan);
+    Ok(match writes.run(prepared).await {
+        // The cluster waits for something that no watch reports.
+        Ok(true) => Next::after(state.timers(cluster, |timers| timers.blocked.while_blocked(rand::random()))),
+        Ok(false) => {
+            state.timers(cluster, |timers| timers.blocked.reset());
+            settled()
+        }
+        Err(error) => {
+            let next = stop::with_error(state, observed, error).await;
+            next.within(requeue::despite_failure(observed, desired, &plan, Timestamp::now()))
+        }
+    })
 }

@@ -12,9 +12,10 @@ use super::cache::brake::Brake;
 use super::desired::PodDefaults;
 use super::desired::users::UserState;
 use crate::k8s::error::named;
-use crate::runtime::concurrency::ConcurrencyLimits;
+use crate::runtime::concurrency::{ConcurrencyLimits, Lane};
 use crate::runtime::context::Context;
 use crate::runtime::per_object::PerObject;
+use crate::runtime::retry::Retries;
 
 mod timers;
 
@@ -23,6 +24,7 @@ pub(crate) struct ControllerState {
     pub(crate) context: Arc<Context>,
     pub(crate) cache: Arc<Cache>,
     pub(crate) limits: ConcurrencyLimits,
+    pub(crate) retries: Arc<Retries>,
     /// Shared by the controllers of all namespaces.
     brake: Arc<Brake>,
     /// By `namespace/name` of the EtcdCluster.
@@ -39,9 +41,18 @@ impl ControllerState {
             context,
             cache,
             brake,
-            limits: ConcurrencyLimits::default(),
+            limits: ConcurrencyLimits::of_clusters(),
+            retries: Arc::default(),
             timers: PerObject::default(),
             users: PerObject::default(),
+        }
+    }
+
+    /// The lane of a cluster. A new one in a namespace that refuses others will probably be refused too.
+    pub(crate) fn lane(&self, cluster: &impl ResourceExt) -> Lane {
+        match self.cache.lane(&named(cluster)) {
+            Lane::New if self.retries.has_refusals_beside(cluster) => Lane::Failing,
+            lane => lane,
         }
     }
 

@@ -1,10 +1,16 @@
 //! The conditions and phases of an EtcdCluster's status.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use kube::api::{DynamicObject, ObjectMeta};
 use muster_api::crd::cluster::EtcdCluster;
 pub(crate) use muster_api::crd::conditions::*;
 use muster_api::reasons::{Place, Reason};
 use serde_json::Value;
+
+use super::template_digest::digest;
+
+/// The reasons for which a pod gets no node.
+pub(crate) const UNPLACED: &[Reason] = &[Reason::FailedCreate, Reason::Unschedulable, Reason::ProvisioningFailed];
 
 /// A condition without its message, as metric labels. All values come from fixed lists, which bounds the cardinality.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -28,6 +34,28 @@ pub(crate) fn condition_keys(status: &Value) -> Vec<ConditionKey> {
         })
     });
     told.collect()
+}
+
+/// The reason in a stored status, if it is one of `among`.
+pub(crate) fn reason_among(status: &Value, among: &[Reason]) -> Option<Reason> {
+    among.iter().copied().find(|reason| status["reason"] == reason.name())
+}
+
+/// A digest of one of Muster's objects without the messages of its status.
+///
+/// A refusal may quote a counter or a request ID. If each new message started a reconciliation, that would never end.
+pub(crate) fn digest_without_messages(object: &DynamicObject) -> String {
+    let metadata = ObjectMeta {
+        resource_version: None,
+        managed_fields: None,
+        ..object.metadata.clone()
+    };
+    let mut status = object.data["status"].clone();
+    let conditions = status.get_mut("conditions").and_then(Value::as_array_mut);
+    let remove = |part: &mut Value| drop(part.as_object_mut().map(|fields| fields.remove("message")));
+    conditions.into_iter().flatten().for_each(remove);
+    remove(&mut status);
+    digest(&(metadata, &object.data["spec"], status))
 }
 
 macro_rules! phases {

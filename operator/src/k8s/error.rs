@@ -61,6 +61,7 @@ impl ReconcileError {
             Self::Certificate(_) | Self::Uncertified(_) => "certificate",
             Self::Unreadable(_) => "unreadable",
             Self::Deadline(_) => "deadline",
+            _ if self.is_namespace_terminating() => "blocked",
             _ if self.is_conflict() => "conflict",
             _ if self.refused().is_some() => "refused",
             Self::Read { .. } => "read",
@@ -78,6 +79,18 @@ impl ReconcileError {
         self.api_status().is_some_and(kube::core::Status::is_already_exists)
     }
 
+    /// Whether an object cannot be created because its namespace is being deleted. This is neither a refusal nor a
+    /// rejected write: there is nothing to correct or to report, so every stage passes it on to the controller.
+    pub(crate) fn is_namespace_terminating(&self) -> bool {
+        let details = self.api_status().and_then(|status| status.details.as_ref());
+        details.is_some_and(|details| {
+            details
+                .causes
+                .iter()
+                .any(|cause| cause.reason == "NamespaceTerminating")
+        })
+    }
+
     /// Whether retries will fail until the user changes something.
     pub(crate) fn needs_user(&self) -> bool {
         matches!(self, Self::Blocked(_) | Self::NoPassword(_)) || self.refused().is_some()
@@ -85,20 +98,25 @@ impl ReconcileError {
 
     /// The API server's message, if it rejected the request and would do so again.
     pub(crate) fn refused(&self) -> Option<&str> {
-        let status = self.api_status().filter(|status| is_rejection(status));
+        let status = self.verdict().filter(|status| is_rejection(status));
         status.map(|status| status.message.as_str())
     }
 
     /// Whether the API server responded to a write with an error other than a conflict, transient or not.
     pub(crate) fn is_failed_write(&self) -> bool {
-        matches!(self, Self::Write { .. }) && self.api_status().is_some() && !self.is_conflict()
+        matches!(self, Self::Write { .. }) && self.verdict().is_some() && !self.is_conflict()
     }
 
     /// Whether a write failed for another cause than authentication, throttling or an unavailable API server, so that
     /// the status has to say so at once. An admission webhook chooses its own status code, and one that is down gives 500.
     pub(crate) fn is_rejected_write(&self) -> bool {
         let is_transient = |status: &kube::core::Status| matches!(status.code, 401 | 409 | 429 | 502..=504);
-        matches!(self, Self::Write { .. }) && self.api_status().is_some_and(|status| !is_transient(status))
+        matches!(self, Self::Write { .. }) && self.verdict().is_some_and(|status| !is_transient(status))
+    }
+
+    /// The API server's response, unless it is about the namespace and not about the request.
+    fn verdict(&self) -> Option<&kube::core::Status> {
+        self.api_status().filter(|_| !self.is_namespace_terminating())
     }
 
     fn api_status(&self) -> Option<&kube::core::Status> {

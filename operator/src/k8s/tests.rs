@@ -8,8 +8,10 @@ use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
 
 use hyper::{Method, Request, Response, Uri};
 use k8s_openapi::jiff::Timestamp;
-use kube::Client;
 use kube::client::Body;
+use kube::runtime::reflector::{self, Store};
+use kube::runtime::watcher::Event;
+use kube::{Client, Resource};
 use serde_json::{Value, json};
 
 use crate::generate::crd::definitions;
@@ -29,6 +31,10 @@ pub(crate) struct Objects {
     pub(crate) rejected: BTreeMap<&'static str, &'static str>,
     /// The resources for which the client has no RBAC permission.
     pub(crate) forbidden: Vec<&'static str>,
+    /// Whether the namespace is being deleted, so that no object can be created.
+    pub(crate) terminating: bool,
+    /// The number of requests so far.
+    pub(crate) requests: usize,
     /// The objects that were deleted or evicted, with the requests' delete options. They stay, as with a finalizer.
     pub(crate) removals: Vec<(String, Value)>,
 }
@@ -83,6 +89,7 @@ impl Objects {
     }
 
     fn answer(&mut self, method: &Method, uri: &Uri, is_apply: bool, body: Value) -> (u16, Value) {
+        self.requests += 1;
         let path = uri.path().split_once("/namespaces/ns/").map_or("", |(_, path)| path);
         let mut parts = path.split('/');
         let resource = parts.next().unwrap_or_default();
@@ -99,6 +106,9 @@ impl Objects {
         let exists = self.stored.contains_key(&key);
         if let Some(message) = self.rejected.get(key.as_str()).filter(|_| method != Method::GET) {
             return failure(422, "Invalid", message);
+        }
+        if self.terminating && !exists && (method == Method::POST || is_apply) {
+            return (403, terminating());
         }
         match *method {
             _ if resource == "events" || uri.query().is_some_and(|query| query.contains("dryRun")) => {
@@ -122,6 +132,23 @@ impl Objects {
         }
         (200, self.get(&key))
     }
+}
+
+/// The API server's response to the creation of an object in a terminating namespace.
+pub(crate) fn terminating() -> Value {
+    let message = "unable to create new content in namespace ns because it is being terminated";
+    let (_, mut status) = failure(403, "Forbidden", message);
+    status["details"] = json!({ "causes": [{ "reason": "NamespaceTerminating", "field": "metadata.namespace" }] });
+    status
+}
+
+/// The store of a controller that knows these keys.
+pub(crate) fn store<K: Resource<DynamicType = ()> + Clone>(keys: &[K]) -> Store<K> {
+    let (known, mut writer) = reflector::store();
+    for key in keys {
+        writer.apply_watcher_event(&Event::Apply(key.clone()));
+    }
+    known
 }
 
 fn failure(code: u16, reason: &str, message: &str) -> (u16, Value) {

@@ -1,53 +1,72 @@
-//! Limits how many reconciliations check the cache or call the API server at once. A cluster whose spec has just
-//! changed uses separate permits, so it does not wait behind thousands of routine reconciliations.
+//! Limits how many reconciliations check the cache or call the API server at once. Each [`Lane`] has its own permits, so
+//! that a changed spec does not wait behind thousands of routine reconciliations, nor these behind failing ones.
 
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// The maximum number of concurrent reconciliations of clusters whose spec has changed, and of all others.
-const CHANGED: usize = 8;
-const OTHERS: usize = 12;
+/// The maximum number of concurrent reconciliations in each [`Lane`], for EtcdClusters.
+const CLUSTERS: [usize; 5] = [8, 8, 12, 4, 2];
+/// The same for EtcdBackups, and for schedules. They use two lanes, and fewer permits because EtcdClusters have priority.
+const BACKUPS: [usize; 5] = [1, 1, 4, 1, 1];
 /// The maximum number of concurrent cache checks of unchanged clusters. Each is CPU-bound, and there are thousands at
 /// startup.
 const CACHE_CHECKS: usize = 2;
-/// The interval at which a waiting reconciliation checks whether its cluster's spec has changed.
+/// The interval at which a waiting reconciliation checks whether its lane has changed.
 const POLL: Duration = Duration::from_millis(500);
 /// The delay after a reconciliation, and the interval at which a spec change is checked for during that delay.
 const DEBOUNCE: Duration = Duration::from_millis(250);
 const DEBOUNCE_POLL: Duration = Duration::from_millis(50);
 
+/// The kinds of reconciliations that do not wait for each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// The spec of an existing cluster has changed.
+    Changed,
+    /// The first reconciliation of a cluster.
+    New,
+    Routine,
+    /// A refused cluster that has running members.
+    FailingWithMembers,
+    Failing,
+}
+
 /// The permits for cache checks and reconciliations.
 #[derive(Debug)]
 pub(crate) struct ConcurrencyLimits {
-    changed: Semaphore,
-    others: Semaphore,
+    lanes: [Semaphore; 5],
     cache_checks: Semaphore,
 }
 
-impl Default for ConcurrencyLimits {
-    fn default() -> Self {
+impl ConcurrencyLimits {
+    pub(crate) fn of_clusters() -> Self {
+        Self::new(CLUSTERS)
+    }
+
+    pub(crate) fn of_backups() -> Self {
+        Self::new(BACKUPS)
+    }
+
+    fn new(permits: [usize; 5]) -> Self {
         Self {
-            changed: Semaphore::new(CHANGED),
-            others: Semaphore::new(OTHERS),
+            lanes: permits.map(Semaphore::new),
             cache_checks: Semaphore::new(CACHE_CHECKS),
         }
     }
-}
 
-impl ConcurrencyLimits {
     /// Waits for a permit to check a cluster against the cache. Returns `None` as soon as the cluster's spec has
     /// changed.
     pub(crate) async fn cache_check(&self, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
         unless_changed(&self.cache_checks, has_changed).await
     }
 
-    /// Waits for a permit to reconcile a cluster. `has_changed` returns whether the cluster's spec has changed.
-    pub(crate) async fn turn(&self, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
-        match unless_changed(&self.others, has_changed).await {
-            Some(turn) => Some(turn),
-            // This fails only if the semaphore is closed, which never happens.
-            None => self.changed.acquire().await.ok(),
+    /// Waits for a permit to reconcile an object, in whichever lane it belongs to meanwhile.
+    pub(crate) async fn turn(&self, lane: impl Fn() -> Lane) -> SemaphorePermit<'_> {
+        loop {
+            let chosen = lane();
+            if let Some(turn) = unless_changed(&self.lanes[chosen as usize], || lane() != chosen).await {
+                return turn;
+            }
         }
     }
 }
@@ -63,7 +82,7 @@ pub(crate) async fn debounce(has_changed: impl Fn() -> bool) {
     _ = tokio::time::timeout(DEBOUNCE, changed).await;
 }
 
-/// Waits for a permit, but returns `None` as soon as the cluster's spec has changed.
+/// Waits for a permit, but returns `None` as soon as `has_changed` is true.
 async fn unless_changed(turns: &Semaphore, has_changed: impl Fn() -> bool) -> Option<SemaphorePermit<'_>> {
     let turn = turns.acquire();
     tokio::pin!(turn);
@@ -83,22 +102,32 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test(start_paused = true)]
-    async fn a_changed_cluster_does_not_wait_behind_the_others() {
-        let turns = ConcurrencyLimits::default();
+    async fn fill(turns: &ConcurrencyLimits, lane: Lane) -> Vec<SemaphorePermit<'_>> {
         let mut taken = Vec::new();
-        for _ in 0..OTHERS {
-            taken.push(turns.turn(|| false).await);
+        for _ in 0..CLUSTERS[lane as usize] {
+            taken.push(turns.turn(|| lane).await);
         }
-        assert!(turns.turn(|| false).now_or_never().is_none(), "one more than may be");
-        assert!(turns.turn(|| true).now_or_never().is_some());
-        drop(taken.pop());
-        assert!(turns.turn(|| false).now_or_never().is_some());
+        taken
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_full_lane_holds_up_no_other() {
+        use Lane::{Changed, Failing, FailingWithMembers, New, Routine};
+        let lanes = [Changed, New, Routine, FailingWithMembers, Failing];
+        for full in lanes {
+            let turns = ConcurrencyLimits::of_clusters();
+            let mut taken = fill(&turns, full).await;
+            for lane in lanes {
+                assert_eq!(turns.turn(|| lane).now_or_never().is_some(), lane != full);
+            }
+            drop(taken.pop());
+            assert!(turns.turn(|| full).now_or_never().is_some());
+        }
     }
 
     #[tokio::test]
     async fn a_changed_cluster_does_not_wait_for_the_looks_at_thousands() {
-        let turns = ConcurrencyLimits::default();
+        let turns = ConcurrencyLimits::of_clusters();
         let cache_checks = [turns.cache_check(|| false).await, turns.cache_check(|| false).await];
         assert!(turns.cache_check(|| false).now_or_never().is_none());
         assert!(turns.cache_check(|| true).now_or_never().is_some());
@@ -108,16 +137,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_cluster_that_changes_while_it_waits_gets_its_turn() {
-        let turns = ConcurrencyLimits::default();
-        let mut taken = Vec::new();
-        for _ in 0..OTHERS {
-            taken.push(turns.turn(|| false).await);
-        }
-        let changed = Cell::new(false);
-        let waiting = turns.turn(|| changed.get());
+        let turns = ConcurrencyLimits::of_clusters();
+        let _taken = fill(&turns, Lane::Failing).await;
+        let lane = Cell::new(Lane::Failing);
+        let waiting = turns.turn(|| lane.get());
         tokio::pin!(waiting);
         assert!(tokio::time::timeout(POLL * 10, &mut waiting).await.is_err());
-        changed.set(true);
+        lane.set(Lane::Changed);
         assert!(tokio::time::timeout(POLL * 2, &mut waiting).await.is_ok());
     }
 

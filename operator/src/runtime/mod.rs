@@ -1,4 +1,4 @@
-//! The process-level services that the controllers run on: leader election, concurrency limits, backoff, shared state,
+//! The process-level services that the controllers run on: leader election, concurrency limits, retries, shared state,
 //! HTTP endpoints, metrics and logging.
 
 pub(crate) mod concurrency;

@@ -1,103 +1,149 @@
-//! The delay before a reconciliation is retried: minimal after a conflict, otherwise an exponential backoff with
-//! jitter.
+//! When an object is reconciled again. All controllers end each reconciliation with [`Retries::record`].
+//!
+//! | The reconciliation | The next one |
+//! |---|---|
+//! | succeeded | when its own work is due |
+//! | failed for a transient cause | after a [`Backoff`] |
+//! | was refused | at doubling intervals; once the refusal lasts, when [`Retries::released`] names the object |
+//! | found the namespace terminating | none for any object of the namespace, except for a rare probe |
+//!
+//! Except in a terminating namespace, a watch event starts a reconciliation at once in each case.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use backon::{BackoffBuilder, ExponentialBuilder};
+use futures::{Stream, StreamExt, stream};
+use kube::runtime::controller::Action;
+use kube::runtime::reflector::{ObjectRef, Store};
+use kube::{Resource, ResourceExt};
+use tokio::sync::Notify;
+use tokio::time::{Instant, MissedTickBehavior};
 
+pub(crate) use self::backoff::{Backoff, LONGEST};
+use self::failures::{Failures, Object, PACE};
 use crate::k8s::error::ReconcileError;
 
-/// The first delay after a failure.
-const FIRST: Duration = Duration::from_millis(50);
-/// The first delay while something blocks the reconciliation.
-const FIRST_WAIT: Duration = Duration::from_millis(100);
-const LONGEST: Duration = Duration::from_secs(30);
-/// The delay after a conflict.
-const CONFLICT: Duration = Duration::from_millis(10);
+mod backoff;
+mod failures;
+#[cfg(test)]
+mod tests;
 
-/// An exponential backoff, stored as the number of consecutive attempts. Each `jitter` argument is between 0 and 1.
-#[derive(Debug, Default, PartialEq)]
-pub(crate) struct Backoff(u8);
+/// The result of a reconciliation. The default is a success that waits for a change.
+#[derive(Debug, Default)]
+pub(crate) struct Next {
+    /// The time until work is due that no watch reports. It does not wait for the retries of other objects.
+    pub(crate) after: Option<Duration>,
+    /// Whether something outside the operator has to change before a retry can succeed.
+    pub(crate) refused: bool,
+    pub(crate) error: Option<ReconcileError>,
+}
 
-impl Backoff {
-    /// Counts a failure, and returns the delay before the next attempt.
-    pub(crate) fn after_failure(&mut self, error: &ReconcileError, jitter: f64) -> Duration {
-        if error.is_conflict() {
-            return CONFLICT.mul_f64(1.0 + jitter);
+impl Next {
+    pub(crate) fn after(delay: impl Into<Option<Duration>>) -> Self {
+        Self::default().within(delay)
+    }
+
+    /// A refusal that the status reports, and that is no error of the reconciliation.
+    pub(crate) fn refused() -> Self {
+        Self {
+            refused: true,
+            ..Self::default()
         }
-        self.next(FIRST, jitter)
     }
 
-    /// Returns the delay before the next check of something that no watch reports, such as a refused eviction.
-    pub(crate) fn while_blocked(&mut self, jitter: f64) -> Duration {
-        self.next(FIRST_WAIT, jitter)
+    pub(crate) fn failed(error: ReconcileError) -> Self {
+        Self {
+            after: None,
+            refused: error.needs_user(),
+            error: Some(error),
+        }
     }
 
-    /// Whether so many attempts have failed in a row that the cause is unlikely to pass: they take 6 to 13 seconds.
-    pub(crate) fn persists(&self) -> bool {
-        self.0 >= 8
-    }
-
-    /// Restarts at the shortest delay.
-    pub(crate) fn reset(&mut self) {
-        self.0 = 0;
-    }
-
-    fn next(&mut self, first: Duration, jitter: f64) -> Duration {
-        let doubling = ExponentialBuilder::default()
-            .with_min_delay(first)
-            .with_max_delay(LONGEST)
-            .with_factor(2.0);
-        let delay = doubling
-            .without_max_times()
-            .build()
-            .nth(self.0.into())
-            .unwrap_or(LONGEST);
-        self.0 = self.0.saturating_add(1);
-        // backon multiplies in single precision, which adds a few nanoseconds. Its own jitter would exceed the bound.
-        let delay = delay - Duration::from_nanos(u64::from(delay.subsec_nanos() % 1_000_000));
-        delay.mul_f64(0.5 + jitter / 2.0)
+    /// Adds work that is due after `delay`.
+    pub(crate) fn within(mut self, delay: impl Into<Option<Duration>>) -> Self {
+        self.after = self.after.into_iter().chain(delay.into()).min();
+        self
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// The failing objects of one controller.
+#[derive(Debug, Default)]
+pub(crate) struct Retries {
+    failures: Mutex<Failures>,
+    releasing: Notify,
+}
 
-    fn api_error(code: u16, reason: &str) -> ReconcileError {
-        let status = kube::core::Status::failure("no", reason).with_code(code);
-        ReconcileError::reading("thing")(kube::Error::Api(status.boxed()))
-    }
-
-    #[test]
-    fn a_conflict_is_retried_at_once_every_time() {
-        let (mut backoff, conflict) = (Backoff::default(), api_error(409, "Conflict"));
-        for _ in 0..20 {
-            assert!(backoff.after_failure(&conflict, 1.0) <= Duration::from_millis(20));
+impl Retries {
+    /// Records the result of a reconciliation, and returns the next action. `known` has all objects of the controller.
+    /// The retries of clusters that are `running` members do not wait behind those of other clusters.
+    pub(crate) fn record<K>(&self, key: &K, next: &Next, running: bool, known: &Store<K>) -> Action
+    where
+        K: Resource<DynamicType = ()> + Clone,
+    {
+        let (mut failures, now) = (self.lock(), Instant::now());
+        let delay = failures.record(object(key), next, running, now, rand::random());
+        if next
+            .error
+            .as_ref()
+            .is_some_and(ReconcileError::is_namespace_terminating)
+        {
+            let (all, namespace) = (known.state(), &key.meta().namespace);
+            let neighbours = all.iter().filter(|other| other.meta().namespace == *namespace);
+            failures.terminate(neighbours.map(|other| object(&**other)), now);
         }
+        if failures.has_released() {
+            self.releasing.notify_one();
+        }
+        delay.map_or_else(Action::await_change, Action::requeue)
     }
 
-    #[test]
-    fn waiting_starts_short_doubles_and_ends_at_a_bound() {
-        let (mut backoff, error) = (Backoff::default(), api_error(500, "InternalError"));
-        let mut waits = (0..300).map(|_| backoff.after_failure(&error, 1.0));
-        assert_eq!(waits.next(), Some(FIRST));
-        assert_eq!(waits.next(), Some(FIRST * 2));
-        assert_eq!(waits.last(), Some(LONGEST));
+    /// The objects whose turn for a retry has come, and the failing ones that were deleted.
+    pub(crate) fn released<K>(self: Arc<Self>, known: Store<K>) -> impl Stream<Item = ObjectRef<K>> + Send
+    where
+        K: Resource<DynamicType = ()> + Clone + Send + Sync + 'static,
+    {
+        let reference = |(namespace, name): &(String, String)| ObjectRef::new(name).within(namespace);
+        let mut pace = tokio::time::interval(PACE);
+        pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let batches = stream::unfold((self, known, pace), move |(retries, known, mut pace)| async move {
+            tokio::select! {
+                now = pace.tick() => retries.lock().tick(|name| known.get(&reference(name)).is_some(), now),
+                () = retries.releasing.notified() => {}
+            }
+            let released = retries.lock().take_released();
+            Some((stream::iter(released), (retries, known, pace)))
+        });
+        batches.flatten().map(move |name| reference(&name))
     }
 
-    #[test]
-    fn a_blocked_cluster_is_checked_less_and_less_often() {
-        let mut backoff = Backoff::default();
-        let delays: Vec<_> = (0..10).map(|_| backoff.while_blocked(1.0)).collect();
-        assert_eq!(delays[..2], [FIRST_WAIT, FIRST_WAIT * 2]);
-        assert_eq!(delays[9], LONGEST);
-        backoff.reset();
-        assert_eq!(backoff.while_blocked(1.0), FIRST_WAIT);
+    /// Takes over a lasting refusal from an earlier operator: the object waits for its turn.
+    pub(crate) fn resume(&self, key: &impl ResourceExt) {
+        self.lock().resume(object(key), Instant::now());
     }
 
-    #[test]
-    fn jitter_spreads_the_waits() {
-        assert!(Backoff::default().while_blocked(0.0) < Backoff::default().while_blocked(1.0));
+    /// Whether the object must be left alone, because its namespace is terminating.
+    pub(crate) fn is_terminating(&self, key: &impl ResourceExt) -> bool {
+        self.lock().is_terminating(&object(key))
+    }
+
+    /// Whether a write has failed so often that it counts as refused whatever the cause, such as an unreachable webhook.
+    pub(crate) fn persists(&self, key: &impl ResourceExt, error: &ReconcileError) -> bool {
+        self.lock().persists(&object(key), error)
+    }
+
+    /// Whether any object of the key's namespace is being refused.
+    pub(crate) fn has_refusals_beside(&self, key: &impl ResourceExt) -> bool {
+        self.lock().has_refusals_in(key.namespace().unwrap_or_default())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Failures> {
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn object(key: &impl ResourceExt) -> Object {
+    Object {
+        name: (key.namespace().unwrap_or_default(), key.name_any()),
+        uid: key.uid(),
     }
 }

@@ -31,6 +31,7 @@ use crate::k8s::ownership::belongs_to;
 use crate::k8s::patch::{delete_preconditions, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
+use crate::runtime::retry::Next;
 
 mod condition;
 pub(crate) mod deployment;
@@ -42,14 +43,16 @@ mod tests;
 const SOON: Duration = Duration::from_secs(5);
 /// The interval of polls while an archiver fails.
 const LATER: Duration = Duration::from_secs(30);
+/// The reasons for which an archiver has no pod until something else changes.
+const REFUSALS: [Reason; 3] = [Reason::RefusedByKubernetes, Reason::ForeignObject, Reason::FailedCreate];
 
 /// The state of a schedule's archiver.
 #[derive(Debug, Default)]
 pub(super) struct Outcome {
     /// `Archiving`; none without `spec.continuous`.
     pub(super) condition: Option<Condition>,
-    /// The time until the next reconciliation, if no watch would trigger it.
-    pub(super) poll: Option<Duration>,
+    /// The next reconciliation, if no watch would trigger it.
+    pub(super) poll: Next,
 }
 
 /// Creates, updates, stops or deletes a schedule's archiver. A request that the API server rejects, as it does under the RBAC
@@ -115,10 +118,16 @@ impl Archiver<'_> {
         match observe::reach(self.context, &self.namespace, cluster).await? {
             Reachability::Open(access) if access.is_formed => self.apply(&access, settings).await,
             // Until then it could only prune the segments that the cluster may be restoring.
-            Reachability::Open(_) => {
+            Reachability::Open(access) => {
                 let message = format!("The archiver starts once EtcdCluster {cluster} has bootstrapped.");
                 let stopped = self.stop(found, Reason::ClusterNotRunning, message).await?;
-                Ok(stopped.polled())
+                Ok(match access.is_refused {
+                    true => Outcome {
+                        poll: Next::refused(),
+                        ..stopped
+                    },
+                    false => stopped.polled(),
+                })
             }
             Reachability::Closed(cause) => self.keep_or_stop(found, cause.known_reason(), cause.message).await,
         }
@@ -244,10 +253,12 @@ impl Archiver<'_> {
 
     fn outcome(&self, finding: Finding) -> Outcome {
         let before = condition::stored(self.schedule);
+        let is_refused = REFUSALS.contains(&finding.reason);
         let condition = finding.after(before, self.schedule.metadata.generation, &Time(Timestamp::now()));
         let poll = match condition::reports_start(&condition) {
-            true => Some(SOON),
-            false => continuous::is_failing(&condition).then_some(LATER),
+            true => Next::after(SOON),
+            false if is_refused => Next::refused(),
+            false => Next::after(continuous::is_failing(&condition).then_some(LATER)),
         };
         Outcome {
             condition: Some(condition),
@@ -259,7 +270,7 @@ impl Archiver<'_> {
 impl Outcome {
     fn polled(self) -> Self {
         Self {
-            poll: Some(SOON),
+            poll: Next::after(SOON),
             ..self
         }
     }

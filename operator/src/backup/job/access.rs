@@ -10,6 +10,7 @@ use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::protocol::workload::replicas;
 
 use crate::backup::BackupCause;
+use crate::k8s::conditions::UNPLACED;
 use crate::k8s::template::{image, transport};
 
 /// The container's environment variable that holds the pod's namespace. Arguments never name a namespace, so that a Job
@@ -32,6 +33,8 @@ pub(crate) struct Access {
     pub(crate) instance: String,
     /// Whether the cluster has bootstrapped.
     pub(crate) is_formed: bool,
+    /// Whether Kubernetes refuses to create or to schedule the pods.
+    pub(crate) is_refused: bool,
     /// Whether the members use mutual TLS.
     pub(crate) tls: bool,
     /// The members' etcd image.
@@ -44,6 +47,7 @@ impl Access {
     pub(crate) fn new(cluster: &EtcdCluster, set: &StatefulSet) -> Self {
         let (names, namespace) = (Names::new(cluster.name_any()), cluster.namespace().unwrap_or_default());
         let template = set.spec.as_ref().map(|spec| &spec.template);
+        let reason = cluster.status.as_ref().and_then(|status| status.reason.as_deref());
         Self {
             seats: replicas(set),
             differing: cluster
@@ -56,6 +60,7 @@ impl Access {
                 .status
                 .as_ref()
                 .is_some_and(|status| status.cluster_id.is_some() || status.bootstrapped),
+            is_refused: UNPLACED.iter().any(|unplaced| Some(unplaced.name()) == reason),
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),

@@ -6,7 +6,6 @@ use std::time::Duration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, Patch, PatchParams};
-use kube::runtime::controller::Action;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::{BackupPhase, EtcdBackup, EtcdBackupSpec, EtcdBackupStatus};
@@ -23,6 +22,7 @@ use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
 use crate::runtime::context::Context;
+use crate::runtime::retry::Next;
 
 mod finish;
 pub(crate) mod repair;
@@ -39,7 +39,7 @@ const REQUEUE: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(30)]
 ///
 /// # Errors
 /// A request failed, and the reconciliation has to be repeated.
-pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Action, ReconcileError> {
+pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Next, ReconcileError> {
     let (namespace, name) = place(key);
     let backups = objects::<EtcdBackup>(&context.client, &namespace);
     let found = backups
@@ -47,29 +47,25 @@ pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Acti
         .await
         .map_err(ReconcileError::reading("EtcdBackup"))?;
     let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
-        return Ok(Action::await_change());
+        return Ok(Next::default());
     };
     let is_done = |labels: &BTreeMap<String, String>| labels.contains_key(BACKUP_ENDED);
     if metadata.deletion_timestamp.is_some() || metadata.labels.as_ref().is_some_and(is_done) {
-        return Ok(Action::await_change());
+        return Ok(Next::default());
     }
     let before = decode::<EtcdBackupStatus>("status", &data["status"]).unwrap_or_default();
     let job = observe::job(context, &namespace, &name).await?;
     let cluster = key.labels().get(CLUSTER_LABEL).map_or("", String::as_str);
     if before.phase.is_some_and(BackupPhase::is_final) {
         finish(context, cluster, &metadata, &before, job.as_ref()).await?;
-        return Ok(Action::await_change());
+        return Ok(Next::default());
     }
     let (status, next) = match (decode::<EtcdBackupSpec>("spec", &data["spec"]), &job) {
         (_, Some(job)) => advance(&metadata, job),
-        (Err((_, problem)), None) => (
-            invalid(&format!("This release cannot read {problem}")),
-            Action::await_change(),
-        ),
-        (Ok(_), None) if before.started_at.is_some() => (
-            status::lost(&before, &name, Time(Timestamp::now())),
-            Action::await_change(),
-        ),
+        (Err((_, problem)), None) => (invalid(&format!("This release cannot read {problem}")), Next::default()),
+        (Ok(_), None) if before.started_at.is_some() => {
+            (status::lost(&before, &name, Time(Timestamp::now())), Next::default())
+        }
         (Ok(spec), None) => begin(context, &metadata, spec).await?,
     };
     let status = summary::add(status);
@@ -111,7 +107,7 @@ async fn finish(
 }
 
 /// The status of a backup for which a Job with its name exists, and the next requeue.
-fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
+fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Next) {
     let name = job.metadata.name.as_deref().unwrap_or_default();
     if !is_job_of(&job.metadata, backup) {
         let message = format!(
@@ -119,14 +115,21 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Action) {
              different name."
         );
         let cause = BackupCause::new(Reason::ForeignObject, message);
-        return (status::pending(Some(cause)), Action::requeue(WAIT));
+        return (status::pending(Some(cause)), Next::refused());
     }
     let now = Timestamp::now();
     let status = status::of_job(job, Time(now));
     let next = match &job.sidecar {
-        _ if job.works || job.end.is_some() => Action::await_change(),
-        Some(_) => Action::requeue(REQUEUE[0]),
-        None => Action::requeue((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1])),
+        _ if job.works || job.end.is_some() => Next::default(),
+        Some(_) => Next::after(REQUEUE[0]),
+        None if job
+            .obstacle
+            .as_ref()
+            .is_some_and(|it| it.reason == Reason::FailedCreate) =>
+        {
+            Next::refused()
+        }
+        None => Next::after((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1])),
     };
     (status, next)
 }
@@ -136,14 +139,17 @@ async fn begin(
     context: &Context,
     metadata: &ObjectMeta,
     spec: EtcdBackupSpec,
-) -> Result<(EtcdBackupStatus, Action), ReconcileError> {
+) -> Result<(EtcdBackupStatus, Next), ReconcileError> {
     let namespace = metadata.namespace.as_deref().unwrap_or_default();
     if let Some(problem) = muster_api::crd::bad_quantities::fatal("spec", &spec) {
-        return Ok((invalid(&problem), Action::await_change()));
+        return Ok((invalid(&problem), Next::default()));
     }
     let access = match observe::reach(context, namespace, &spec.cluster_name).await? {
         Reachability::Open(access) => access,
-        Reachability::Closed(cause) => return Ok((status::pending(Some(cause)), Action::requeue(WAIT))),
+        Reachability::Closed(cause) => {
+            let next = cause.poll(WAIT);
+            return Ok((status::pending(Some(cause)), next));
+        }
     };
     let setting = observe::settings(context, &access, spec.job.as_ref()).await?;
     let backup = EtcdBackup {
@@ -154,10 +160,10 @@ async fn begin(
     let (name, owner) = (backup.name_any(), backup.controller_owner_ref(&()).unwrap_or_default());
     let job = setting.backup(&name, owner, &backup.spec);
     match create_job(&context.client, namespace, job).await {
-        Ok(()) => Ok((status::pending(None), Action::requeue(REQUEUE[0]))),
+        Ok(()) => Ok((status::pending(None), Next::after(REQUEUE[0]))),
         Err(error) if error.is_rejected_write() => {
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("The Job was rejected: {error}."));
-            Ok((status::pending(Some(cause)), Action::requeue(WAIT)))
+            Ok((status::pending(Some(cause)), Next::refused()))
         }
         Err(error) => Err(error),
     }

@@ -7,7 +7,6 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
-use kube::runtime::controller::Action;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
@@ -27,6 +26,7 @@ use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::{as_operator, merging};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
+use crate::runtime::retry::Next;
 
 mod blocked;
 pub(crate) mod cron_job;
@@ -36,35 +36,35 @@ mod overdue;
 const LONGEST_SPEC: usize = 64 << 10;
 /// The requeue delay of a schedule that waits for something that no watch reports.
 const WAIT: Duration = Duration::from_secs(60);
-/// The bounds of the requeue delay while a schedule is blocked or its Job is not running yet.
+/// The bounds of the requeue delay while a schedule's Job is not running yet.
 const REQUEUE: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)];
 
 /// Reconciles a schedule's CronJob and archiver, and creates the EtcdBackups of the Jobs that have started.
 ///
 /// # Errors
 /// A request failed, and the reconciliation has to be repeated.
-pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Action, ReconcileError> {
+pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Next, ReconcileError> {
     let (namespace, name) = place(key);
     let schedules = objects::<EtcdBackupSchedule>(&context.client, &namespace);
     let found = schedules.get_opt(&name).await;
     let found = found.map_err(ReconcileError::reading("EtcdBackupSchedule"))?;
     let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
-        return Ok(Action::await_change());
+        return Ok(Next::default());
     };
     if metadata.deletion_timestamp.is_some() {
-        return Ok(Action::await_change());
+        return Ok(Next::default());
     }
     let before = decode::<EtcdBackupScheduleStatus>("status", &data["status"]).unwrap_or_default();
     let (begun, refusal) = record(context, &namespace, &name).await?;
     let generation = metadata.generation;
-    let (mut conditions, mut poll) = (before.conditions.clone(), None);
+    let (mut conditions, mut poll) = (before.conditions.clone(), Next::default());
     let (cause, next) = match decode::<EtcdBackupScheduleSpec>("spec", &data["spec"]) {
         Err((_, problem)) => (
             Some(BackupCause::new(
                 Reason::InvalidBackup,
                 format!("This release cannot read {problem}."),
             )),
-            Action::await_change(),
+            Next::default(),
         ),
         Ok(spec) => {
             let schedule = EtcdBackupSchedule {
@@ -82,12 +82,8 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ac
     let cause = cause.or(refusal.map(|message| BackupCause::new(Reason::RefusedByKubernetes, message)));
     let (reason, message) = cause.map(|cause| (cause.reason, cause.message)).unzip();
     let is_blocked = message.as_ref().is_some_and(|message| message.starts_with(BLOCKED));
-    // A missing object may be applied just after the schedule.
-    let next = match is_blocked {
-        true if message != before.message => Action::requeue(REQUEUE[0]),
-        true => Action::requeue(REQUEUE[1]),
-        false => poll.map_or(next, Action::requeue),
-    };
+    let mut next = if is_blocked { Next::refused() } else { next }.within(poll.after);
+    next.refused |= poll.refused;
     let mut status = json!({});
     if (generation, &reason, &message) != (before.observed_generation, &before.reason, &before.message) {
         status = json!({ "observedGeneration": generation, "reason": reason, "message": message });
@@ -193,7 +189,7 @@ async fn apply_cron_job(
     namespace: &str,
     schedule: &EtcdBackupSchedule,
     active: Option<&str>,
-) -> Result<(Option<BackupCause>, Action), ReconcileError> {
+) -> Result<(Option<BackupCause>, Next), ReconcileError> {
     let name = schedule.name_any();
     let cron_jobs: Api<Lenient<CronJob>> = Api::namespaced(context.client.clone(), namespace);
     let found = cron_jobs
@@ -210,12 +206,12 @@ async fn apply_cron_job(
              different schedule name."
         );
         let cause = BackupCause::new(Reason::ForeignObject, message);
-        return Ok((Some(cause), Action::requeue(WAIT)));
+        return Ok((Some(cause), Next::refused()));
     }
     if let Some(problem) = muster_api::crd::bad_quantities::fatal("spec.template", &schedule.spec.template) {
         return Ok((
             Some(BackupCause::new(Reason::InvalidBackup, format!("{BLOCKED}{problem}."))),
-            Action::await_change(),
+            Next::default(),
         ));
     }
     let access = match observe::reach(context, namespace, &schedule.spec.template.cluster_name).await? {
@@ -227,8 +223,8 @@ async fn apply_cron_job(
             }
             // The watch of StatefulSets reports when a cluster wakes.
             let next = match cause.reason == Reason::Hibernated.name() {
-                true => Action::await_change(),
-                false => Action::requeue(WAIT),
+                true => Next::default(),
+                false => cause.poll(WAIT),
             };
             return Ok((Some(cause), next));
         }
@@ -249,7 +245,7 @@ async fn apply_cron_job(
                 }
             }
             let cause = BackupCause::new(Reason::RefusedByKubernetes, format!("{BLOCKED}{error}."));
-            Ok((Some(cause), Action::requeue(WAIT)))
+            Ok((Some(cause), Next::refused()))
         }
         Err(error) => Err(error),
     }
@@ -283,7 +279,7 @@ async fn check(
     schedule: &EtcdBackupSchedule,
     cron_job: &CronJob,
     active: Option<&str>,
-) -> Result<(Option<BackupCause>, Action), ReconcileError> {
+) -> Result<(Option<BackupCause>, Next), ReconcileError> {
     let now = Timestamp::now();
     let (mut late, mut next) = overdue::check(schedule, &cron_job.metadata, now);
     if schedule.spec.suspend {
@@ -294,7 +290,7 @@ async fn check(
         None => None,
     };
     if let Some(job) = job.as_ref().filter(|job| !job.works && job.end.is_none()) {
-        next = Action::requeue((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1]));
+        next = Next::after((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1]));
     }
     if let (Some(message), Some(_)) = (&late, active) {
         late = overdue::beside(message, job.as_ref());

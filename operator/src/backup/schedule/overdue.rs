@@ -7,7 +7,6 @@ use croner::Cron;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
-use kube::runtime::controller::Action;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::protocol::names::OPERATOR_MANAGER;
 use muster_api::values::cron::CronTime;
@@ -15,6 +14,7 @@ use muster_api::values::time;
 
 use crate::backup::job::observe::JobView;
 use crate::backup::report::schedules::LATE;
+use crate::runtime::retry::Next;
 
 /// The bounds, in seconds, of a backup's grace period. Within them, it equals the schedule's interval.
 const ALLOWED: (i64, i64) = (600, 3600);
@@ -25,9 +25,9 @@ const WAIT: Duration = Duration::from_secs(60);
 
 /// Returns the overdue message, if the next successful backup is late, and the next requeue. There is no message after
 /// a failed backup, which the cluster already reports.
-pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Timestamp) -> (Option<String>, Action) {
+pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: Timestamp) -> (Option<String>, Next) {
     if schedule.spec.suspend {
-        return (None, Action::await_change());
+        return (None, Next::default());
     }
     let status = schedule.status.clone().unwrap_or_default();
     let good = status.last_completed_at.map(|time| time.0);
@@ -38,12 +38,12 @@ pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: T
         since.checked_add(SignedDuration::from_secs(pause + allowed)).ok()
     });
     let Some(due) = due else {
-        return (None, Action::await_change());
+        return (None, Next::default());
     };
     if let Ok(left) = Duration::try_from(due.duration_since(now))
         && !left.is_zero()
     {
-        return (None, Action::requeue(left.min(DAY)));
+        return (None, Next::after(left.min(DAY)));
     }
     let message = || {
         let name = schedule.name_any();
@@ -52,7 +52,7 @@ pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: T
              cronjob {name}`."
         )
     };
-    (status.last_failure.is_none().then(message), Action::requeue(WAIT))
+    (status.last_failure.is_none().then(message), Next::after(WAIT))
 }
 
 /// The message for an overdue schedule that has an unfinished Job. There is none while the Job runs or has just

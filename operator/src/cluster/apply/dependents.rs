@@ -31,14 +31,16 @@ impl Target<'_> {
             self.checked(&objects.budget),
             self.checked_policy(objects.policy.as_ref()),
         )?;
-        let (account, role, peers, clients, budget, policy) = futures::try_join!(
+        // All requests finish, so that the error is the same each time if several are refused.
+        let (account, role, peers, clients, budget, policy) = futures::join!(
             self.server_side_apply(&account),
             self.server_side_apply(&role),
             self.server_side_apply(&peers),
             self.server_side_apply(&clients),
             self.server_side_apply(&budget),
             self.apply_policy(policy.as_ref()),
-        )?;
+        );
+        let (account, role, peers, clients, budget, policy) = (account?, role?, peers?, clients?, budget?, policy?);
         // The API server looks up the Role before it accepts the RoleBinding.
         let binding = self.server_side_apply(&binding).await?;
         let mut versions = DependentVersions::default();

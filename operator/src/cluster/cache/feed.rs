@@ -94,7 +94,7 @@ impl<K: CachedKind> Feed<K> {
 
 impl Feed<DynamicObject> {
     /// Applies an EtcdCluster event and returns the events for the controller's queue. The items of a list become
-    /// individual changes, so that no cluster waits for the end of a long list.
+    /// individual changes, so that no cluster waits for the end of a long list. An unchanged cluster is left out.
     pub(crate) fn names(&mut self, event: Event<DynamicObject>) -> Vec<Event<ClusterKey>> {
         let there = match &event {
             Event::InitApply(cluster) | Event::Apply(cluster) => Some(Event::Apply(key(&cluster.metadata))),
@@ -102,7 +102,9 @@ impl Feed<DynamicObject> {
             Event::Init | Event::InitDone => None,
         };
         let complete = matches!(event, Event::InitDone);
-        let gone = self.pass(event).into_iter().filter(|_| complete);
+        let changed = self.pass(event);
+        let there = there.filter(|event| !changed.is_empty() || matches!(event, Event::Delete(_)));
+        let gone = changed.into_iter().filter(|_| complete);
         let gone = gone.map(|cluster| {
             Event::Delete(key(&ObjectMeta {
                 name: Some(cluster.name),
@@ -114,11 +116,12 @@ impl Feed<DynamicObject> {
     }
 }
 
-/// The queue key of an EtcdCluster: only its namespace and name.
+/// The queue key of an EtcdCluster: only its namespace, name and UID.
 pub(crate) fn key(cluster: &ObjectMeta) -> ClusterKey {
     let metadata = ObjectMeta {
         name: cluster.name.clone(),
         namespace: cluster.namespace.clone(),
+        uid: cluster.uid.clone(),
         ..ObjectMeta::default()
     };
     ClusterKey {

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
-//! apply of the dependents, prioritize changed specs, warn of a shared CA or zone, inform healing, and export metrics.
+//! apply of the dependents, order the reconciliations, warn of a shared CA or zone, inform healing, and export metrics.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -22,6 +22,7 @@ use tokio::sync::Notify;
 
 use self::packed::Packed;
 use self::part::CachedKind;
+use self::priority::Standing;
 use self::zones::NodeZones;
 use crate::cluster::build::fingerprint::DependentVersions;
 use crate::cluster::observe::{PodView, PvcView};
@@ -34,6 +35,7 @@ pub(crate) mod brake;
 pub(crate) mod feed;
 mod packed;
 pub(crate) mod part;
+mod priority;
 #[cfg(test)]
 mod tests;
 pub(crate) mod zones;
@@ -58,6 +60,9 @@ pub(crate) struct ClusterEntry {
     cluster: Option<Packed<DynamicObject>>,
     /// Whether `metadata.generation` differs from `status.observedGeneration`.
     changed: bool,
+    standing: Standing,
+    /// Whether none of the objects has changed, and no reconciliation has begun, since the initial lists.
+    untouched: bool,
     conditions: Vec<ConditionKey>,
     set: Option<Packed<StatefulSet>>,
     /// The Unix time of the last successful backup.
@@ -169,6 +174,9 @@ impl Cache {
         let mut clusters = self.lock();
         let entry = clusters.entry(cluster.to_owned()).or_default();
         let new = K::put(entry, &Names::new(cluster_name), name, object);
+        if new {
+            entry.untouched = entry.cluster.is_some() && !self.has_begun();
+        }
         // Keep no entry for an object that merely has the label: a user could relabel one object endlessly.
         if *entry == ClusterEntry::default() {
             clusters.remove(cluster);
@@ -203,7 +211,7 @@ impl Cache {
     }
 }
 
-/// The queue key of an EtcdCluster, with only its namespace and name. The [`Cache`] has the rest.
+/// The queue key of an EtcdCluster, with only its namespace, name and UID. The [`Cache`] has the rest.
 pub(crate) type ClusterKey = PartialObjectMeta<EtcdCluster>;
 
 impl ClusterSource for Cache {

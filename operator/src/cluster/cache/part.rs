@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 
 use super::ClusterEntry;
 use super::packed::{Packed, trim};
+use super::priority::Standing;
 use crate::cluster::build::fingerprint::Dependent;
 use crate::cluster::observe::{PodView, PvcView};
 use crate::k8s::conditions::condition_keys;
@@ -83,7 +84,10 @@ impl CachedKind for DynamicObject {
         let taken = status.and_then(|status| status["lastBackup"]["takenAt"].as_str());
         let taken = taken.and_then(|time| time.parse::<Timestamp>().ok());
         entry.backed_up = taken.map(Timestamp::as_second);
-        replace(&mut entry.cluster, object.as_ref().and_then(Packed::new))
+        let standing = object.as_ref().map(Standing::of).unwrap_or_default();
+        let is_same_refusal = standing.is_refused() && standing == entry.standing;
+        entry.standing = standing;
+        replace(&mut entry.cluster, object.as_ref().and_then(Packed::new)) && !is_same_refusal
     }
 
     fn listed(entry: &ClusterEntry, names: &Names) -> Vec<String> {

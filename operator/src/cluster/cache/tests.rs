@@ -216,3 +216,57 @@ fn a_cluster_that_trusts_a_ca_above_another_clusters_issuer_shares_it() {
     assert!(!cache.shares_trust("left/db", "other", &["sibling".into()]));
     assert!(!cache.shares_trust("moved/db", "own", &["intermediate".into()]));
 }
+
+fn refused(generation: i64, reason: &str, message: &str) -> DynamicObject {
+    let conditions = json!([{ "type": "Ready", "status": "False", "reason": reason, "message": message }]);
+    let status = json!({ "observedGeneration": 1, "reason": reason, "conditions": conditions });
+    cluster(generation, status)
+}
+
+#[test]
+fn a_new_message_alone_does_not_queue_a_refused_cluster() {
+    let mut clusters = Feed::new(&Arc::default());
+    let mut queues = |cluster| !clusters.names(Event::Apply(cluster)).is_empty();
+    assert!(queues(refused(1, "RefusedByKubernetes", "request 1")));
+    assert!(!queues(refused(1, "RefusedByKubernetes", "request 2")));
+    let mut annotated = refused(1, "RefusedByKubernetes", "request 2");
+    annotated.annotations_mut().insert("retry".into(), "now".into());
+    assert!(queues(annotated));
+    assert!(queues(refused(2, "RefusedByKubernetes", "request 2")));
+}
+
+#[test]
+fn the_stored_status_decides_the_lane_and_whether_a_restart_may_skip_the_cluster() {
+    use crate::runtime::concurrency::Lane::{Changed, Failing, FailingWithMembers, New, Routine};
+    let mut with_data = refused(1, "FailedCreate", "");
+    with_data.data["status"]["clusterID"] = "7".into();
+    for (stored, runs, lane, skipped) in [
+        (cluster(1, json!({ "observedGeneration": -1 })), false, New, false),
+        (cluster(1, json!({ "observedGeneration": 1 })), false, Routine, false),
+        (refused(2, "RefusedByKubernetes", ""), false, Changed, false),
+        (refused(1, "RefusedByKubernetes", ""), false, Failing, true),
+        (refused(1, "RefusedByKubernetes", ""), true, FailingWithMembers, false),
+        (refused(1, "Unschedulable", ""), false, Failing, true),
+        (refused(1, "Unschedulable", ""), true, Routine, false),
+        (with_data, false, Failing, false),
+    ] {
+        let cache = Arc::new(Cache::default());
+        let (mut clusters, mut pods) = (Feed::new(&cache), Feed::new(&cache));
+        list(&mut clusters, vec![stored]);
+        list(&mut pods, vec![pod(0, if runs { "True" } else { "False" })]);
+        assert_eq!(
+            (cache.lane("ns/db"), cache.take_earlier_refusal("ns/db")),
+            (lane, skipped)
+        );
+    }
+}
+
+#[test]
+fn a_change_after_the_initial_lists_is_not_skipped() {
+    let cache = Arc::new(Cache::default());
+    let (mut clusters, mut services) = (Feed::new(&cache), Feed::new(&cache));
+    list(&mut clusters, vec![refused(1, "ForeignObject", "")]);
+    list(&mut services, vec![service("db", "1")]);
+    take(&mut services, Event::Delete(service("db", "1")));
+    assert!(!cache.take_earlier_refusal("ns/db"));
+}

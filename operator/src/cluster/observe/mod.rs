@@ -97,6 +97,11 @@ impl ObservedCluster {
         record.own_token_keys().find(|id| Some(*id) == record.cluster_id())
     }
 
+    /// Whether the cluster may have a running member.
+    pub(crate) fn is_running(&self) -> bool {
+        self.pods.iter().any(PodView::may_run)
+    }
+
     /// The stored status, including the agents' fields; empty if there is none yet.
     pub(crate) fn published(&self) -> EtcdClusterStatus {
         self.cluster.status.clone().unwrap_or_default()
@@ -211,6 +216,11 @@ fn is_of_set(names: &Names, pod: &Pod) -> bool {
 }
 
 impl PodView {
+    /// Whether the pod has a node, so that its member may be running.
+    pub(crate) fn may_run(&self) -> bool {
+        self.ready || self.node.is_some()
+    }
+
     /// Returns `None` if the pod does not belong to a seat.
     pub(crate) fn of(names: &Names, pod: &Pod) -> Option<Self> {
         let name = pod.name_any();

@@ -64,6 +64,24 @@ pub(crate) fn when_settled(
     delays.into_iter().flatten().min()
 }
 
+/// The longest delay after a failed write, however many other clusters fail. Running members keep the timers of a
+/// healthy cluster, such as that of their certificates. A cluster without any can wait for its turn.
+pub(crate) fn despite_failure(
+    observed: &ObservedCluster,
+    desired: &DesiredCluster,
+    plan: &Plan,
+    now: Timestamp,
+) -> Option<Duration> {
+    let replaces = plan.rollout.evict.is_some() || !plan.healing.is_idle();
+    let delays = [when_settled(observed, desired, plan, now), replaces.then_some(LONGEST)];
+    delays.into_iter().flatten().min().filter(|_| observed.is_running())
+}
+
+/// The same after a failure before the plan, when it is unknown what is due.
+pub(crate) fn without_plan(is_running: bool) -> Option<Duration> {
+    is_running.then_some(LONGEST)
+}
+
 /// The time until `at`, but at least 1 s, because clocks differ.
 pub(crate) fn until(at: Timestamp, now: Timestamp) -> Duration {
     Duration::try_from(at.duration_since(now))

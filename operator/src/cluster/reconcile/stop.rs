@@ -6,9 +6,11 @@
 use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
+use crate::cluster::state::ControllerState;
 use crate::cluster::status::{Outcome, report, report_released, report_unreleased};
 use crate::k8s::error::ReconcileError;
 use crate::runtime::context::Context;
+use crate::runtime::retry::Next;
 
 /// Releases the retained data and reports the outcome, even if the release fails.
 ///
@@ -35,26 +37,20 @@ pub(super) async fn without_outcome(context: &Context, observed: &ObservedCluste
     report_released(context, observed).await
 }
 
-/// Handles the error of a stage, and reports it in the status if a user can act on it. Succeeds if the cluster merely
-/// has to wait for another object or for its certificates. If failures `persist`, a failed write is reported whatever
-/// its cause, such as an unreachable webhook.
-///
-/// # Errors
-/// Any other `error`, or a request failed.
-pub(super) async fn with_error(
-    context: &Context,
-    observed: &ObservedCluster,
-    error: ReconcileError,
-    persist: bool,
-) -> Result<(), ReconcileError> {
-    let is_rejected = error.refused().is_some() || (persist && error.is_failed_write());
-    match &error {
-        ReconcileError::Blocked(blocked) => return with_outcome(context, observed, Outcome::blocked(blocked)).await,
-        ReconcileError::Uncertified(_) => return with_outcome(context, observed, Outcome::uncertified(&error)).await,
-        _ if is_rejected => with_outcome(context, observed, Outcome::refused(&error)).await?,
-        _ => without_outcome(context, observed).await?,
-    }
-    Err(error)
+/// Handles the error of a stage, and reports it in the status if a user can act on it. It is no error if the cluster
+/// merely has to wait for another object or for its certificates.
+pub(super) async fn with_error(state: &ControllerState, observed: &ObservedCluster, error: ReconcileError) -> Next {
+    let is_refused = error.refused().is_some() || state.retries.persists(&observed.cluster, &error);
+    let (outcome, next) = match &error {
+        ReconcileError::Blocked(blocked) => (Some(Outcome::blocked(blocked)), Next::refused()),
+        ReconcileError::Uncertified(_) => (Some(Outcome::uncertified(&error)), Next::refused()),
+        _ => (is_refused.then(|| Outcome::refused(&error)), Next::failed(error)),
+    };
+    let reported = match outcome {
+        Some(outcome) => with_outcome(&state.context, observed, outcome).await,
+        None => without_outcome(&state.context, observed).await,
+    };
+    reported.map_or_else(Next::failed, |()| next)
 }
 
 async fn release(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::cluster::cache::brake::Brake;
 use crate::k8s::events::EventRecorder;
+use crate::k8s::tests::store;
 use crate::runtime::context::Context;
 
 const CLUSTER: &str = "/apis/etcd.etcd.io/v1alpha1/namespaces/ns/etcdclusters/db";
@@ -61,7 +62,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
 }
 
 /// Reconciles once, with these PVCs. The API server refuses to change them.
-async fn reconciled(spec: Value, pvcs: Value) -> (Result<Action, ReconcileError>, Vec<Write>) {
+async fn reconciled(spec: Value, pvcs: Value) -> (Result<(), ReconcileError>, Vec<Write>) {
     let refusal = Refusal {
         path: "/persistentvolumeclaims/",
         code: 403,
@@ -79,17 +80,13 @@ struct Refusal {
     earlier_failures: u8,
 }
 
-async fn reconciled_despite(
-    spec: Value,
-    pvcs: Value,
-    refusal: &Refusal,
-) -> (Result<Action, ReconcileError>, Vec<Write>) {
+async fn reconciled_despite(spec: Value, pvcs: Value, refusal: &Refusal) -> (Result<(), ReconcileError>, Vec<Write>) {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let context = context(Client::new(service, "ns"));
     let key: ClusterKey = serde_json::from_value(stored(&spec)).unwrap();
     for _ in 0..refusal.earlier_failures {
-        let error = ReconcileError::Deadline(DEADLINE);
-        context.timers(&key, |timers| timers.failures.after_failure(&error, 0.0));
+        let failed = Next::failed(ReconcileError::Deadline(DEADLINE));
+        context.retries.record(&key, &failed, false, &store(&[]));
     }
     let mut written = Vec::new();
     let answering = async {
@@ -122,7 +119,7 @@ async fn reconciled_despite(
         () = answering => panic!("the client is gone before the end"),
         done = reconcile(&key, &context) => done,
     };
-    (done, written)
+    (done.error.map_or(Ok(()), Err), written)
 }
 
 #[tokio::test(start_paused = true)]
@@ -130,7 +127,10 @@ async fn a_reconciliation_that_gets_no_answer_comes_to_an_end() {
     let (service, _server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let key: ClusterKey = serde_json::from_value(stored(&json!({ "size": 3 }))).unwrap();
     let done = reconcile(&key, &context(Client::new(service, "ns"))).await;
-    assert!(matches!(done, Err(ReconcileError::Deadline(DEADLINE))), "{done:?}");
+    assert!(
+        matches!(done.error, Some(ReconcileError::Deadline(DEADLINE))),
+        "{done:?}"
+    );
 }
 
 #[tokio::test]

@@ -17,8 +17,6 @@ const UNRELATED_AFTER: u32 = 4;
 /// The timers of one cluster. The default is that of a cluster which waits for nothing.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Timers {
-    /// The backoff after failed reconciliations.
-    pub(crate) failures: Backoff,
     /// The backoff while the cluster waits for something that no watch reports.
     pub(crate) blocked: Backoff,
     /// The first of the consecutive refusals of an eviction.

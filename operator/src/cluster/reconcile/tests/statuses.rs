@@ -12,6 +12,7 @@ use crate::k8s::tests::{ApiServer, Golden, TIME};
 
 mod copies;
 mod healing;
+mod refusals;
 
 const DB: &str = "etcdclusters/db";
 const SET: &str = "statefulsets/db";
@@ -41,7 +42,7 @@ impl World {
     /// The cluster after one reconciliation. One that fails has written its cause to the status.
     async fn reconciled(&self) -> Value {
         let key: ClusterKey = serde_json::from_value(self.cluster()).unwrap();
-        if let Err(error) = reconcile(&key, &context(self.0.client())).await {
+        if let Some(error) = reconcile(&key, &context(self.0.client())).await.error {
             assert!(error.refused().is_some(), "{error}");
         }
         self.cluster()
