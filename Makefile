@@ -14,6 +14,7 @@
 # CLUSTERS=n PODS=1      bench-operator: the number of clusters, and a pod for each
 # CHANGES=minutes        bench-operator: how long to keep changing sizes at the end
 # SNAPSHOT=file          bench-operator: load the clusters from this file, or write it if it does not exist
+# FAILING=n              bench-operator: the number of clusters that quotas refuse (default 1000; 0 to skip them)
 # LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
 # PERCENT=n              bench-backup, bench-history, rollback-times: a smaller trial, with this share of the data and the rounds
@@ -336,10 +337,10 @@ bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulS
 	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
 
 .PHONY: bench-operator
-bench-operator: ## measure the operator with many clusters, during a restart and when idle (CLUSTERS= PODS=1 LARGE= CHANGES= SNAPSHOT=)
+bench-operator: ## measure the operator with many clusters, during a restart, when idle and beside failing ones (CLUSTERS= FAILING= PODS=1 LARGE= CHANGES= SNAPSHOT=)
 	$(call say,bench-operator: $(CLUSTERS) clusters$(if $(PODS), with pods))
 	@cargo build --locked -q --release -p muster-operator
-	@cargo run --locked -q -p muster-operator-bench -- --clusters $(CLUSTERS) $(if $(PODS),--pods) $(if $(LARGE),--large $(LARGE)) $(if $(CHANGES),--changes $(CHANGES)) $(if $(SNAPSHOT),--snapshot $(SNAPSHOT)) \
+	@cargo run --locked -q -p muster-operator-bench -- --clusters $(CLUSTERS) --failing $(or $(FAILING),1000) $(if $(PODS),--pods) $(if $(LARGE),--large $(LARGE)) $(if $(CHANGES),--changes $(CHANGES)) $(if $(SNAPSHOT),--snapshot $(SNAPSHOT)) \
 		--kubernetes "$$($(testbed) kubernetes-dir)" --etcd "$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')")"
 
 .PHONY: bench-usage

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::fs::File;
-use std::io::{BufRead as _, BufReader};
+use std::fs::{self, File};
+use std::io::{BufRead as _, BufReader, Seek as _, SeekFrom};
 use std::path::Path;
 
 use anyhow::Result;
@@ -20,8 +20,19 @@ pub(crate) struct Requests {
 impl Requests {
     /// Counts the requests in a log. A watch counts once, when it begins.
     pub(crate) fn read(log: &Path) -> Result<Self> {
-        let mut requests = Self::default();
-        for line in BufReader::new(File::open(log)?).lines() {
+        Self::read_from(log, 0)
+    }
+
+    /// Counts the requests that are sent while `work` runs.
+    pub(crate) async fn during<T>(log: &Path, work: impl Future<Output = Result<T>>) -> Result<(T, Self)> {
+        let start = fs::metadata(log)?.len();
+        Ok((work.await?, Self::read_from(log, start)?))
+    }
+
+    fn read_from(log: &Path, start: u64) -> Result<Self> {
+        let (mut requests, mut file) = (Self::default(), File::open(log)?);
+        file.seek(SeekFrom::Start(start))?;
+        for line in BufReader::new(file).lines() {
             let Ok(entry) = serde_json::from_str::<Value>(&line?) else {
                 // The last line may be half written.
                 continue;

@@ -18,7 +18,7 @@ const AT_A_TIME: usize = 2;
 /// Writes so many ConfigMaps and pods that seem to belong to the first cluster. Their text takes six times its length
 /// in an answer.
 pub(crate) async fn write(clusters: &Clusters, count: usize) -> Result<()> {
-    let (namespace, cluster) = Clusters::place(0);
+    let (namespace, cluster) = clusters.place(0);
     let (labels, text) = (Names::new(cluster).pod_labels(), "<".repeat(LENGTH));
     let maps: Api<ConfigMap> = Api::namespaced(clusters.client.clone(), &namespace);
     let pods: Api<Pod> = Api::namespaced(clusters.client.clone(), &namespace);

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   clusters     the EtcdClusters, and a change of one size
+//!   failing      clusters that quotas refuse, and a terminating namespace
 //!   large        large objects that somebody gives the operator's label
 //!   stand_ins    what a StatefulSet controller, kubelets and agents would write
 //!   operator     the operator as a process: CPU time, memory, idleness
@@ -10,6 +11,7 @@
 
 mod audit;
 mod clusters;
+mod failing;
 mod large;
 mod operator;
 mod stand_ins;
@@ -51,6 +53,9 @@ struct Plan {
     /// The number of ConfigMaps, and of pods, of 1 MiB that have the label of the first cluster.
     #[arg(long, default_value_t = 0)]
     large: usize,
+    /// The number of clusters that quotas refuse, which are added at the end.
+    #[arg(long, default_value_t = 0)]
+    failing: usize,
     /// The time for which the operator is watched at rest, in seconds.
     #[arg(long, default_value_t = 60)]
     rest: u64,
@@ -98,9 +103,10 @@ async fn measure(plan: &Plan) -> Result<()> {
         flags: &[],
     };
     let server = ApiServer::start(&plan.kubernetes, &plan.etcd, &settings).await?;
-    let clusters = Clusters::new(client(&server).await?, plan.clusters, i32::from(plan.pods));
+    let clusters = Clusters::new(client(&server).await?, "bench", plan.clusters, i32::from(plan.pods));
     if earlier.is_none() {
         step(&format!("creating {} EtcdClusters", plan.clusters));
+        clusters.create_namespaces().await?;
         clusters.create().await?;
     }
     make(plan, &server, &clusters, earlier.is_some()).await?;
@@ -135,25 +141,34 @@ async fn measure(plan: &Plan) -> Result<()> {
         slowest.as_secs_f64()
     );
 
+    rest(plan, &server, &second).await?;
+    if plan.changes > 0 {
+        step(&format!("{} minutes of changes", plan.changes));
+        keep_changing(plan, &clusters, &second).await?;
+    }
+    if plan.failing > 0 {
+        second = failing::measure(plan, &server, &clusters, second).await?;
+    }
+    second.stop().await?;
+    server.stop().await
+}
+
+/// Prints what the idle operator uses.
+async fn rest(plan: &Plan, server: &ApiServer, operator: &Operator) -> Result<()> {
     step(&format!("{} s at rest", plan.rest));
-    let (before, cpu) = (requests(&server)?, second.cpu()?);
+    let (before, cpu) = (requests(server)?, operator.cpu()?);
     tokio::time::sleep(Duration::from_secs(plan.rest)).await;
-    let (requests, minutes) = (requests(&server)?.since(&before), plan.rest as f64 / 60.0);
+    let (requests, minutes) = (requests(server)?.since(&before), plan.rest as f64 / 60.0);
     println!(
         "{:>14}   {:.1} requests a minute ({}), {:.1} more for the Lease; {:.2} s of CPU; {:.0} MiB resident",
         "at rest",
         requests.total() as f64 / minutes,
         requests,
         requests.leases as f64 / minutes,
-        (second.cpu()? - cpu).as_secs_f64(),
-        second.resident_mib()?,
+        (operator.cpu()? - cpu).as_secs_f64(),
+        operator.resident_mib()?,
     );
-    if plan.changes > 0 {
-        step(&format!("{} minutes of changes", plan.changes));
-        keep_changing(plan, &clusters, &second).await?;
-    }
-    second.stop().await?;
-    server.stop().await
+    Ok(())
 }
 
 /// A client with all rights.
