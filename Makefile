@@ -114,11 +114,12 @@ generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and
 	target/debug/muster-operator generate --dir deploy
 
 .PHONY: golden
-golden: ## regenerate the golden files of the core, certificates, statuses and the plugin; review the diff before you commit it
+golden: ## regenerate the golden files of the core, slow disks, certificates, statuses and the plugin; review the diff before you commit it
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test golden
+	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-agent --lib slow_disk
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib -- stories golden_statuses
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins
-	git diff --stat -- crates/membership/tests/golden operator/src/pki/rotation/golden tests/gitops/golden plugin/tests/golden
+	git diff --stat -- crates/membership/tests/golden agent/src/sidecar/maintenance/slow_disk/golden operator/src/pki/rotation/golden tests/gitops/golden plugin/tests/golden
 
 ##@ Checks that change no file
 
@@ -335,6 +336,12 @@ bench-history: ## measure early compaction under overwrites, against an etcd wit
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
+
+.PHONY: bench-slow-disk
+bench-slow-disk: ## measure leadership transfers and write latency with slow disks, without Kubernetes (ETCD= CASE=; 40 minutes; Linux, root)
+	$(call say,bench-slow-disk)
+	@$(call program,muster-agent muster-launcher muster-faults)
+	@target/debug/muster-faults slow-disk $(if $(ETCD),--etcd $(ETCD)) $(subst $(comma), ,$(CASE))
 
 .PHONY: bench-operator
 bench-operator: ## measure the operator with many clusters, during a restart, when idle and beside failing ones (CLUSTERS= FAILING= PODS=1 LARGE= CHANGES= SNAPSHOT=)

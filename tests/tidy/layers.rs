@@ -34,7 +34,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "crates/membership/src/",
         parent: &[],
-        order: "decide > running > starting > recovery > advice, backoff, quorum, rejoin > types > timing",
+        order: "decide > running > starting > recovery > advice, backoff, quorum, rejoin, transferee > types > timing",
     },
     Layers {
         program: "operator/src/",

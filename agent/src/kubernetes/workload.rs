@@ -12,6 +12,7 @@ use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
+use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::birth::rollback;
 use muster_api::protocol::declared_users;
 use muster_api::protocol::transport::PeerListener;
@@ -59,6 +60,8 @@ pub(crate) struct WorkloadReader {
     early_compaction: watch::Sender<EarlyCompaction>,
     /// The settings for defragmentation, as seen last.
     defragmentation: watch::Sender<Defragmentation>,
+    /// The response to a slow disk, as seen last.
+    slow_disk_policy: watch::Sender<SlowDiskPolicy>,
     /// True if pods are of an earlier template, as seen last.
     rolls: watch::Sender<bool>,
 }
@@ -82,6 +85,7 @@ impl WorkloadReader {
             has_rollback: watch::Sender::new(false),
             early_compaction: watch::Sender::new(EarlyCompaction::Disabled),
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
+            slow_disk_policy: watch::Sender::new(SlowDiskPolicy::Report),
             rolls: watch::Sender::new(false),
         }
     }
@@ -144,6 +148,11 @@ impl WorkloadReader {
     /// The settings for defragmentation, as seen last.
     pub(crate) fn defragmentation(&self) -> Defragmentation {
         self.defragmentation.borrow().clone()
+    }
+
+    /// The response to a slow disk, as seen last.
+    pub(crate) fn slow_disk_policy(&self) -> SlowDiskPolicy {
+        *self.slow_disk_policy.borrow()
     }
 
     /// True if pods are of an earlier template, as seen last.
@@ -259,6 +268,7 @@ impl WorkloadReader {
             .send_replace(set.annotations().contains_key(rollback::HINT));
         self.early_compaction.send_replace(EarlyCompaction::of(set));
         self.defragmentation.send_replace(Defragmentation::of(set));
+        self.slow_disk_policy.send_replace(SlowDiskPolicy::of(set));
         self.rolls.send_replace(set.rolls());
         let subject = Some(subject(set));
         self.subject

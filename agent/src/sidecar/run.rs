@@ -67,7 +67,7 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
     };
     count_requests(&mut registry, &api_requests, &ctx.etcd);
     http::serve(ctx.config.listen_address(AGENT_PORT), report, Arc::new(registry)).await?;
-    let maintenance = Maintenance::start(&ctx, &publisher)?;
+    let maintenance = Maintenance::start(&ctx, &publisher, &events)?;
     let reporter = Reporter::new(ctx.clone(), publisher, events, report_sender);
     let agent = Agent::new(ctx, maintenance, reporter, metrics, hint, wake_ups.snapshot.clone());
     Ok((agent, wake_ups))

@@ -39,7 +39,7 @@
 //!           │                                  │  birth_record, publication work on behalf of other members
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
-//!   quorum, rejoin, backoff, advice, timing    shared by these
+//!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
 //! ```
 //!
 //! Most stages are a list of preconditions that returns `Result<Draft, Draft>`; a `Draft` is an unfinished [`Decision`].
@@ -75,6 +75,7 @@ mod rejoin;
 mod running;
 mod starting;
 pub mod timing;
+pub mod transferee;
 mod types;
 
 pub use decide::decide;

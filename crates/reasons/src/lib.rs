@@ -208,6 +208,8 @@ reasons! {
     ShrinkWaiting: Condition, "A scale-down is waiting for the remaining seats to become ready.";
     Shrinking: Condition, "A scale-down is in progress: members are leaving before their pods terminate.";
     SizeAdopted: OperatorEvent, "The StatefulSet was scaled directly, and its replica count was copied to spec.size.";
+    SlowDisk: Condition OperatorEvent, "A member's WAL fsyncs have been taking 50 ms or more on average.";
+    SlowLeaderReplaced: AgentEvent, "A leader with a slow disk transferred leadership to a member with a faster one.";
     SnapshotDoubtful: Condition OperatorEvent Backup, "No quorum confirmed the snapshot, so it may be missing writes.";
     SnapshotFailed: Backup, "A member stopped sending its snapshot, or the snapshot is corrupt.";
     SnapshotNotTaken: Backup, "The agent of the first member did not accept the snapshot.";

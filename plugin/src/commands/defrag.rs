@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use muster_api::values::version::defragmentation_defect;
+use muster_membership::MemberId;
+use muster_membership::transferee::{self, Transferee};
 
 use super::promote_leader::{hand_on, leader};
 use crate::kubernetes::ApiAccess;
@@ -78,7 +80,7 @@ async fn next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String]) -> Re
     if let Some(follower) = left.iter().find(|seat| *seat != leads) {
         return Ok(follower.clone());
     }
-    if let Some(successor) = successor(look, leads) {
+    if let Some(successor) = successor(&look.detail) {
         tell(&format!("Transferring leadership from {leads} to {successor}"));
         hand_on(kubernetes, look, &successor).await?;
     }
@@ -95,11 +97,27 @@ async fn defragment(kubernetes: &ApiAccess, seat: &str) -> Result<()> {
     Ok(())
 }
 
-/// The member other than `leader` that has the longest Raft log.
-pub(crate) fn successor(look: &ClusterLook, leader: &str) -> Option<String> {
-    let others = look.detail.seats.iter().filter(|seat| seat.name != leader);
-    let best = others.max_by_key(|seat| seat.etcd.as_ref().map(|figures| figures.raft_index));
-    best.map(|seat| seat.name.clone())
+/// The seat whose member should take over from the leader.
+pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
+    let answers = || shown.seats.iter().filter_map(|seat| Some((seat, seat.etcd.as_ref()?)));
+    let (_, leader) = answers().find(|(_, figures)| figures.leads())?;
+    let voters = answers().filter(|(_, figures)| !figures.learner && figures.member_id != leader.member_id);
+    // The members are read through the API server, too far apart in time for their indexes to show a small lag.
+    let furthest = answers().map(|(_, figures)| figures.raft_applied_index).max()?;
+    let candidates = voters.map(|(seat, figures)| Transferee {
+        id: MemberId(figures.member_id.0),
+        follows: figures.leader == leader.member_id,
+        applied: if seat.lag > Some(MOST_LAG) {
+            figures.raft_applied_index
+        } else {
+            furthest
+        },
+        uptime_seconds: None,
+        slow_disk: seat.slow_fsync_milliseconds.is_some(),
+    });
+    let chosen = transferee::choose(&candidates.collect::<Vec<_>>())?;
+    let (seat, _) = answers().find(|(_, figures)| figures.member_id.0 == chosen.0)?;
+    Some(seat.name.clone())
 }
 
 /// Polls until the cluster is healthy.
@@ -151,6 +169,22 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail, spared: Option<&str>) -> Resul
 mod tests {
     use super::*;
     use crate::view::tests::{detail_of, healthy, troubled};
+
+    #[test]
+    fn leadership_avoids_a_slow_disk_unless_no_other_voter_has_caught_up() {
+        let mut shown = detail_of(&healthy());
+        let lag = |shown: &mut ClusterDetail, lag: u64| {
+            shown.seats[2].lag = Some(lag);
+            shown.seats[2].etcd.as_mut().unwrap().raft_applied_index = 1_200 - lag;
+            successor(shown).unwrap()
+        };
+        assert_eq!(lag(&mut shown, 0), "db-0");
+        shown.seats[0].slow_fsync_milliseconds = Some(200);
+        assert_eq!(lag(&mut shown, MOST_LAG), "db-2");
+        assert_eq!(lag(&mut shown, MOST_LAG + 1), "db-0");
+        shown.seats[2].etcd = None;
+        assert_eq!(successor(&shown).unwrap(), "db-0");
+    }
 
     #[test]
     fn only_a_healthy_cluster_can_spare_a_member() {

@@ -148,7 +148,7 @@ async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, per
     let leads =
         |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
     if look.detail.seats.iter().any(|line| leads(&line))
-        && let Some(next) = successor(look, seat)
+        && let Some(next) = successor(&look.detail)
     {
         tell(&format!("Transferring leadership from {seat} to {next}"));
         hand_on(kubernetes, look, &next).await?;

@@ -40,6 +40,9 @@ pub(crate) struct SeatLine {
     pub(crate) unanswered: Option<String>,
     /// How many Raft entries the member is behind the most advanced member.
     pub(crate) lag: Option<u64>,
+    /// The member's fsync latency, if its agent reports a slow disk.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) slow_fsync_milliseconds: Option<i64>,
 }
 
 impl SeatLine {
@@ -132,6 +135,7 @@ fn line(
         why: told.map(|told| told.why.clone()).unwrap_or_default(),
         told_at: None,
         lag: etcd.map(|figures| newest.saturating_sub(figures.raft_applied_index)),
+        slow_fsync_milliseconds: told.and_then(|told| told.slow_fsync_milliseconds),
         etcd: etcd.cloned(),
         unanswered: answer.and_then(|answer| answer.as_ref().err().cloned()),
         name,

@@ -152,6 +152,20 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
     })
 }
 
+/// The Event of a transfer away from a slow disk. Such transfers have their own rate limit.
+pub(crate) fn slow_leader_replaced(seat: Seat, latency: Duration, to: &str) -> SeatEvent {
+    let millis = latency.as_millis();
+    SeatEvent {
+        warning: true,
+        reason: Reason::SlowLeaderReplaced,
+        note: format!(
+            "transferred leadership to {to} because its own disk is slow: an fsync takes {millis} ms or more"
+        ),
+        seat,
+        member: None,
+    }
+}
+
 fn joins_elsewhere(observed: &Observed) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())

@@ -7,16 +7,18 @@ mod auth;
 mod compaction;
 mod defrag;
 mod downgrade;
+mod followers;
 mod former_alarms;
 mod hash_check;
 mod quota_alarm;
+mod slow_disk;
 mod task;
 mod users;
 pub(crate) mod wal_upgrade;
 
 use std::sync::Arc;
 
-use muster_api::protocol::status_report::DataHash;
+use muster_api::protocol::status_report::{DataHash, DiskReport};
 use muster_membership::Time;
 
 use self::auth::Auth;
@@ -26,12 +28,13 @@ use self::downgrade::Downgrade;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
+use self::slow_disk::SlowDisk;
 use self::users::Users;
 use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
 use super::member::MemberView;
-use crate::kubernetes::Publisher;
 use crate::kubernetes::events::SeatEvent;
+use crate::kubernetes::{EventWriter, Publisher};
 
 /// All maintenance tasks of one agent.
 #[derive(Debug)]
@@ -44,6 +47,7 @@ pub(crate) struct Maintenance {
     compaction: Compaction,
     defrag: Defrag,
     hash_check: HashCheck,
+    slow_disk: SlowDisk,
     wal_upgrade: WalUpgrade,
 }
 
@@ -52,7 +56,7 @@ impl Maintenance {
     ///
     /// # Errors
     /// The etcd options cannot be parsed.
-    pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher) -> anyhow::Result<Self> {
+    pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher, events: &EventWriter) -> anyhow::Result<Self> {
         Ok(Self {
             auth: Auth::start(ctx, publisher.auth.clone()),
             users: Users::start(ctx, publisher.users.clone())?,
@@ -62,6 +66,7 @@ impl Maintenance {
             compaction: Compaction::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             hash_check: HashCheck::start(ctx),
+            slow_disk: SlowDisk::start(ctx, events.clone()),
             wal_upgrade: WalUpgrade::start(ctx),
         })
     }
@@ -74,6 +79,7 @@ impl Maintenance {
         self.former_alarms.update(view);
         self.compaction.update(view);
         self.defrag.update(view);
+        self.slow_disk.update(view);
         self.auth.update(view);
         self.users.update(view);
         marker
@@ -101,6 +107,19 @@ impl Maintenance {
     /// Describes the running or pending defragmentation; empty if there is none.
     pub(crate) fn defrag_message(&self) -> String {
         self.defrag.message()
+    }
+
+    /// The speed of the local disk, for the other agents.
+    pub(crate) fn disk_report(&self) -> DiskReport {
+        let mut report = self.slow_disk.report();
+        // A leader sends its data to every member that joins.
+        report.fast_fsync_micros.take_if(|_| self.data_differs_at().is_some());
+        report
+    }
+
+    /// The fsync latency for the seat's status; `None` unless the local disk is slow.
+    pub(crate) fn slow_fsync_milliseconds(&self) -> Option<i64> {
+        self.slow_disk.published()?.as_millis().try_into().ok()
     }
 
     /// The most recent data hashes of the local member, newest last.

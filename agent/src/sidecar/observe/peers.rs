@@ -99,6 +99,7 @@ impl Observer {
             downgrades: report.downgrades,
             foreign_revision: report.adoptable_revision,
             uptime_seconds: report.uptime_seconds,
+            slow_disk: report.disk.is_some_and(|disk| disk.slow),
         });
         merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
         OtherSeat {
@@ -288,6 +289,7 @@ mod tests {
             settled_voters: Vec::new(),
             defragmentation: String::new(),
             data_hashes: Vec::new(),
+            disk: None,
             adoptable_revision: None,
             highest_revision: None,
         }

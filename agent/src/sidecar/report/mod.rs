@@ -171,6 +171,7 @@ impl Reporter {
             database_is_nearly_full: facts.maintenance.database_is_nearly_full(),
             database_message: facts.maintenance.database_message(),
             differs_at: facts.maintenance.data_differs_at(),
+            slow_fsync_milliseconds: facts.maintenance.slow_fsync_milliseconds(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
             follows_orders: true,
@@ -236,6 +237,7 @@ impl Reporter {
             settled_voters: self.settled_voters(member),
             defragmentation: facts.maintenance.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),
+            disk: Some(facts.maintenance.disk_report()),
         }
     }
 

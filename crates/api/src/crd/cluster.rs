@@ -20,6 +20,7 @@ use crate::crd::healing::Healing;
 use crate::crd::network::Network;
 use crate::crd::rules;
 use crate::crd::sizes::MAX_SIZE;
+use crate::crd::slow_disk::SlowDiskPolicy;
 use crate::crd::status::EtcdClusterStatus;
 use crate::crd::template::{
     AddedMetadata, DisruptionBudget, MetadataTemplate, PodSettings, PodTemplate, ServiceTemplate,
@@ -206,6 +207,13 @@ pub struct EtcdClusterSpec {
     /// system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defragmentation: Option<Defragmentation>,
+
+    /// What the agents do when the leader's disk stays slow. With TransferLeadership, a
+    /// member with a much faster disk takes over. With Report, the leader stays. In both
+    /// cases the SlowDisk condition names the pod, and no member is removed. Changing this
+    /// replaces no pods. See docs/guides/slow-disks.md. Default: TransferLeadership.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slow_disk_policy: Option<SlowDiskPolicy>,
 
     /// Replacement of a member whose node is gone for good. See docs/guides/healing.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -459,6 +467,7 @@ impl EtcdClusterSpec {
             users: Vec::new(),
             early_compaction: EarlyCompaction::default(),
             defragmentation: None,
+            slow_disk_policy: None,
             healing: None,
             revision_scale: None,
             bootstrap: None,

@@ -54,6 +54,8 @@ pub const SHARED_NODE: &str = "SharedNode";
 pub const SHARED_TRUST: &str = "SharedTrust";
 /// Warning: a quorum of members runs in the same zone.
 pub const SHARED_ZONE: &str = "SharedZone";
+/// Warning: a member's disk is slow.
+pub const SLOW_DISK: &str = "SlowDisk";
 /// Warning: the etcd version has known defects.
 pub const VERSION_ADVISORY: &str = "VersionAdvisory";
 /// Warning: the running etcd version differs from the spec.
@@ -92,6 +94,7 @@ pub const TYPES: &[&str] = &[
     SHARED_NODE,
     SHARED_TRUST,
     SHARED_ZONE,
+    SLOW_DISK,
     VERSION_ADVISORY,
     VERSION_MISMATCH,
     VOLUME_TERMINATING,

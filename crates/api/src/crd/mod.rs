@@ -17,6 +17,7 @@ pub mod migration;
 pub mod network;
 pub(crate) mod rules;
 pub mod sizes;
+pub mod slow_disk;
 pub mod status;
 pub mod template;
 pub mod tls;

@@ -44,7 +44,7 @@ pub struct EtcdClusterStatus {
     /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
     /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
     /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
-    /// SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
+    /// SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
     /// VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
     /// VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -262,6 +262,10 @@ pub struct SeatStatus {
     /// majority. Absent if the data is consistent, or if that is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub differs_at: Option<i64>,
+    /// Approximate mean duration of the member's WAL fsyncs, in milliseconds. Present only
+    /// while its disk is slow, and updated only after a large change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slow_fsync_milliseconds: Option<i64>,
     /// Identifier of the current outage, set while the seat's member has no leader. A
     /// request to recover from this seat's data must include it. See
     /// docs/troubleshooting/disaster-recovery.md.

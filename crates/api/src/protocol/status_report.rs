@@ -10,8 +10,8 @@ use crate::values::id::HexId;
 /// An agent's view of its own seat.
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
-/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds` and `settled_voters`,
-/// and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
+/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`
+/// and `disk`, and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
 /// without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -112,6 +112,26 @@ pub struct StatusReport {
     /// The latest hashes of the member's data, oldest first.
     #[serde(default)]
     pub data_hashes: Vec<DataHash>,
+    /// The speed of the member's disk; absent with an agent of an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk: Option<DiskReport>,
+}
+
+/// What an agent has measured of its member's WAL fsyncs.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct DiskReport {
+    /// True if leadership transfers should avoid the member.
+    pub slow: bool,
+    /// The highest mean fsync duration among the last samples, in microseconds. Absent if there are too few samples, if one
+    /// of them is slow, or if the member must not take over from a slow leader.
+    pub fast_fsync_micros: Option<u64>,
+    /// The member's applied raft index at the last sample; 0 if there is no recent one.
+    pub measured_at_index: u64,
+    /// Seconds since the agent last tried to transfer leadership because its disk was slow.
+    pub transferred_seconds_ago: Option<u64>,
+    /// Why the member remains the leader although its disk is slow; empty otherwise.
+    pub message: String,
 }
 
 /// Phase of a seat.
@@ -255,6 +275,13 @@ mod tests {
                 since: -1,
                 hash: 7,
             }],
+            disk: Some(DiskReport {
+                slow: false,
+                fast_fsync_micros: Some(900),
+                measured_at_index: 12,
+                transferred_seconds_ago: Some(5),
+                message: String::new(),
+            }),
             adoptable_revision: None,
             highest_revision: None,
         };
@@ -265,6 +292,7 @@ mod tests {
             "wantedSeats": 3, "terminating": false, "version": "3.6.16", "logVersion": "3.6",
             "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "downgrades": false, "settledVoters": ["0000000000000001"],
             "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
+            "disk": {"slow": false, "fastFsyncMicros": 900, "measuredAtIndex": 12, "transferredSecondsAgo": 5, "message": ""},
         });
         assert_eq!(serde_json::to_value(&report).unwrap(), expected);
         assert_eq!(
@@ -296,6 +324,7 @@ mod tests {
             ("version", serde_json::json!("4.0.0-rc.1")),
             ("wantedSeats", serde_json::json!(12)),
             ("certificates", serde_json::json!([{ "until": "2030" }])),
+            ("disk", serde_json::json!({ "queueDepth": 3 })),
             ("backup", serde_json::json!({ "running": true })),
         ];
         for (key, value) in later {

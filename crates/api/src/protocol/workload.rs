@@ -78,6 +78,9 @@ pub const DEFRAGMENTATION: &str = "etcd.etcd.io/defragmentation";
 /// Annotation: the EtcdCluster's setting of early compaction, unless it is the default.
 pub const EARLY_COMPACTION: &str = "etcd.etcd.io/early-compaction";
 
+/// Annotation: `Report` if a leader with a slow disk is to remain the leader.
+pub const SLOW_DISK_POLICY: &str = "etcd.etcd.io/slow-disk-policy";
+
 /// Annotation: the IDs, separated by commas, of the etcd clusters that this one has replaced. This copy outlives the
 /// birth record, because members of those clusters may return at any time, and must not serve beside this one.
 pub const PREDECESSORS: &str = "etcd.etcd.io/predecessors";
@@ -108,6 +111,7 @@ pub const ANNOTATIONS: &[&str] = &[
     RETIRE,
     DEFRAGMENTATION,
     EARLY_COMPACTION,
+    SLOW_DISK_POLICY,
     PREDECESSORS,
     DIFFERING,
 ];

@@ -318,6 +318,7 @@ impl View {
                     cut_off: other.cut_off,
                     foreign_revision: None,
                     uptime_seconds: None,
+                    slow_disk: false,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one slot whatever its agent reports.
                         Places::Mixed => core::LEARNER_PLACES,

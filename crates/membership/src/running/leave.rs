@@ -25,7 +25,6 @@
 //!
 //! The pod can be killed before its member has left. The leader's agent then removes the member in `housekeeping`.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -37,6 +36,7 @@ use crate::timing::{
     BUSY_INTERVAL, LEAVE_INTERVAL, RETRY_INTERVAL, TIME_TO_DRAIN, TIME_TO_GO_FIRST, TIME_TO_HAND_OVER, TIME_TO_SETTLE,
     TURN_INTERVAL,
 };
+use crate::transferee::{self, Transferee};
 use crate::types::{
     Action, Demand, Draft, EtcdStatus, Freshness, Identity, Launcher, Live, MemberId, MemberList, Memory, Need,
     Observed, Peer, Phase, Seat, Time, Wanted, Workload,
@@ -44,10 +44,6 @@ use crate::types::{
 
 /// The actions that follow the removal of this seat's member.
 const GONE: [Action; 2] = [Action::Tombstone, Action::ReleaseHook { left: true }];
-
-/// The number of entries by which a caught-up member may appear to lag, because the members are not read at the same
-/// instant.
-const MOST_LAG: u64 = 100;
 
 /// Decides while the hook waits or the seat appears to be unwanted. `None` if there is nothing to do about either.
 pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
@@ -334,8 +330,7 @@ fn higher_leaving_seats(
         .collect()
 }
 
-/// Chooses the next leader among the live voters of wanted seats: the youngest pod among those that have caught up.
-/// When nodes are drained in turn, that pod has already moved. If none reports its age, the highest applied index wins.
+/// Chooses the next leader among the live voters of wanted seats.
 fn successor(
     observed: &Observed,
     status: &EtcdStatus,
@@ -345,7 +340,7 @@ fn successor(
 ) -> Option<MemberId> {
     let Identity { member: me, cluster } = status.identity;
     let ours = Some(list).filter(|list| list.cluster == cluster);
-    let candidates: Vec<(Seat, &EtcdStatus)> = (ours.into_iter())
+    let candidates: Vec<Transferee> = (ours.into_iter())
         .flat_map(MemberList::voters)
         .filter(|(id, _)| **id != me)
         .filter_map(|(id, member)| {
@@ -355,13 +350,16 @@ fn successor(
             ))
         })
         .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_terminating(*seat, now) && !answer.learner)
+        .map(|(seat, answer)| {
+            let report = observed.report_of(seat, now);
+            Transferee {
+                id: answer.identity.member,
+                follows: answer.leader == Some(me),
+                applied: answer.applied,
+                uptime_seconds: report.and_then(|report| report.uptime_seconds),
+                slow_disk: report.is_some_and(|report| report.slow_disk),
+            }
+        })
         .collect();
-    let furthest = candidates.iter().map(|(_, answer)| answer.applied).max()?;
-    let age = |seat: &Seat| observed.peers.fresh(now)?.get(seat)?.agent.fresh(now)?.uptime_seconds;
-    let best = candidates.iter().max_by_key(|(seat, answer)| {
-        let caught_up = answer.leader == Some(me) && furthest - answer.applied <= MOST_LAG;
-        let youth = age(seat).filter(|_| caught_up).map(Reverse);
-        (youth, answer.applied, Reverse(answer.identity.member))
-    });
-    best.map(|(_, answer)| answer.identity.member)
+    transferee::choose(&candidates)
 }

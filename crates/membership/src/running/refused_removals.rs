@@ -5,7 +5,8 @@
 //! responds and follows that leader, the leader is wrong, and another one is asked instead.
 
 use crate::timing::{NOTES_LIFETIME, TIME_TO_COUNT_AS_CONNECTED};
-use crate::types::{Action, Draft, Launcher, MemberId, Memory, Observed, Time};
+use crate::transferee;
+use crate::types::{Action, Draft, Launcher, MemberId, Memory, Observed, Time, Workload};
 
 /// Replaces the draft's removal with a leadership transfer if the leader has refused removals for too long. The message and
 /// the interval stay those of the removal, which the next decision retries.
@@ -35,8 +36,7 @@ pub(crate) fn replace_leader(draft: &mut Draft, observed: &Observed, memory: &mu
     }
 }
 
-/// A voter that can lead while `leaving` is removed, provided that every voter responds and follows one leader. The lowest
-/// seat is taken, which is a wanted one if there is any.
+/// A voter that can lead while `leaving` is removed, provided that every voter responds and follows one leader.
 fn next_leader(observed: &Observed, leaving: MemberId, now: Time) -> Option<MemberId> {
     // Without a running etcd, a seat only removes its own former member, and its volume must not move the leader.
     let list = observed
@@ -50,5 +50,9 @@ fn next_leader(observed: &Observed, leaving: MemberId, now: Time) -> Option<Memb
     let leader = observed.leader_of(list.cluster, now);
     let others = list.voters().filter(|(id, _)| **id != leaving && Some(**id) != leader);
     let by_seat = others.filter_map(|(id, voter)| Some((voter.seat?, *id)));
-    by_seat.min().map(|(_, id)| id)
+    let wanted = observed.hint.and_then(Workload::seats);
+    transferee::lowest_seat(by_seat, |seat| {
+        let slow = observed.report_of(seat, now).is_some_and(|report| report.slow_disk);
+        !slow && wanted.is_some_and(|wanted| wanted.wants(seat))
+    })
 }

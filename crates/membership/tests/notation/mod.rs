@@ -30,6 +30,7 @@
 //! too low: quota | transactions | none                          a limit that is too low for the external cluster
 //! pod 0: …, agent cut off, learner number 2                    its agent has lost the API server; its join attempts
 //! pod 0: …, up 60                                               seconds since its agent started
+//! pod 0: …, slow disk                                          its agent reports a slow disk
 //! pod 0: …, of 3.6                                              its etcd has several learner slots instead of one
 //! pod 0: …, goes back to 3.5                                    its cluster is being downgraded
 //! database: 1000000000                                          the size of the peers' largest database

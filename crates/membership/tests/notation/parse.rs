@@ -225,6 +225,7 @@ fn report(has_data: bool) -> AgentReport {
         downgrades: false,
         foreign_revision: None,
         uptime_seconds: None,
+        slow_disk: false,
     }
 }
 
@@ -246,6 +247,7 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             _ if word.starts_with("up ") => {
                 agent.get_or_insert_with(|| report(true)).uptime_seconds = Some(number(&word["up ".len()..])?);
             }
+            "slow disk" => agent.get_or_insert_with(|| report(true)).slow_disk = true,
             "agent cut off" => {
                 agent = Some(AgentReport {
                     cut_off: true,

@@ -14,7 +14,7 @@ use muster_api::protocol::declared_users;
 use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
-    DOWNGRADE, EARLY_COMPACTION, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, VERSION,
+    DOWNGRADE, EARLY_COMPACTION, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, SLOW_DISK_POLICY, VERSION,
 };
 
 use super::{metadata, selector};
@@ -79,6 +79,8 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
         let early = cluster.spec.early_compaction.text();
         annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
+        let policy = cluster.spec.slow_disk_policy.text();
+        annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));
         metadata.annotations = Some(annotations);
     }
     StatefulSet {
@@ -160,6 +162,7 @@ mod tests {
     use k8s_openapi::api::apps::v1::StatefulSetOrdinals;
     use muster_api::crd::cluster::{EtcdClusterSpec, Retention};
     use muster_api::crd::defragmentation::Defragmentation;
+    use muster_api::crd::slow_disk::SlowDiskPolicy;
     use muster_api::protocol::workload::Shrink;
 
     use super::*;
@@ -192,6 +195,16 @@ mod tests {
         assert_eq!(set.annotations()[APPLIED_REPLICAS], "5");
         assert_eq!(set.annotations()[SHRINK], "5->3");
         assert_eq!(set.spec.unwrap().replicas, Some(5));
+    }
+
+    #[test]
+    fn the_slow_disk_policy_reaches_the_agents_without_a_new_pod_template() {
+        let with = |policy| set(&plan(3, None), |spec| spec.slow_disk_policy = policy);
+        let (live, off) = (with(None), with(Some(SlowDiskPolicy::Report)));
+        assert_eq!(SlowDiskPolicy::of(&off), SlowDiskPolicy::Report);
+        assert!(!same(&live, &off) && !same(&off, &live));
+        assert_eq!(off.spec, live.spec);
+        assert!(same(&live, &with(Some(SlowDiskPolicy::TransferLeadership))));
     }
 
     #[test]

@@ -14,6 +14,7 @@ use muster_api::crd::healing::HealingSettings;
 use muster_api::crd::migration::Migration;
 use muster_api::crd::network::Network;
 use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
+use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
 use muster_api::crd::tls::Tls;
@@ -89,6 +90,7 @@ pub(crate) struct ValidSpec {
     pub(crate) transport: Transport,
     pub(crate) defragmentation: Defragmentation,
     pub(crate) early_compaction: EarlyCompaction,
+    pub(crate) slow_disk_policy: SlowDiskPolicy,
     pub(crate) healing: HealingSettings,
     /// The retention of PVCs when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
@@ -213,6 +215,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         transport,
         defragmentation: defragmentation(spec)?,
         early_compaction: spec.early_compaction,
+        slow_disk_policy: spec.slow_disk_policy.unwrap_or_default(),
         healing: spec.healing.clone().unwrap_or_default().settings()?,
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,

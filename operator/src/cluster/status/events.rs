@@ -11,7 +11,7 @@ use crate::k8s::conditions::{
     NOT_RESTORED, PAUSED, QUORUM_LOST, READY, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY, VOLUME_TERMINATING};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::events::{event, named_event};
 
 /// The conditions that cause an Event when they become true.
@@ -34,6 +34,7 @@ const NOTED: &[(&str, EventType)] = &[
     (SHARED_NODE, EventType::Warning),
     (SHARED_TRUST, EventType::Warning),
     (SHARED_ZONE, EventType::Warning),
+    (SLOW_DISK, EventType::Warning),
     (VERSION_ADVISORY, EventType::Warning),
     (VERSION_MISMATCH, EventType::Warning),
     (VOLUME_TERMINATING, EventType::Warning),

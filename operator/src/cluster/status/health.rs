@@ -22,6 +22,7 @@ use crate::k8s::diagnose::Obstacle;
 mod agents;
 mod clocks;
 mod database;
+mod disks;
 mod image;
 mod placement;
 mod silent;

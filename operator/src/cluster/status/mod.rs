@@ -25,7 +25,7 @@ use crate::k8s::conditions::{
     QUORUM_LOST, READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SUSPECT_QUANTITY, VOLUME_TERMINATING};
+use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
@@ -174,6 +174,7 @@ const KEPT: &[&str] = &[
     SHARED_NODE,
     SHARED_TRUST,
     SHARED_ZONE,
+    SLOW_DISK,
     VERSION_ADVISORY,
     VERSION_MISMATCH,
     VOLUMES_OUTDATED,

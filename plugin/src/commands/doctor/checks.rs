@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::crd::conditions::SLOW_DISK;
+use muster_api::crd::slow_disk;
 use serde::Serialize;
 
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
@@ -91,6 +93,7 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
         alarms,
         databases,
         behind,
+        slow_disks,
         budgets,
         certificates,
         restored,
@@ -273,6 +276,18 @@ fn behind(examined: &Examined<'_>) -> Vec<Diagnosis> {
     late.collect()
 }
 
+/// Reports slow disks while the operator does not, because it is stopped or the cluster is paused.
+fn slow_disks(examined: &Examined<'_>) -> Vec<Diagnosis> {
+    let detail = examined.detail;
+    let reported = detail.conditions.iter().any(|it| it.type_ == SLOW_DISK);
+    let slow = detail.seats.iter().filter(|_| !reported).filter_map(|seat| {
+        let sentence = slow_disk::describe(&seat.name, seat.node.as_deref(), seat.slow_fsync_milliseconds?);
+        let advice = "Find out what else uses the disk: see docs/guides/slow-disks.md.";
+        Some(Diagnosis::warning(sentence, advice))
+    });
+    slow.collect()
+}
+
 /// The API server refuses to evict a pod that two PodDisruptionBudgets select, whatever they allow.
 fn budgets(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let budgets = &examined.budgets;
@@ -345,7 +360,7 @@ pub(super) mod tests {
     #[test]
     fn each_problem_of_a_member_is_found() {
         type Change = fn(&mut ClusterDetail);
-        let cases: [(Severity, &str, Change); 8] = [
+        let cases: [(Severity, &str, Change); 9] = [
             (Severity::Problem, "has no leader", |detail| {
                 detail.seats[0].etcd.as_mut().unwrap().leader = HexId(0);
             }),
@@ -360,6 +375,9 @@ pub(super) mod tests {
             }),
             (Severity::Warning, "db-2 is 5001 Raft entries behind", |detail| {
                 detail.seats[2].lag = Some(5_001)
+            }),
+            (Severity::Warning, "node-2 is slow: an fsync takes about 80", |detail| {
+                detail.seats[2].slow_fsync_milliseconds = Some(80)
             }),
             (Severity::Problem, "is not responding: no route", |detail| {
                 detail.seats[2].unanswered = Some("no route".into());

@@ -35,6 +35,7 @@ use tokio::time::timeout;
 
 use self::figures::figures;
 use self::turn::{Activity, Candidate, DefragStep, cramped, next, untimely, waits};
+use super::followers::Followers;
 use super::task::Task;
 use crate::etcd::{Etcd, Failure, ListedMember, StatusAnswer};
 use crate::kubernetes::WorkloadReader;
@@ -80,6 +81,7 @@ impl Defrag {
         let worker = |input| DefragWorker {
             etcd: ctx.etcd.clone(),
             url: ctx.local_url(),
+            followers: Followers::new(ctx),
             options,
             input,
             message: sender,
@@ -135,6 +137,7 @@ struct DefragWorker {
     etcd: Etcd,
     /// The local etcd's client URL.
     url: String,
+    followers: Followers,
     /// The options of every etcd.
     options: Vec<String>,
     input: watch::Receiver<DefragInput>,
@@ -192,11 +195,11 @@ impl DefragWorker {
         let brief = self
             .last
             .is_some_and(|(end, took)| end.elapsed() < FAILURE_PAUSE && took <= BRIEF);
-        let (due, successor) = match next(me.member, activity, &members, brief) {
+        let (due, transfers) = match next(me.member, activity, &members, brief) {
             DefragStep::Idle => return self.rest(String::new()),
             DefragStep::Wait(why) => return self.rest(why),
-            DefragStep::Defragment(member) => (member, None),
-            DefragStep::TransferLeadership(successor) => (me.member, Some(successor)),
+            DefragStep::Defragment(member) => (member, false),
+            DefragStep::TransferLeadership => (me.member, true),
         };
         let Some(due) = members.iter().find(|member| member.id == due) else {
             return PAUSE;
@@ -207,9 +210,9 @@ impl DefragWorker {
         if let Err(why) = self.ensure_spared(due, &members).await {
             return self.rest(waits(due, &why));
         }
-        let done = match successor {
-            Some(successor) => self.etcd.move_leader(&self.url, me.cluster, successor).await,
-            None => self.defragment(due).await,
+        let done = match transfers {
+            true => self.followers.transfer_leadership().await,
+            false => self.defragment(due).await,
         };
         match done {
             Ok(()) => {

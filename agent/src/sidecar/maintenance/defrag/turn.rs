@@ -81,8 +81,8 @@ pub(super) enum DefragStep {
     Wait(String),
     /// Defragment this member.
     Defragment(MemberId),
-    /// Only the leader is left, and would block writes for long: transfer leadership to this member first.
-    TransferLeadership(MemberId),
+    /// Only the leader is left, and would block writes for long: transfer leadership first.
+    TransferLeadership,
 }
 
 /// What a member's Status does not say about its volume.
@@ -117,15 +117,10 @@ pub(super) fn next(me: MemberId, activity: Activity, members: &[Candidate], brie
     if let Some(why) = why {
         return DefragStep::Wait(waits(first, &why));
     }
-    // Any other member has had its turn, or needs none.
-    let applied = |member: &&Candidate| member.status.as_ref().map(|status| status.status.applied);
-    let successor = members.iter().filter(|member| member.id != me).max_by_key(applied);
-    match successor {
-        // While etcd refuses writes, a leader that is silent keeps nobody from writing.
-        Some(successor) if first.id == me && !brief && !status.usage.full => {
-            DefragStep::TransferLeadership(successor.id)
-        }
-        _ => DefragStep::Defragment(first.id),
+    // While etcd refuses writes, a leader that is silent keeps nobody from writing.
+    match first.id == me && !brief && !status.usage.full {
+        true => DefragStep::TransferLeadership,
+        false => DefragStep::Defragment(first.id),
     }
 }
 

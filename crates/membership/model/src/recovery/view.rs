@@ -161,6 +161,7 @@ impl World {
                 cut_off: false,
                 foreign_revision: None,
                 uptime_seconds: None,
+                slow_disk: false,
                 learner_places: 1,
                 beyond_3_5: false,
                 downgrades: false,

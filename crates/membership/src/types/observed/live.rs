@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{EtcdStatus, Identity, MemberList, Observed, Wanted};
+use super::{AgentReport, EtcdStatus, Identity, MemberList, Observed, Wanted};
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
 /// The live members of a cluster.
@@ -71,6 +71,11 @@ impl Observed {
     #[must_use]
     pub fn status_of(&self, identity: Identity, now: Time) -> Option<&EtcdStatus> {
         self.statuses(now).find(|status| status.identity == identity)
+    }
+
+    /// The fresh report of another seat's agent.
+    pub(crate) fn report_of(&self, seat: Seat, now: Time) -> Option<&AgentReport> {
+        self.peers.fresh(now)?.get(&seat)?.agent.fresh(now)
     }
 
     /// Whether a fresh read shows that `seat` has no pod.

@@ -218,6 +218,8 @@ pub struct AgentReport {
     pub foreign_revision: Option<u64>,
     /// Its uptime, which stands for the age of its pod. An agent of an earlier release does not report it.
     pub uptime_seconds: Option<u64>,
+    /// Whether its disk is slow, so that leadership should go to another member.
+    pub slow_disk: bool,
 }
 
 /// Another seat's pod.

@@ -34,6 +34,7 @@ impl Choices<'_> {
             cut_off: self.rarely(6),
             foreign_revision: Some(0),
             uptime_seconds: Some(self.up_to(4).into()),
+            slow_disk: self.rarely(4),
             learner_places: if self.rarely(2) { LEARNER_PLACES } else { 1 },
             beyond_3_5: !self.rarely(4),
             downgrades: self.rarely(8),

@@ -5,7 +5,7 @@ use muster_api::Reason;
 use super::HealthInput;
 use crate::k8s::conditions::{
     AGENTS_OUTDATED, CLOCK_SKEW, DATABASE_NEARLY_FULL, EVEN_SIZE, Finding, HEALING, SEATS_SILENT, SHARED_NODE,
-    SHARED_ZONE, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
+    SHARED_ZONE, SLOW_DISK, VERSION_ADVISORY, VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL,
 };
 
 impl HealthInput<'_> {
@@ -28,6 +28,7 @@ impl HealthInput<'_> {
             (AGENTS_OUTDATED, Reason::AgentsOutdated, self.outdated_agents()),
             (CLOCK_SKEW, Reason::ClockSkew, self.wrong_clocks()),
             (DATABASE_NEARLY_FULL, Reason::DatabaseNearlyFull, self.nearly_full()),
+            (SLOW_DISK, Reason::SlowDisk, self.slow_disks()),
             (SEATS_SILENT, Reason::SeatsSilent, self.silent_seats()),
             (VOLUMES_OUTDATED, Reason::VolumesOutdated, self.other_volumes.clone()),
         ];

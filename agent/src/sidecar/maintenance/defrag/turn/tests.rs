@@ -56,11 +56,8 @@ fn one_member_after_the_other_has_its_turn_and_the_leader_comes_last() {
     let defragment = |id| DefragStep::Defragment(MemberId(id));
     assert_eq!(turn(&[large(1), large(2), large(3)]), defragment(2));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
-    // The one that has the most of the log leads next, and its agent goes on.
-    assert_eq!(
-        turn(&[large(1), small(2), small(3)]),
-        DefragStep::TransferLeadership(MemberId(3))
-    );
+    // Another member leads next, and its agent goes on.
+    assert_eq!(turn(&[large(1), small(2), small(3)]), DefragStep::TransferLeadership);
     assert_eq!(turn(&[small(1), small(2), small(3)]), DefragStep::Idle);
 }
 

@@ -1,6 +1,7 @@
-//! Tests of the warnings about outdated agents, clock skew and zones.
+//! Tests of the warnings about outdated agents, clock skew, slow disks and zones.
 
 use super::*;
+use crate::k8s::conditions::SLOW_DISK;
 
 #[test]
 fn agents_of_an_earlier_release_are_named() {
@@ -29,6 +30,19 @@ fn a_node_with_another_time_is_named() {
     let expected =
         "The node clock of db-1 is 60 min ahead of the API server, that of db-2 is 2 min behind the API server.";
     assert!(told.contains(expected), "{told}");
+}
+
+#[test]
+fn a_slow_disk_is_a_warning_with_the_pod_the_node_and_the_latency() {
+    let mut case = at_rest(3);
+    assert_eq!(case.assess().holds(SLOW_DISK), None);
+    case.status.seats[1].slow_fsync_milliseconds = Some(203);
+    case.pods[1].node = Some("worker-7".into());
+    let health = case.assess();
+    let message = &health.finding(SLOW_DISK).unwrap().message;
+    let expected = "The disk of db-1 on node worker-7 is slow: an fsync takes about 203 ms";
+    assert!(message.starts_with(expected), "{message}");
+    assert_eq!((health.holds(READY), health.holds(DEGRADED)), (Some(true), Some(false)));
 }
 
 #[test]

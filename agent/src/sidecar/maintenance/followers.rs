@@ -1,0 +1,113 @@
+//! Reads the voters that could take over leadership from the local member.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use muster_api::crd::status::SeatPhase;
+use muster_api::protocol::status_report::{DiskReport, StatusReport};
+use muster_membership::transferee::{self, Transferee};
+use muster_membership::{EtcdStatus, Identity};
+
+use crate::config::Config;
+use crate::etcd::{Etcd, Failure, ListedMember};
+use crate::secure_get::KeptConnections;
+use crate::sidecar::context::Context;
+use crate::sidecar::observe::read_report;
+
+/// The timeout for the local member's Status, which waits for its disk.
+const LOCAL_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout for each request to another pod.
+const PEER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Another voter that serves reads, and is not known to be stopping or leaving.
+#[derive(Debug, Clone)]
+pub(super) struct Follower {
+    /// The pod's name.
+    pub(super) name: String,
+    pub(super) transferee: Transferee,
+    /// `None` if its agent does not respond, or is of an earlier release.
+    pub(super) disk: Option<DiskReport>,
+}
+
+/// Reads the followers from etcd and their agents. It needs no API server.
+#[derive(Debug)]
+pub(super) struct Followers {
+    etcd: Etcd,
+    /// The local etcd's client URL.
+    url: String,
+    config: Config,
+}
+
+impl Followers {
+    pub(super) fn new(ctx: &Context) -> Self {
+        Self {
+            etcd: ctx.etcd.clone(),
+            url: ctx.local_url(),
+            config: ctx.config.clone(),
+        }
+    }
+
+    /// Reads the local member's Status, and then the followers.
+    ///
+    /// # Errors
+    /// The local etcd does not respond.
+    pub(super) async fn read(&self) -> Result<(EtcdStatus, Vec<Follower>), Failure> {
+        let own = self.etcd.status(&self.url, LOCAL_TIMEOUT).await?.status;
+        let mut others = self.etcd.listed_members(&self.url).await?;
+        others.retain(|other| !other.learner && other.id != own.identity.member);
+        let followers = join_all(others.into_iter().map(|other| self.follower(own.identity, other))).await;
+        Ok((own, followers.into_iter().flatten().collect()))
+    }
+
+    /// Transfers leadership to the best follower.
+    ///
+    /// # Errors
+    /// There is none, or the transfer failed.
+    pub(super) async fn transfer_leadership(&self) -> Result<(), Failure> {
+        let (own, followers) = self.read().await?;
+        let candidates: Vec<_> = followers.iter().map(|follower| follower.transferee).collect();
+        let none = || Failure::Refused("no voter is available to take over leadership".into());
+        let to = transferee::choose(&candidates).ok_or_else(none)?;
+        self.etcd.move_leader(&self.url, own.identity.cluster, to).await
+    }
+
+    async fn follower(&self, leader: Identity, listed: ListedMember) -> Option<Follower> {
+        let identity = Identity {
+            member: listed.id,
+            cluster: leader.cluster,
+        };
+        // A member that is being defragmented serves no reads.
+        let (status, reads, report) = tokio::join!(
+            self.etcd.status(&listed.url, PEER_TIMEOUT),
+            self.etcd.reads(&listed.url, PEER_TIMEOUT),
+            self.report(&listed.url, identity)
+        );
+        let status = reads.and(status).ok()?.status;
+        let stops = |report: &StatusReport| report.terminating || report.phase == SeatPhase::Leaving;
+        if status.identity != identity || report.as_ref().is_some_and(stops) {
+            return None;
+        }
+        let (uptime_seconds, disk) = report.map_or((None, None), |report| (report.uptime_seconds, report.disk));
+        Some(Follower {
+            name: listed.name,
+            transferee: Transferee {
+                id: listed.id,
+                follows: status.leader == Some(leader.member),
+                applied: status.applied,
+                uptime_seconds,
+                slow_disk: disk.as_ref().is_some_and(|disk| disk.slow),
+            },
+            disk,
+        })
+    }
+
+    /// The report of the agent beside the member with this client URL. Another pod may have its address by now.
+    async fn report(&self, url: &str, identity: Identity) -> Option<StatusReport> {
+        let host = url.split_once("://")?.1.rsplit_once(':')?.0;
+        let report = read_report(&KeptConnections::default(), &self.config, host, PEER_TIMEOUT).await;
+        report.ok().filter(|report| {
+            report.member_id.is_some_and(|id| id.0 == identity.member.0)
+                && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0)
+        })
+    }
+}
