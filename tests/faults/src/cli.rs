@@ -11,6 +11,7 @@ use crate::cases::step::STEPS;
 use crate::cases::table::table;
 use crate::defragmentation::{self, shrink};
 use crate::run::{Plan, run};
+use crate::slow_disk;
 
 /// Faults between every two steps: real agents and real etcd, no Kubernetes.
 #[derive(Debug, Parser)]
@@ -25,6 +26,8 @@ enum Command {
     Run(Plan),
     /// Leaves three members with databases that are mostly free, and waits until the agents have defragmented them.
     Defragmentation(defragmentation::Plan),
+    /// Slows disks down, and measures when leadership moves and how long writes take.
+    SlowDisk(slow_disk::Plan),
     /// Prints the steps, the faults, and the cases' names.
     List,
     /// Prints the coverage table as it is meant.
@@ -37,6 +40,7 @@ pub(crate) fn main() -> Result<ExitCode> {
     match command {
         Command::Run(plan) => return run(plan),
         Command::Defragmentation(plan) => return shrink(&plan),
+        Command::SlowDisk(plan) => return slow_disk::bench(&plan),
         Command::List => list(),
         Command::Table => print!("{}", table(&[])),
     }

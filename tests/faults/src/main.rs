@@ -4,6 +4,7 @@
 //!   cli ── run ── cases/*       step x fault, and how one cell is played
 //!                   │
 //!  defragmentation  │               or databases that are mostly free
+//!  slow_disk        │               or the benchmark of slow disks
 //!                   ├── cluster/*    pods with their volumes, a client, a judge
 //!                   ├── fake_kubernetes/*   as much as an agent sees: API, names, kubelet
 //!                   └── stage/*      namespaces, proxies, and the gate that all traffic passes
@@ -18,6 +19,7 @@ mod cluster;
 mod defragmentation;
 mod fake_kubernetes;
 mod run;
+mod slow_disk;
 mod stage;
 
 use std::process::ExitCode;

@@ -23,7 +23,7 @@ fn clients() -> Rc<Clients> {
 }
 
 /// The host and the port for clients of the pod at `address`.
-pub(super) fn at(address: Ipv4Addr) -> String {
+pub(crate) fn at(address: Ipv4Addr) -> String {
     format!("{address}:{CLIENT_PORT}")
 }
 

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
+use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::birth::{BirthRecord, rollback};
 use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use muster_api::protocol::transport::PeerListener;
-use muster_api::protocol::workload::{PEER_LISTENER, RETIRE, SHRINK};
+use muster_api::protocol::workload::{PEER_LISTENER, RETIRE, SHRINK, SLOW_DISK_POLICY};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
@@ -44,6 +45,7 @@ pub(crate) struct Objects {
     order: RefCell<Option<Order>>,
     /// True while the operator announces a rollback.
     rolls_back: Cell<bool>,
+    slow_disk_policy: Cell<SlowDiskPolicy>,
     birth: RefCell<Option<Value>>,
     status: RefCell<Value>,
     /// The pods by seat.
@@ -66,6 +68,7 @@ impl Objects {
             listener: Cell::new(None),
             order: RefCell::new(None),
             rolls_back: Cell::new(false),
+            slow_disk_policy: Cell::default(),
             birth: RefCell::new(None),
             status: RefCell::new(json!({})),
             pods: RefCell::default(),
@@ -113,6 +116,11 @@ impl Objects {
         self.set_changes();
     }
 
+    pub(crate) fn set_slow_disk_policy(&self, policy: SlowDiskPolicy) {
+        self.slow_disk_policy.set(policy);
+        self.set_changes();
+    }
+
     fn set_changes(&self) {
         self.next_version();
         self.scale_version.set(self.version.get());
@@ -130,6 +138,7 @@ impl Objects {
             (REPLACE, self.order().map(|order| order.to_string())),
             (rollback::HINT, self.rolls_back.get().then(|| "any".into())),
             (PEER_LISTENER, self.listener().map(|listener| listener.to_string())),
+            (SLOW_DISK_POLICY, self.slow_disk_policy.get().text().map(str::to_owned)),
             // Agents have a use for it only if there are members elsewhere, which go when the seats vote.
             (RETIRE, Some("true".into())),
         ];
