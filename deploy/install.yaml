@@ -5116,6 +5116,13 @@ spec:
                 x-kubernetes-validations:
                 - message: spec.size must be between 0 and 9
                   rule: self >= 0 && self <= 9
+              slowDiskPolicy:
+                description: What the agents do when the leader's disk is slow.
+                enum:
+                - TransferLeadership
+                - Report
+                nullable: true
+                type: string
               statefulSetScalePolicy:
                 description: |-
                   What the operator does when the StatefulSet is scaled directly, for example with
@@ -5632,7 +5639,7 @@ spec:
                   QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
-                  SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
+                  SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
                   VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
                 items:
@@ -6032,6 +6039,15 @@ spec:
                         docs/reference/conditions-and-reasons.md. An agent from another Muster release
                         may report an unlisted reason, or none.
                       type: string
+                    slowFsyncMilliseconds:
+                      description: |-
+                        Approximate mean duration of the member's WAL fsyncs, in milliseconds. Present only
+                        while its disk is slow, and updated only after a large change.
+                      format: int64
+                      maximum: 9.223372036854775e+18
+                      minimum: -9.223372036854775e+18
+                      nullable: true
+                      type: integer
                     storageVersion:
                       description: |-
                         Oldest etcd minor version that can start with the seat's data. It matches
@@ -9070,15 +9086,18 @@ spec:
       || object.spec.service == oldObject.spec.service) &&
       has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount)
       || object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
-      has(object.spec.statefulSetScalePolicy) == has(oldObject.spec.statefulSetScalePolicy) &&
-      (!has(object.spec.statefulSetScalePolicy) || object.spec.statefulSetScalePolicy ==
-      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
+      has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy) &&
+      (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy == oldObject.spec.slowDiskPolicy) &&
+      has(object.spec.statefulSetScalePolicy) ==
+      has(oldObject.spec.statefulSetScalePolicy) && (!has(object.spec.statefulSetScalePolicy) ||
+      object.spec.statefulSetScalePolicy == oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
       has(oldObject.spec.storage) && (!has(object.spec.storage) || object.spec.storage ==
       oldObject.spec.storage) && has(object.spec.tls) == has(oldObject.spec.tls) &&
-      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) && has(object.spec.users) ==
-      has(oldObject.spec.users) && (!has(object.spec.users) || object.spec.users ==
-      oldObject.spec.users) && has(object.spec.version) == has(oldObject.spec.version) &&
-      (!has(object.spec.version) || object.spec.version == oldObject.spec.version)
+      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) &&
+      has(object.spec.users) == has(oldObject.spec.users) && (!has(object.spec.users) ||
+      object.spec.users == oldObject.spec.users) && has(object.spec.version) ==
+      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
+      oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
   - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
     message: >-

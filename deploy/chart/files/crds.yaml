@@ -5106,6 +5106,13 @@ spec:
                 x-kubernetes-validations:
                 - message: spec.size must be between 0 and 9
                   rule: self >= 0 && self <= 9
+              slowDiskPolicy:
+                description: What the agents do when the leader's disk is slow.
+                enum:
+                - TransferLeadership
+                - Report
+                nullable: true
+                type: string
               statefulSetScalePolicy:
                 description: |-
                   What the operator does when the StatefulSet is scaled directly, for example with
@@ -5622,7 +5629,7 @@ spec:
                   QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
                   AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
-                  SharedTrust, SharedZone, QuotaExceedsVolume, SuspectQuantity,
+                  SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
                   VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
                 items:
@@ -6022,6 +6029,15 @@ spec:
                         docs/reference/conditions-and-reasons.md. An agent from another Muster release
                         may report an unlisted reason, or none.
                       type: string
+                    slowFsyncMilliseconds:
+                      description: |-
+                        Approximate mean duration of the member's WAL fsyncs, in milliseconds. Present only
+                        while its disk is slow, and updated only after a large change.
+                      format: int64
+                      maximum: 9.223372036854775e+18
+                      minimum: -9.223372036854775e+18
+                      nullable: true
+                      type: integer
                     storageVersion:
                       description: |-
                         Oldest etcd minor version that can start with the seat's data. It matches
