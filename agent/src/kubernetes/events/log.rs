@@ -166,6 +166,18 @@ pub(crate) fn slow_leader_replaced(seat: Seat, latency: Duration, to: &str) -> S
     }
 }
 
+/// The Event of an early compaction that has `kept` this much history. It is a warning if that is below the minimum.
+pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> SeatEvent {
+    let seconds = kept.as_secs();
+    SeatEvent {
+        warning,
+        reason: Reason::HistoryShortened,
+        note: format!("compacted early to stay within the space quota; about {seconds} s of history are left"),
+        seat,
+        member: None,
+    }
+}
+
 fn joins_elsewhere(observed: &Observed) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())

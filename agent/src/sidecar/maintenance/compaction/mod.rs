@@ -13,7 +13,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use muster_api::Reason;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Identity, Time};
 use tokio::sync::watch;
@@ -25,6 +24,7 @@ use super::task::Task;
 use crate::etcd::{DatabaseUsage, Failure};
 use crate::flags::has_default_compaction;
 use crate::kubernetes::events::SeatEvent;
+use crate::kubernetes::events::log::history_shortened;
 use crate::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -116,16 +116,7 @@ impl Compaction {
             .last
             .filter(|last| now.since(last.at) < NEWS)?
             .kept;
-        Some(SeatEvent {
-            warning: kept < MINIMUM,
-            reason: Reason::HistoryShortened,
-            note: format!(
-                "compacted early to stay within the space quota; about {} s of history are left",
-                kept.as_secs()
-            ),
-            seat: self.ctx.seat,
-            member: None,
-        })
+        Some(history_shortened(self.ctx.seat, kept, kept < MINIMUM))
     }
 }
 

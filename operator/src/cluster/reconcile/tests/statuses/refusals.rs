@@ -59,7 +59,7 @@ async fn refused_pods_count_as_a_refusal_only_while_no_member_runs() {
     world.reconciled().await;
     assert!(!world.next().await.refused, "the pods may be about to appear");
     let message = "create Pod db-2 in StatefulSet db failed error: exceeded quota";
-    let event = json!({ "involvedObject": {}, "reason": "FailedCreate", "message": message,
+    let event = json!({ "involvedObject": {}, "reason": Reason::FailedCreate.name(), "message": message,
         "lastTimestamp": Timestamp::now().to_string(), "firstTimestamp": TIME });
     world.0.objects().patch("events/quota", &event);
     let next = world.next().await;
