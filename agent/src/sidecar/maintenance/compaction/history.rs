@@ -87,18 +87,16 @@ impl History {
             bytes,
         });
         if self.spans.len() > MOST_SPANS {
-            self.merge_older_half();
+            self.merge_closest();
         }
     }
 
-    fn merge_older_half(&mut self) {
-        let older: Vec<Span> = self.spans.drain(..MOST_SPANS / 2).collect();
-        for [first, second] in older.as_chunks().0.iter().rev() {
-            self.spans.push_front(Span {
-                bytes: first.bytes + second.bytes,
-                ..*second
-            });
-        }
+    /// Merges the two spans of the older half that are closest in time, so that all of them stay about equally long.
+    fn merge_closest(&mut self) {
+        let lasts = |at: &usize| self.spans[at + 1].seen.since(self.spans[at - 1].seen);
+        let at = (1..MOST_SPANS / 2).min_by_key(lasts).unwrap_or(0);
+        self.spans[at + 1].bytes += self.spans[at].bytes;
+        self.spans.remove(at);
     }
 
     /// Records that etcd has compacted up to `revision`, at anybody's request.

@@ -174,6 +174,15 @@ fn slow_overwrites_keep_as_much_history_as_fits() {
 }
 
 #[test]
+fn the_reported_age_of_a_long_history_is_close_to_the_true_one() {
+    let mut world = World::with_live(0);
+    world.run("overwrites of 0.1 MB/s", 5_600, overwrites(100_000));
+    let reported = world.compactor.unwrap().last().unwrap().kept.as_secs();
+    assert_eq!(world.cuts, [4_500]);
+    assert!((4_300..=4_500).contains(&reported), "{reported}");
+}
+
+#[test]
 fn fast_overwrites_go_on_through_a_snapshot_and_a_slow_watcher() {
     let fast = overwrites(QUOTA / 60);
     let (snapshot, slow_watcher) = (true, true);
