@@ -79,7 +79,10 @@ test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, t
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
-	@hack/while-images-build.sh $(MAKE) users replay archive faults-quick
+	@$(MAKE) users
+	@$(MAKE) replay
+	@$(MAKE) archive
+	@$(MAKE) faults-quick
 	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
 		|| { $(testbed) down; exit 1; }
 
