@@ -80,7 +80,7 @@ impl Followers {
         let (status, reads, report) = tokio::join!(
             self.etcd.status(&listed.url, PEER_TIMEOUT),
             self.etcd.reads(&listed.url, PEER_TIMEOUT),
-            self.report(&listed.url, identity)
+            report_of(&self.config, &listed.url, identity)
         );
         let status = reads.and(status).ok()?.status;
         let stops = |report: &StatusReport| report.terminating || report.phase == SeatPhase::Leaving;
@@ -100,14 +100,14 @@ impl Followers {
             disk,
         })
     }
+}
 
-    /// The report of the agent beside the member with this client URL. Another pod may have its address by now.
-    async fn report(&self, url: &str, identity: Identity) -> Option<StatusReport> {
-        let host = url.split_once("://")?.1.rsplit_once(':')?.0;
-        let report = read_report(&KeptConnections::default(), &self.config, host, PEER_TIMEOUT).await;
-        report.ok().filter(|report| {
-            report.member_id.is_some_and(|id| id.0 == identity.member.0)
-                && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0)
-        })
-    }
+/// The report of the agent beside the member with this client URL. Another pod may have its address by now.
+pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> Option<StatusReport> {
+    let host = url.split_once("://")?.1.rsplit_once(':')?.0;
+    let report = read_report(&KeptConnections::default(), config, host, PEER_TIMEOUT).await;
+    report.ok().filter(|report| {
+        report.member_id.is_some_and(|id| id.0 == identity.member.0)
+            && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0)
+    })
 }

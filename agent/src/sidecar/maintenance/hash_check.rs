@@ -13,16 +13,15 @@ use anyhow::{Result, ensure};
 use futures::future::join_all;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_api::protocol::status_report::DataHash;
-use muster_membership::MemberId;
+use muster_membership::{Identity, MemberId};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use super::followers::report_of;
 use crate::config::Config;
 use crate::etcd::{Etcd, ListedMember, StatusAnswer};
 use crate::pod_metrics::{LastCompaction, MetricsPage};
-use crate::secure_get::KeptConnections;
 use crate::sidecar::context::Context;
-use crate::sidecar::observe::read_report;
 
 /// The interval between checks, in seconds. They begin with each minute of the clock, so that all agents pick the same
 /// compaction, even if etcd compacts every few seconds.
@@ -177,15 +176,12 @@ impl HashCheckWorker {
     /// The hashes that another member's agent reports. `None` if it reports none, or if its etcd has another version,
     /// which may hash differently.
     async fn hashes_of(&self, other: &ListedMember, own: &StatusAnswer) -> Option<Vec<DataHash>> {
-        let host = other.url.split_once("://")?.1.rsplit_once(':')?.0;
-        let report = read_report(&KeptConnections::default(), &self.config, host, PATIENCE)
-            .await
-            .ok()?;
-        let is_its = report.member_id.is_some_and(|id| id.0 == other.id.0)
-            && report
-                .cluster_id
-                .is_some_and(|id| id.0 == own.status.identity.cluster.0);
-        (is_its && report.version == own.release.version).then_some(report.data_hashes)
+        let identity = Identity {
+            member: other.id,
+            ..own.status.identity
+        };
+        let report = report_of(&self.config, &other.url, identity).await?;
+        (report.version == own.release.version).then_some(report.data_hashes)
     }
 }
 
@@ -286,6 +282,6 @@ mod tests {
         assert_eq!(hashed(before, at(7, false, true)), Some(7));
         assert_eq!(hashed(before, at(7, true, true)), None, "it is at work");
         assert_eq!(hashed(before, at(9, true, true)), Some(7), "never the running one");
-        assert_eq!(hashed(before, at(7, false, false)), None, "etcd has started anew");
+        assert_eq!(hashed(before, at(7, false, false)), None, "etcd has restarted");
     }
 }
