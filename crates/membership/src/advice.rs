@@ -89,11 +89,10 @@ pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
 
 /// The command that recovers the cluster from one seat's data.
 pub(crate) fn recover(me: &Me) -> String {
-    format!(
-        "recover the cluster from one seat's data: {} muster recover {}",
-        kubectl(me),
-        me.cluster_name()
-    )
+    // kubectl accepts no flag before the name of a plugin.
+    let flag = namespace(me).map_or_else(String::new, |name| format!(" --namespace {name}"));
+    let name = me.cluster_name();
+    format!("recover the cluster from one seat's data: kubectl muster recover {name}{flag}")
 }
 
 /// The remedy for an etcd image without `etcdutl`.
@@ -119,6 +118,7 @@ mod tests {
             (full.cluster_name(), kubectl(&full).as_str()),
             ("my-db", "kubectl --namespace prod")
         );
+        assert!(recover(&full).ends_with(": kubectl muster recover my-db --namespace prod"));
         assert_eq!(kubectl(&me("http://my-db-12.my-db-peer:2380")), "kubectl");
     }
 }

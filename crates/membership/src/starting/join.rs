@@ -57,7 +57,8 @@ fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memo
         // restarts.
         memory.line = None;
     }
-    let nobody = format!("no member of cluster {cluster} responds to a linearizable read");
+    let nobody =
+        format!("this seat's volume is empty, and no member of cluster {cluster} responds to a linearizable read");
     let no_answer = |why: String| match recovery::outlived(observed, wanted, now) {
         Some(refusal) => refusal.reading([Need::Birth, Need::Peers, list]),
         None => wait(Reason::NoMemberAnswers, why, RETRY_INTERVAL).reading([Need::Peers, list]),
