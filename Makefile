@@ -7,7 +7,7 @@
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
-# SEED=n[,n]             churn, drill, archive: the random seeds, each with its own cluster
+# SEED=n[,n]             churn, drill, archive, operations: the random seeds, each with its own run
 # MINUTES=n              churn: the duration
 # STEPS=n                drill: the steps for each seed
 # ROUNDS=n               archive: the rounds of writes, a fault and a restore
@@ -255,6 +255,11 @@ model: ## run the long searches of the membership model, and find its deliberate
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --members 1 --faults 2 --orders 1
 	$(call say,model: each deliberate bug$(comma) with its counterexample)
 	cargo run --locked -q --profile model -p muster-membership-model -- bugs
+
+.PHONY: operations
+operations: ## simulate every pair of operations with a lost member, on the operator's pure stages (SEED=; 3 minutes for each)
+	$(call say,operations: seed $(SEED))
+	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib operations::every_pair -- --ignored
 
 .PHONY: faults
 faults: ## inject every fault at every step, with real agents and etcd but no Kubernetes (CASE= ETCD= JOBS=; Linux, root)

@@ -5790,8 +5790,8 @@ spec:
               reason:
                 description: |-
                   Machine-readable cause of the current problem, for example Unschedulable or
-                  ImagePullBackOff. Absent if there is no problem. The Degraded or Stalled
-                  condition has the full message. All reasons are listed in
+                  ImagePullBackOff. Absent if there is no problem. The Degraded, Stalled or
+                  Healing condition has the full message. All reasons are listed in
                   docs/reference/conditions-and-reasons.md.
                 nullable: true
                 type: string
@@ -6017,6 +6017,12 @@ spec:
                         Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving, Left,
                         Refused or Lost. Other Muster releases may report other values.
                       type: string
+                    podUID:
+                      description: |-
+                        UID of the pod whose agent wrote this entry. Absent if the agent does not report
+                        it.
+                      nullable: true
+                      type: string
                     quorum:
                       default: Unknown
                       description: |-
@@ -6047,6 +6053,14 @@ spec:
                     supportsRollback:
                       description: True if the seat's agent supports a rollback in place.
                       type: boolean
+                    unreachableMembers:
+                      description: |-
+                        IDs of the voters to which the member has no connection. Only the leader's seat
+                        has it.
+                      items:
+                        pattern: ^[0-9a-f]{16}$
+                        type: string
+                      type: array
                     version:
                       description: etcd version that the seat's member reports. Absent until etcd has responded.
                       nullable: true

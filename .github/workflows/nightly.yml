@@ -95,6 +95,8 @@ jobs:
         include:
           - name: model
             command: make model
+          - name: pairs of operations
+            command: make operations SEED=1,2,3
           - name: dependencies
             command: cargo install --locked cargo-deny && make deny
     name: ${{ matrix.name }}

@@ -11,10 +11,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::protocol::birth::token_key;
 use muster_api::protocol::names::Certificate;
 use rcgen::{CertificateParams, DistinguishedName, DnType, IsCa, KeyPair};
+use ring::hmac;
+use serde_json::json;
 
 use crate::certificates::Certificates;
 use crate::volume::identity::write_atomically;
@@ -22,6 +27,10 @@ use crate::volume::identity::write_atomically;
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
 /// without a client certificate.
 const TTL: &str = "8760h";
+/// The seconds for which a token that the agent signs is valid.
+const OWN_TOKEN_SECONDS: i64 = 60;
+/// etcd accepts a token whose revision is not below that of its auth store, and reads it as a 64-bit float.
+const ANY_REVISION: u64 = 1 << 52;
 const END_OF_CERTIFICATE: &str = "-----END CERTIFICATE-----\n";
 
 /// Writes the files to `dir` and returns the flags; none without TLS. `own_key` is the cluster's ID if the token key depends
@@ -88,6 +97,17 @@ fn token_flag(
     Ok(Some(format!(
         "--auth-token=jwt,sign-method=HS256,priv-key={file},ttl={TTL}"
     )))
+}
+
+/// A short-lived login token of root, signed with the key that etcd was given; `None` if the pod has no key.
+pub(crate) fn root_token(certificates: &Certificates, own_key: Option<HexId>, now: Timestamp) -> Option<String> {
+    let key = fs::read(certificates.token_key()).ok().filter(|key| !key.is_empty())?;
+    let key = own_key.map_or_else(|| key.clone(), |cluster| token_key::of_cluster(&key, cluster));
+    let claims = json!({ "username": "root", "revision": ANY_REVISION, "exp": now.as_second() + OWN_TOKEN_SECONDS });
+    let parts = [json!({ "alg": "HS256", "typ": "JWT" }), claims];
+    let signed = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+    let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), signed.as_bytes());
+    Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }
 
 /// Writes a file only if its content differs, so that etcd can restart while the node's disk is full.

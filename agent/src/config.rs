@@ -82,6 +82,19 @@ impl Config {
         }
     }
 
+    /// The host and port at which the agent looks for the API server.
+    pub(crate) fn api_address(&self) -> String {
+        if let Some(authority) = self.api_server.as_ref().and_then(hyper::Uri::authority) {
+            return authority.to_string();
+        }
+        let [host, port] =
+            ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"].map(|name| std::env::var(name).unwrap_or_default());
+        match host.contains(':') {
+            true => format!("[{host}]:{port}"),
+            false => format!("{host}:{port}"),
+        }
+    }
+
     /// The place of the cluster, as a volume notes it.
     pub(crate) fn home(&self) -> Home {
         Home {

@@ -49,6 +49,12 @@ pub(crate) enum BackupCommand {
         #[arg(value_name = "DIR")]
         folder: PathBuf,
     },
+    /// Exit with 1 and print the cause unless the archiver at this address is ready; the pod's readiness probe
+    Probe {
+        /// Address of the archiver's --listen port
+        #[arg(value_name = "ADDR:PORT")]
+        address: SocketAddr,
+    },
     /// Download a saved snapshot to a file, in the format of `etcdctl snapshot save`
     Fetch(FetchArguments),
     /// List the saved snapshots, and the ranges and gaps of continuous backups
@@ -190,12 +196,12 @@ pub(crate) struct ArchiveArguments {
     /// The window of another schedule in this store, in case its archiver has not recorded it; can be repeated
     #[arg(long = "other-window", value_name = "NAME=DURATION", value_parser = other_window)]
     pub(crate) other_windows: Vec<(String, Duration)>,
-    /// Serve /readyz, /healthz, /metrics and /catalog here, without TLS or authentication
+    /// Serve /readyz, /healthz, /metrics, /catalog and /revision here, without TLS or authentication
     #[arg(long, value_name = "ADDR:PORT")]
     pub(crate) listen: Option<SocketAddr>,
     /// For tests: the time between the markers of an idle cluster
-    #[arg(long, hide = true, default_value = "5m", value_parser = interval)]
-    pub(crate) marker_interval: Duration,
+    #[arg(long, hide = true, value_parser = interval)]
+    pub(crate) marker_interval: Option<Duration>,
     /// For tests: the time between checks for compactions and for changes of users
     #[arg(long, hide = true, default_value = "1m", value_parser = interval)]
     pub(crate) check_interval: Duration,

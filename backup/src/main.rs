@@ -51,8 +51,12 @@ fn main() -> ExitCode {
         }
     };
     install_logs(&options.log);
+    // The kubelet puts a probe's output into an Event, where a log line's time would make each one differ.
+    let is_probe = matches!(options.command, BackupCommand::Probe { .. });
     let done = start(options);
-    if let Err(error) = &done {
+    if let (Err(error), true) = (&done, is_probe) {
+        _ = writeln!(io::stdout(), "{error}");
+    } else if let Err(error) = &done {
         tracing::error!(reason = %error.reason, "{error}");
     }
     ExitCode::from(u8::from(done.is_err()))
@@ -88,6 +92,7 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             conclude(&arguments.result.file, resolved)
         }
         BackupCommand::Install { folder } => commands::install::run(&folder),
+        BackupCommand::Probe { address } => commands::probe::run(address).await,
         BackupCommand::Fetch(arguments) => {
             let fetched = unless(&shutdown, commands::fetch::run(&arguments, patience)).await?;
             let source = SnapshotSource {

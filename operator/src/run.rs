@@ -167,6 +167,7 @@ async fn lead(
         named => named.iter().map(|name| Some(name.as_str())).collect(),
     };
     let brake = Arc::new(Brake::new(settings.healing_max_nodes));
+    let secret_polls = Arc::default();
     // Each namespace has watches and a memory of its own: a watch that begins anew replaces all that is known.
     let states = scopes.iter().map(|_| {
         let context = Context {
@@ -177,6 +178,7 @@ async fn lead(
             users,
             domain: settings.cluster_domain(),
             vitals: vitals.clone(),
+            secret_polls: Arc::clone(&secret_polls),
         };
         Arc::new(ControllerState::new(Arc::new(context), brake.clone()))
     });

@@ -62,6 +62,7 @@ fn gitattributes_marks_exactly_the_generated_files() {
     let inputs = [
         "deploy/monitoring/alerts.yaml",
         "docs/reference/conditions-and-reasons.md",
+        "docs/reference/operations.md",
     ];
     for input in inputs {
         std::fs::create_dir_all(tree.join(input).parent().unwrap()).unwrap();

@@ -27,6 +27,8 @@ fn used() -> BTreeSet<String> {
     for path in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
         let text = std::fs::read_to_string(&path).expect("a file of text");
         let (code, _) = text.split_once("#[cfg(test)]\nmod tests {").unwrap_or((&text, ""));
+        // The operator only reads these: an agent writes them.
+        let code = code.replace("seat.reason == Reason::", "");
         for rest in code.split("Reason::").skip(1) {
             let end = rest
                 .find(|letter: char| !letter.is_ascii_alphanumeric())

@@ -6,9 +6,11 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::catalog::Catalog;
+use muster_api::protocol::archiver::RevisionAt;
 use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_OF, BACKUP_SCHEDULE};
 
 use crate::forward::get;
@@ -29,8 +31,6 @@ pub(crate) async fn catalogs(
     cluster: &str,
     limit: Duration,
 ) -> Result<BTreeMap<String, Result<Catalog>>> {
-    let selected = ListParams::default().labels(&format!("{ARCHIVER_LABEL}=true,{BACKUP_OF}={cluster}"));
-    let pods = ask("list the archivers", kubernetes.api::<Pod>().list(&selected)).await?;
     let catalog = async |(schedule, pod): (String, String)| {
         let body = get(kubernetes, &pod, ARCHIVER_PORT, "/catalog", LONGEST, limit).await;
         let parsed = body.and_then(|body| {
@@ -38,8 +38,35 @@ pub(crate) async fn catalogs(
         });
         (schedule, parsed)
     };
-    let answers = join_all(by_schedule(pods.items).into_iter().map(catalog)).await;
+    let answers = join_all(archivers(kubernetes, cluster).await?.into_iter().map(catalog)).await;
     Ok(answers.into_iter().collect())
+}
+
+/// Asks a schedule's archiver for the revision that a timeline had at a time. `None` if it does not know, or is too slow.
+pub(crate) async fn revision_at(
+    kubernetes: &ApiAccess,
+    cluster: &str,
+    schedule: &str,
+    (timeline, time): (&str, Timestamp),
+) -> Option<RevisionAt> {
+    let pod = archivers(kubernetes, cluster).await.ok()?.remove(schedule)?;
+    let body = get(
+        kubernetes,
+        &pod,
+        ARCHIVER_PORT,
+        &RevisionAt::path(timeline, time),
+        LONGEST,
+        LISTING,
+    )
+    .await;
+    serde_json::from_slice(&body.ok()?).ok()
+}
+
+/// The names of the archivers' pods, by schedule.
+async fn archivers(kubernetes: &ApiAccess, cluster: &str) -> Result<BTreeMap<String, String>> {
+    let selected = ListParams::default().labels(&format!("{ARCHIVER_LABEL}=true,{BACKUP_OF}={cluster}"));
+    let pods = ask("list the archivers", kubernetes.api::<Pod>().list(&selected)).await?;
+    Ok(by_schedule(pods.items))
 }
 
 /// Picks one running pod per schedule, preferably a ready one. A schedule has two pods during a rollout.

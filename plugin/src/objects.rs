@@ -2,6 +2,8 @@
 //!
 //! Only a few fields of the spec are decoded, so that the plugin can also inspect clusters of other releases.
 
+mod suggestion;
+
 use std::collections::BTreeMap;
 
 use anyhow::{Result, anyhow, bail};
@@ -11,6 +13,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
 use muster_api::values::flags::limits::QUOTA;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
@@ -163,14 +166,35 @@ fn decoded(object: DynamicObject) -> Result<ClusterObject> {
 /// It does not exist, or the API server refuses.
 pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
     let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
-    let found = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await?;
-    let found = found.ok_or_else(|| {
-        anyhow!(
-            "EtcdCluster {name} was not found in namespace {}. List all clusters with `kubectl muster status -A`",
-            kubernetes.namespace
-        )
-    });
-    decoded(found?)
+    if can_exist(name)
+        && let Some(found) = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await?
+    {
+        return decoded(found);
+    }
+    let hint = suggest(kubernetes, name).await;
+    bail!(
+        "EtcdCluster {name} was not found in namespace {}. {}",
+        kubernetes.namespace,
+        hint.as_deref()
+            .unwrap_or("List all clusters with `kubectl muster status -A`")
+    )
+}
+
+/// Whether the name can be sent to the API server. A slash, as in `etcdcluster/db`, breaks paths and label selectors.
+pub(crate) fn can_exist(name: &str) -> bool {
+    !name.contains('/')
+}
+
+/// The cluster that was probably meant. What the user may not list is left out.
+async fn suggest(kubernetes: &ApiAccess, typed: &str) -> Option<String> {
+    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
+    let (found, schedules) = tokio::join!(clusters(kubernetes, false), ask("list the schedules", api.list(&all)));
+    let names: Vec<String> = found.unwrap_or_default().iter().map(ClusterObject::name_any).collect();
+    let schedules = schedules.into_iter().flatten();
+    let schedules: Vec<_> = schedules
+        .map(|it| (it.name_any(), it.spec.template.cluster_name))
+        .collect();
+    suggestion::suggest(typed, &names, &schedules)
 }
 
 /// Reads the StatefulSet with the cluster's name, if any. It may have another owner: see [`belongs`].
@@ -213,6 +237,9 @@ pub(crate) type PodsBySeat = BTreeMap<u32, Pod>;
 /// # Errors
 /// The API server refuses.
 pub(crate) async fn pods(kubernetes: &ApiAccess, names: &Names) -> Result<PodsBySeat> {
+    if !can_exist(names.cluster()) {
+        return Ok(PodsBySeat::new());
+    }
     // Pods of format version 1 have only the legacy labels until they are replaced.
     let [labelled, legacy] =
         [names.selector(), names.legacy_labels()].map(|labels| ListParams::default().labels(&selector_text(&labels)));
@@ -234,9 +261,10 @@ pub(crate) async fn running_pods(kubernetes: &ApiAccess, names: &Names) -> Resul
     let pods = pods(kubernetes, names).await?;
     let why = kubernetes.kubectl.muster(&format!("why {names}"));
     if pods.is_empty() {
+        let hint = suggest(kubernetes, names.cluster()).await;
+        let hint = hint.unwrap_or_else(|| format!("Check the name with `kubectl muster status -A`, or run {why}"));
         bail!(
-            "no pods of cluster {names} were found in namespace {} (label {CLUSTER_LABEL}). \
-             Check the name with `kubectl muster status -A`, or run {why}",
+            "no pods of cluster {names} were found in namespace {} (label {CLUSTER_LABEL}). {hint}",
             kubernetes.namespace
         );
     }

@@ -29,7 +29,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "operator/src/",
         parent: &["cluster"],
-        order: "controller > reconcile, watch > steady > status > state > cache > apply > build > plan > desired > observe > spec",
+        order: "controller > reconcile, watch > steady > status > state > cache > apply > build > plan > desired > precedence > observe > spec",
     },
     Layers {
         program: "crates/membership/src/",

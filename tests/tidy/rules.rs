@@ -32,6 +32,7 @@ const FOR_AGENTS: &[&str] = &[
 const PURE_STAGES: &[&str] = &[
     "operator/src/cluster/spec/",
     "operator/src/cluster/desired/",
+    "operator/src/cluster/precedence.rs",
     "operator/src/cluster/plan/",
     "operator/src/cluster/build/",
     "operator/src/pki/",

@@ -1,4 +1,5 @@
-//! The two requests to etcd's auth store that the client library lacks: `AuthStatus`, and `UserChangePassword` with a hash.
+//! The requests to etcd's auth store that the client library lacks: `AuthStatus`, `UserChangePassword` with a hash, and those
+//! with a token that does not come from a login.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -43,8 +44,32 @@ struct StatusResponse {
 struct ChangePasswordRequest {
     #[prost(string, tag = "1")]
     name: String,
+    #[prost(string, tag = "2")]
+    password: String,
     #[prost(string, tag = "3")]
     hashed_password: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct UserAddRequest {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(message, optional, tag = "3")]
+    options: Option<UserAddOptions>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct UserAddOptions {
+    #[prost(bool, tag = "1")]
+    no_password: bool,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct GrantRoleRequest {
+    #[prost(string, tag = "1")]
+    user: String,
+    #[prost(string, tag = "2")]
+    role: String,
 }
 
 /// A connection to one endpoint, opened on first use.
@@ -53,6 +78,8 @@ pub(super) struct AuthCalls {
     url: String,
     certificates: Certificates,
     channel: Mutex<Option<Channel>>,
+    /// The token that names the user, in place of the certificate.
+    token: Option<String>,
 }
 
 impl AuthCalls {
@@ -61,7 +88,13 @@ impl AuthCalls {
             url,
             certificates,
             channel: Mutex::default(),
+            token: None,
         }
+    }
+
+    pub(super) fn with_token(self, token: String) -> Self {
+        let token = Some(token);
+        Self { token, ..self }
     }
 
     /// The auth store's revision; `None` if authentication is disabled.
@@ -76,8 +109,35 @@ impl AuthCalls {
     /// Replaces a user's password hash with a bcrypt hash in base64.
     pub(super) async fn set_hash(&self, name: &str, hashed_password: String) -> Result<(), Failure> {
         let name = name.to_owned();
-        let request = ChangePasswordRequest { name, hashed_password };
+        let request = ChangePasswordRequest {
+            name,
+            hashed_password,
+            ..Default::default()
+        };
         self.call("/etcdserverpb.Auth/UserChangePassword", request).await
+    }
+
+    /// Replaces a user's password.
+    pub(super) async fn set_password(&self, name: &str, password: &str) -> Result<(), Failure> {
+        let request = ChangePasswordRequest {
+            name: name.to_owned(),
+            password: password.to_owned(),
+            ..Default::default()
+        };
+        self.call("/etcdserverpb.Auth/UserChangePassword", request).await
+    }
+
+    /// Adds a user without a password.
+    pub(super) async fn add_user(&self, name: &str) -> Result<(), Failure> {
+        let (name, options) = (name.to_owned(), Some(UserAddOptions { no_password: true }));
+        let request = UserAddRequest { name, options };
+        self.call("/etcdserverpb.Auth/UserAdd", request).await
+    }
+
+    pub(super) async fn grant_role(&self, user: &str, role: &str) -> Result<(), Failure> {
+        let (user, role) = (user.to_owned(), role.to_owned());
+        let request = GrantRoleRequest { user, role };
+        self.call("/etcdserverpb.Auth/UserGrantRole", request).await
     }
 
     /// Closes the connection. The next request opens one with the current certificates.
@@ -95,7 +155,10 @@ impl AuthCalls {
         let work = async {
             let mut grpc = Grpc::new(self.channel()?);
             grpc.ready().await.map_err(unknown)?;
-            let (request, path) = (tonic::Request::new(request), PathAndQuery::from_static(path));
+            let (mut request, path) = (tonic::Request::new(request), PathAndQuery::from_static(path));
+            if let Some(token) = &self.token {
+                request.metadata_mut().insert("token", token.parse().map_err(unknown)?);
+            }
             let response = grpc.unary(request, path, ProstCodec::<Q, A>::default()).await;
             let response = response.map_err(|status| failure(&status.into()))?;
             Ok(response.into_inner())

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use etcd_client::{Client, ConnectOptions, Error, GetOptions, UserAddOptions};
 
+use super::auth_calls::AuthCalls;
 use super::{Etcd, Failure, LIST_TIMEOUT, failure};
 
 /// The user who may do everything, and the role that makes others as mighty.
@@ -121,6 +122,20 @@ impl Etcd {
         let made = made.await;
         self.keep_if_good(url, &made);
         made
+    }
+
+    /// Gives root the password, and the agents their user, by a token of root. The password comes first: after an
+    /// interruption, it lets the agents do the rest.
+    ///
+    /// # Errors
+    /// etcd does not accept the token, or see [`Failure`].
+    pub(crate) async fn take_over(&self, url: &str, token: String, user: &str, password: &str) -> Result<(), Failure> {
+        let root = AuthCalls::new(url.to_owned(), self.certificates.clone()).with_token(token);
+        root.set_password(ROOT, password).await?;
+        match root.add_user(user).await {
+            Err(failure) if !failure.to_string().contains(EXISTS) => Err(failure),
+            _ => root.grant_role(user, ROOT).await,
+        }
     }
 
     /// Has etcd let in every client that has a certificate.

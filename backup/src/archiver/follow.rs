@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::HexId;
+use muster_api::protocol::archiver::MARKER_INTERVAL;
 use tokio::sync::mpsc::{self, Receiver, UnboundedSender};
 use tokio::time::{sleep, sleep_until};
 use url::Url;
@@ -107,7 +108,9 @@ impl Follower<'_> {
         let arguments = &self.ctx.arguments;
         let settings = Settings {
             interval: arguments.interval,
-            marker_interval: arguments.marker_interval,
+            marker_interval: arguments
+                .marker_interval
+                .unwrap_or(MARKER_INTERVAL.max(arguments.interval)),
             recipients: arguments.recipients.clone(),
         };
         Recorder::new(head, settings, Instant::now())

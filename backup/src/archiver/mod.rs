@@ -11,6 +11,7 @@
 mod bases;
 mod clock;
 mod follow;
+mod lookup;
 mod pace;
 mod progress;
 mod recorder;

@@ -8,6 +8,8 @@ use crate::formats::segment::TimelineId;
 
 /// The archiver is ready while its lag is less than this plus three intervals.
 const TOLERATED: Duration = Duration::from_secs(60);
+/// How long a part may fail before the archiver is not ready, whatever its interval.
+const LASTING: Duration = Duration::from_secs(40);
 /// How often a lasting failure is logged.
 const REMINDER: Duration = Duration::from_secs(60);
 
@@ -45,6 +47,14 @@ pub(super) enum Base {
     Since(Instant),
 }
 
+/// The failure of a part.
+#[derive(Debug)]
+struct Trouble {
+    cause: String,
+    since: Instant,
+    logged: Instant,
+}
+
 #[derive(Debug)]
 pub(super) struct Progress {
     limit: Duration,
@@ -62,8 +72,7 @@ pub(super) struct Progress {
     safe_at: Instant,
     /// Whether this process has confirmed that itself, and has not only inherited it.
     is_proven: bool,
-    /// The cause of each failure, and when it was last logged.
-    troubles: BTreeMap<Part, (String, Instant)>,
+    troubles: BTreeMap<Part, Trouble>,
     /// Bytes of the segments that wait for the store.
     pub(super) queued: usize,
     /// Bytes of the open segment.
@@ -128,6 +137,14 @@ impl Progress {
         }
     }
 
+    /// Records that the segments up to `position` have lost their base, so that none of them can be restored.
+    pub(super) fn lose_base(&mut self, position: Position, now: Instant) {
+        (self.base, self.is_proven) = (Base::Missing(position), false);
+        let cause = "a snapshot or a segment has disappeared from the store, so a new base snapshot is needed: check the \
+                     store's lifecycle rules";
+        self.report(Part::Base, Some(cause.to_owned()), now);
+    }
+
     /// When the newest segments got their base, if the store is known to have them up to that moment.
     pub(super) fn settled(&self) -> Option<Instant> {
         match self.base {
@@ -151,8 +168,11 @@ impl Progress {
             "the archive reaches revision {revision} and is {} s behind",
             lag.as_secs()
         );
+        let keeps_failing = self
+            .failures()
+            .any(|it| now.duration_since(it.since).min(lag) >= LASTING);
         match self.is_proven {
-            true if lag < self.limit => Ok(state),
+            true if lag < self.limit && !keeps_failing => Ok(state),
             true => Err(format!("{state}: {}", self.causes())),
             false => Err(format!(
                 "the archiver has not caught up since it started: {}",
@@ -163,14 +183,23 @@ impl Progress {
 
     /// Why the archive does not advance.
     pub(super) fn causes(&self) -> String {
+        let awaited = match self.base {
+            _ if self.is_listing => "listing the store",
+            Base::Missing(_) => "waiting for a base snapshot",
+            Base::Since(_) => "waiting for etcd or the store",
+        };
+        self.failure().unwrap_or_else(|| awaited.to_owned())
+    }
+
+    /// The errors that keep the archive from advancing, if there are any.
+    pub(super) fn failure(&self) -> Option<String> {
+        let causes: Vec<_> = self.failures().map(|it| it.cause.as_str()).collect();
+        (!causes.is_empty()).then(|| causes.join("; "))
+    }
+
+    fn failures(&self) -> impl Iterator<Item = &Trouble> {
         let troubles = self.troubles.iter().filter(|(part, _)| **part != Part::Pruning);
-        let causes: Vec<_> = troubles.map(|(_, (cause, _))| cause.as_str()).collect();
-        match self.base {
-            _ if !causes.is_empty() => causes.join("; "),
-            _ if self.is_listing => "listing the store".to_owned(),
-            Base::Missing(_) => "waiting for a base snapshot".to_owned(),
-            Base::Since(_) => "waiting for etcd or the store".to_owned(),
-        }
+        troubles.map(|(_, trouble)| trouble)
     }
 
     pub(super) fn is_failing(&self, part: Part) -> bool {
@@ -180,12 +209,13 @@ impl Progress {
     pub(super) fn report(&mut self, part: Part, trouble: Option<String>, now: Instant) {
         let before = self.troubles.remove(&part);
         match (trouble, before) {
-            (Some(cause), Some((_, logged))) if now.duration_since(logged) < REMINDER => {
-                self.troubles.insert(part, (cause, logged));
+            (Some(cause), Some(before)) if now.duration_since(before.logged) < REMINDER => {
+                self.troubles.insert(part, Trouble { cause, ..before });
             }
-            (Some(cause), _) => {
+            (Some(cause), before) => {
                 tracing::warn!(?part, "{cause}");
-                self.troubles.insert(part, (cause, now));
+                let (since, logged) = (before.map_or(now, |it| it.since), now);
+                self.troubles.insert(part, Trouble { cause, since, logged });
             }
             (None, Some(_)) => tracing::info!(?part, "recovered"),
             (None, None) => {}
@@ -250,5 +280,22 @@ mod tests {
         progress.confirm(position(7), later);
         let cause = "the archive reaches revision 7 and is 100 s behind: access denied";
         assert_eq!(progress.readiness(later), Err(cause.to_owned()));
+    }
+
+    #[test]
+    fn a_lasting_failure_or_a_lost_base_shows_within_a_minute_whatever_the_interval() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let mut progress = Progress::new(Duration::from_secs(300), start);
+        progress.stored = Some(position(7));
+        progress.confirm(position(7), start);
+        for second in [100, 130] {
+            progress.report(Part::Store, Some("access denied".to_owned()), at(second));
+        }
+        assert!(progress.readiness(at(139)).is_ok() && progress.readiness(at(140)).is_err());
+        progress.report(Part::Store, None, at(141));
+        assert!(progress.readiness(at(141)).is_ok());
+        progress.lose_base(position(7), at(142));
+        assert!(progress.readiness(at(142)).unwrap_err().contains("lifecycle rules"));
     }
 }

@@ -1,10 +1,11 @@
-//! The archiver's HTTP port: probes, metrics and the catalog. None of them needs etcd.
+//! The archiver's HTTP port: probes, metrics, the catalog and the revision of a time. None of them needs etcd.
 
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use muster_api::protocol::archiver::{FAILING, PROBE_PATH, RevisionAt};
 use muster_http::{Answer, JSON, METRICS, StatusCode};
 use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -12,6 +13,7 @@ use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use super::lookup::{self, Lookup};
 use super::progress::Progress;
 use super::{Context, upload};
 use crate::error::BackupError;
@@ -38,17 +40,51 @@ pub(super) async fn listen(address: SocketAddr) -> Result<TcpListener, BackupErr
 
 pub(super) async fn serve(ctx: Rc<Context>, listener: TcpListener) -> Infallible {
     let (requests, received) = mpsc::channel(1);
+    let (lookups, looked_up) = mpsc::channel(1);
     let progress = ctx.progress.subscribe();
-    let answer = move |path: &str| answer(path.to_owned(), progress.clone(), requests.clone());
+    let answer = move |path: &str| answer(path.to_owned(), progress.clone(), requests.clone(), lookups.clone());
     tokio::select! {
         never = muster_http::serve_in_time(listener, answer) => never,
         never = catalogs(&ctx, received) => never,
+        never = lookup::serve(&ctx, looked_up) => never,
     }
 }
 
-async fn answer(path: String, progress: watch::Receiver<Progress>, catalogs: mpsc::Sender<CatalogRequest>) -> Answer {
-    let unavailable = |cause: &str| Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{cause}\n"));
+fn unavailable(cause: &str) -> Answer {
+    Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{cause}\n"))
+}
+
+fn json(value: &impl serde::Serialize) -> Answer {
+    Answer {
+        status: StatusCode::OK,
+        content_type: JSON,
+        body: serde_json::to_string(value).unwrap_or_default(),
+    }
+}
+
+async fn answer(
+    path: String,
+    progress: watch::Receiver<Progress>,
+    catalogs: mpsc::Sender<CatalogRequest>,
+    lookups: mpsc::Sender<Lookup>,
+) -> Answer {
+    if let Some((timeline, time)) = RevisionAt::requested(&path) {
+        let (timeline, (answer, answered)) = (timeline.to_owned(), oneshot::channel());
+        _ = lookups.send(Lookup { timeline, time, answer }).await;
+        return match answered.await {
+            Ok(found) => found.map_or_else(|error| unavailable(&error.to_string()), |found| json(&found)),
+            Err(_) => unavailable("the archiver is stopping"),
+        };
+    }
     match path.as_str() {
+        PROBE_PATH => {
+            let progress = progress.borrow();
+            match (progress.readiness(Instant::now()), progress.failure()) {
+                (Ok(_), _) => Answer::text(StatusCode::OK, "ok\n"),
+                (Err(_), Some(failure)) => unavailable(&format!("{FAILING}{failure}")),
+                (Err(_), None) => unavailable(&progress.causes()),
+            }
+        }
         "/healthz" => Answer::text(StatusCode::OK, "ok\n"),
         "/readyz" => match progress.borrow().readiness(Instant::now()) {
             Ok(state) => Answer::text(StatusCode::OK, format!("{state}\n")),
@@ -75,10 +111,7 @@ async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -
                 let began = Instant::now();
                 match catalog(ctx, &mut index).await {
                     Ok(answer) => (answer, Instant::now() + CACHED.max(REST * began.elapsed())),
-                    Err(error) => {
-                        let answer = Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"));
-                        (answer, Instant::now() + CACHED)
-                    }
+                    Err(error) => (unavailable(&error.to_string()), Instant::now() + CACHED),
                 }
             }
         };
@@ -89,12 +122,7 @@ async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -
 }
 
 async fn catalog(ctx: &Context, index: &mut Index) -> Result<Answer, BackupError> {
-    let catalog = index.refresh(&upload::open(ctx)?).await?.catalog();
-    Ok(Answer {
-        status: StatusCode::OK,
-        content_type: JSON,
-        body: serde_json::to_string(&catalog).map_err(|error| BackupError::setting(error.to_string()))?,
-    })
+    Ok(json(&index.refresh(&upload::open(ctx)?).await?.catalog()))
 }
 
 fn metrics(progress: &Progress) -> Answer {

@@ -49,10 +49,14 @@ impl History {
     /// True if the segments of a timeline that reach this revision, or else the last ones before it, have a base. If not, the
     /// archiver must take one.
     pub(crate) fn has_base(&self, timeline: TimelineId, revision: i64) -> bool {
-        let runs = self.runs();
-        let mut own = runs.iter().filter(|run| run.timeline == timeline);
-        own.rfind(|run| run.begin.revision <= revision)
-            .is_some_and(|run| !run.bases.is_empty())
+        self.last_base(timeline, revision).is_some()
+    }
+
+    /// The newest of those bases.
+    pub(crate) fn last_base(&self, timeline: TimelineId, revision: i64) -> Option<&SavedSnapshot> {
+        let mut own = self.runs().into_iter().filter(|run| run.timeline == timeline);
+        let run = own.rfind(|run| run.begin.revision <= revision)?;
+        run.bases.last().map(|base| base.snapshot)
     }
 
     /// What can be restored.

@@ -63,6 +63,11 @@ impl TimeSearch {
         })
     }
 
+    /// A lower bound of the revision.
+    pub(crate) fn at_least(&self) -> i64 {
+        self.before.revision
+    }
+
     /// The revision, if this segment proves it.
     pub(crate) fn take(&mut self, segment: &Segment) -> Option<i64> {
         let arrivals = segment.revisions.iter().map(|it| (it.number, it.arrived));

@@ -3,6 +3,7 @@
 pub(crate) mod fetch;
 pub(crate) mod install;
 pub(crate) mod list;
+pub(crate) mod probe;
 pub(crate) mod resolve;
 pub(crate) mod restore;
 pub(crate) mod save;

@@ -1,10 +1,11 @@
-//! Encrypts and decrypts by piping through the program `age`. The crate of that name would add a hundred dependencies.
+//! Encrypts and decrypts by piping through the program `age`. The crate of that name would add 71 dependencies.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
 use muster_api::Reason;
+use muster_api::crd::backup::store::AGE_IDENTITY;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::process::{Child, Command};
 use tokio::sync::Semaphore;
@@ -12,9 +13,6 @@ use tokio::task::JoinHandle;
 
 use super::age_x25519::Identity;
 use crate::error::BackupError;
-
-/// The setting that holds the private keys.
-pub(crate) const IDENTITY: &str = "age-identity";
 
 /// The name of the program.
 pub(crate) const PROGRAM: &str = "age";
@@ -194,7 +192,7 @@ pub(crate) struct Keys<'a> {
 impl<'a> Keys<'a> {
     /// Reads the keys. That there are none is an error only once a file needs one.
     pub(crate) fn read(settings: Option<&'a Path>) -> Self {
-        let text = settings.and_then(|folder| std::fs::read_to_string(folder.join(IDENTITY)).ok());
+        let text = settings.and_then(|folder| std::fs::read_to_string(folder.join(AGE_IDENTITY)).ok());
         Self {
             settings,
             x25519: text.unwrap_or_default().lines().filter_map(Identity::parse).collect(),
@@ -228,11 +226,11 @@ impl<'a> Keys<'a> {
 /// The file is missing.
 pub(crate) fn identity(settings: Option<&Path>) -> Result<PathBuf, BackupError> {
     let identity = settings
-        .map(|folder| folder.join(IDENTITY))
+        .map(|folder| folder.join(AGE_IDENTITY))
         .filter(|file| file.exists());
     identity.ok_or_else(|| {
             BackupError::setting(format!(
-                "the backup is encrypted: put the age private key as `{IDENTITY}` into the Secret that store.secretName or a \
+                "the backup is encrypted: put the age private key as `{AGE_IDENTITY}` into the Secret that store.secretName or a \
                  rollback's --secret names, or into the directory of muster-backup --settings"
             ))
         })

@@ -140,6 +140,15 @@ impl SnapshotStore {
         Ok(self.found(path, self.objects.head(path).await).await?.is_some())
     }
 
+    /// Whether both the entry and the data of a snapshot are still there.
+    ///
+    /// # Errors
+    /// The store refuses.
+    pub(crate) async fn has_snapshot(&self, snapshot: &SavedSnapshot) -> Result<bool, BackupError> {
+        let (entry, data) = (entry_path(&snapshot.key), data_path(&snapshot.key, snapshot.encrypted));
+        Ok(self.has(&entry).await? && self.has(&data).await?)
+    }
+
     /// Reads the entry of a key.
     ///
     /// # Errors

@@ -5,8 +5,9 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
+use muster_api::crd::backup::store::AGE_IDENTITY;
+
 use crate::error::BackupError;
-use crate::formats::age::IDENTITY;
 
 /// The file with further CA certificates.
 pub(super) const AUTHORITIES: &str = "ca.crt";
@@ -177,7 +178,7 @@ fn files(folder: &Path) -> Result<Vec<(String, String)>, BackupError> {
         for file in std::fs::read_dir(folder)? {
             let file = file?;
             let name = file.file_name().to_string_lossy().into_owned();
-            if !name.starts_with('.') && ![AUTHORITIES, IDENTITY].contains(&name.as_str()) {
+            if !name.starts_with('.') && ![AUTHORITIES, AGE_IDENTITY].contains(&name.as_str()) {
                 files.push((name, std::fs::read_to_string(file.path())?));
             }
         }

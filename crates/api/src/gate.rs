@@ -85,6 +85,9 @@ pub enum Act {
     EndPod(u32),
     /// Delete this seat's volume and pod, so that a new member takes the seat.
     Replace(u32),
+    /// Order the agents to remove this seat's member. It deletes nothing, so it has no permits. Learners do not count
+    /// as voters here, because the agents check the quorum with a fresh member list.
+    OrderRemoval(u32),
     /// Delete the volume and the pod of this seat, whose member was removed.
     DeleteLeftover(u32),
     /// Write the StatefulSet's replicas. 0 hibernates the cluster.
@@ -185,6 +188,8 @@ struct Seat {
     life: Life,
     /// Whether the seat has a member that may vote.
     may_vote: bool,
+    /// Whether the member list has the seat only as a learner.
+    is_learner: bool,
     /// Whether the member list has the seat, in any role.
     listed: bool,
     /// Whether the seat is a voter that serves, with data that is not known to differ.
@@ -234,6 +239,7 @@ impl Facts<'_> {
                 && pod.is_some_and(|pod| pod.ready && !pod.terminating && has_quorum(pod))
                 && entry.is_none_or(|entry| entry.differs_at.is_none()),
             may_vote: presumed || own().any(may_vote),
+            is_learner: own().next().is_some() && own().all(|member| member.role == Role::Learner),
             listed: members.is_empty() || own().next().is_some(),
             pod: pod.cloned(),
             pvc: pvc.cloned(),
@@ -296,6 +302,11 @@ impl Copies {
             Act::EndPod(seat) => {
                 self.may_lose(self.ending_with_pods(|other| other == seat))?;
                 permits.pod = self.pod_permit(seat);
+            }
+            Act::OrderRemoval(seat) => {
+                let mut listed = self.clone();
+                listed.seats.values_mut().for_each(|it| it.may_vote &= !it.is_learner);
+                listed.may_lose(vec![seat])?;
             }
             Act::DeleteLeftover(seat) if self.seats.get(&seat).is_some_and(|it| it.listed) => {
                 let (seats, cause) = (vec![seat], Cause::StillMember);

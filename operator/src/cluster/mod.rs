@@ -7,7 +7,7 @@
 //!
 //! [`watch`] fills the [`cache`] and the queue of the [`controller`]. [`steady`] skips a cluster that needs no write.
 //!
-//! The sizing path is `plan/size_input.rs`, `plan/size.rs` and `build/stateful_set.rs`.
+//! [`precedence`] says which operation waits for which. The sizing path is `plan/size_input.rs`, `plan/size.rs` and `build/stateful_set.rs`.
 
 pub(crate) mod apply;
 pub(crate) mod build;
@@ -16,6 +16,7 @@ pub(crate) mod controller;
 pub(crate) mod desired;
 pub(crate) mod observe;
 pub(crate) mod plan;
+pub(crate) mod precedence;
 pub(crate) mod reconcile;
 pub(crate) mod spec;
 pub(crate) mod state;

@@ -23,7 +23,7 @@ use muster_api::crd::status::EtcdClusterStatus;
 
 use self::rollback::Advance;
 use self::writes::Writes;
-use super::apply::prerequisites::{self, Ensured};
+use super::apply::prerequisites::{self, Ensured, Known};
 use super::build::prepared::prepare;
 use super::cache::ClusterKey;
 use super::desired::{DesiredCluster, ExistingData, ResolvedSpec};
@@ -70,7 +70,8 @@ pub(crate) async fn reconcile(cluster: &ClusterKey, state: &ControllerState) -> 
 
 /// The next action if the cluster is in a steady state. A separate function, so that waiting futures hold no decoded cluster.
 fn when_steady(name: &str, state: &ControllerState) -> Option<Next> {
-    let (cached, now) = (state.cache.get(name)?, Timestamp::now());
+    let cached = state.cache.get(name).filter(|_| !state.lacks_client_secret(name))?;
+    let now = Timestamp::now();
     let next = CertificateState::on(&cached.set).and_then(|certificates| certificates.next(now));
     let users = state.users(name, cached.cluster.metadata.uid.as_deref());
     // A check that is overdue in a steady state belongs to a paused or invalid cluster.
@@ -144,7 +145,10 @@ async fn act(
 ) -> Result<Next, ReconcileError> {
     let name = named(&observed.cluster);
     let is_shared = |trust: &str, anchors: &[String]| state.cache.shares_trust(&name, trust, anchors);
-    let users = state.users(&name, observed.cluster.metadata.uid.as_deref());
+    let known = Known {
+        users: state.users(&name, observed.cluster.metadata.uid.as_deref()),
+        lacks_client_secret: state.lacks_client_secret(&name),
+    };
     let Ensured {
         resolved,
         results,
@@ -155,11 +159,12 @@ async fn act(
         published,
         existing,
         resolved,
-        users,
+        known,
         is_shared,
     )
     .await?;
     state.set_users(&name, results.user_state.clone());
+    state.note_client_secret(&name, results.client_problem.is_some());
     let desired = DesiredCluster::new(observed, published, existing, resolved, results, state.pod_defaults());
     let next = converge(state, observed, published, &desired).await?;
     match deferred {
@@ -177,7 +182,7 @@ async fn converge(
 ) -> Result<Next, ReconcileError> {
     let (context, cluster) = (&state.context, &observed.cluster);
     let mut plan = plan(observed, published, desired, Timestamp::now())?;
-    plan.healing.unless_braked(|| state.hold_healing(cluster));
+    plan.healing.unless_braked(|since| state.hold_healing(cluster, since));
     let settled = || match observed.is_running() || observed.obstacles.is_empty() {
         true => Next::after(requeue::when_settled(observed, desired, &plan, Timestamp::now())),
         // Kubernetes refuses to create or to schedule the pods.

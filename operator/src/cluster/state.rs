@@ -30,6 +30,7 @@ pub(crate) struct ControllerState {
     /// By `namespace/name` of the EtcdCluster.
     timers: PerObject<Timers>,
     users: PerObject<Arc<UserState>>,
+    lacks_client_secret: PerObject<bool>,
 }
 
 impl ControllerState {
@@ -45,6 +46,7 @@ impl ControllerState {
             retries: Arc::default(),
             timers: PerObject::default(),
             users: PerObject::default(),
+            lacks_client_secret: PerObject::default(),
         }
     }
 
@@ -75,17 +77,29 @@ impl ControllerState {
         self.users.update(name, |known| *known = state);
     }
 
+    /// Whether the Secret with the cluster's client certificate was missing when it was last looked for.
+    pub(crate) fn lacks_client_secret(&self, name: &str) -> bool {
+        self.lacks_client_secret.update(name, |lacks| *lacks)
+    }
+
+    /// Records that, and returns the previous value.
+    pub(crate) fn note_client_secret(&self, name: &str, is_missing: bool) -> bool {
+        self.lacks_client_secret
+            .update(name, |lacks| std::mem::replace(lacks, is_missing))
+    }
+
     /// Drops the state of a deleted cluster, so that the next one of its name starts without it.
     pub(crate) fn remove(&self, namespace: &str, name: &str) {
         let name = format!("{namespace}/{name}");
         self.timers.reset(&name);
         self.users.reset(&name);
+        self.lacks_client_secret.reset(&name);
     }
 
-    /// Admits an order to replace a member of the cluster, or returns the clause about what holds it.
-    pub(crate) fn hold_healing(&self, cluster: &impl ResourceExt) -> Option<String> {
+    /// Admits an order to replace a member of the cluster that was lost at `since`, or returns the clause about what holds it.
+    pub(crate) fn hold_healing(&self, cluster: &impl ResourceExt, since: Timestamp) -> Option<String> {
         self.brake
-            .hold(&named(cluster), &self.cache, Timestamp::now(), Instant::now())
+            .hold(&named(cluster), &self.cache, since..=Timestamp::now(), Instant::now())
     }
 
     /// The operator's settings for new pods.

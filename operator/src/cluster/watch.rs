@@ -35,6 +35,7 @@ use crate::k8s::error::named;
 use crate::k8s::lenient::{self, Lenient};
 use crate::k8s::watch::{Kind, events};
 
+mod client_secrets;
 mod new_specs;
 mod nodes;
 
@@ -115,6 +116,7 @@ impl Watches {
         if self.namespace.is_none() {
             tasks.spawn(nodes::run(self.client.clone(), &self.state.cache, changes.clone()));
         }
+        tasks.spawn(client_secrets::run(self.state.clone(), changes.clone()));
         tasks.spawn(self.changes::<StatefulSet>(changes.clone()));
         tasks.spawn(self.changes::<ConfigMap>(changes.clone()));
         tasks.spawn(self.changes::<Pod>(changes.clone()));

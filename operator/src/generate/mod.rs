@@ -18,6 +18,7 @@ mod monitoring;
 mod no_operator;
 mod operator;
 mod policy;
+mod precedence;
 mod reasons;
 mod rights;
 mod typed;
@@ -114,24 +115,39 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
             path: docs.join("reference/api.md"),
             text: api_reference::text(),
         },
-        reasons_page(docs)?,
+        page(
+            docs,
+            "reference/conditions-and-reasons.md",
+            "reasons",
+            &reasons::tables(),
+        )?,
+        page(docs, "reference/operations.md", "precedence", &precedence::table())?,
     ];
     let chart = chart::files(&alerts)?.into_iter();
     files.extend(chart.map(|(path, text)| manifest(&format!("chart/{path}"), text)));
     Ok(files)
 }
 
-/// The page of the documentation that has the list of reasons.
-fn reasons_page(docs: &Path) -> anyhow::Result<File> {
-    let path = docs.join("reference/conditions-and-reasons.md");
+/// A page of the documentation with its generated part, which stands between the comments `NAME:begin` and `NAME:end`.
+fn page(docs: &Path, page: &str, name: &str, part: &str) -> anyhow::Result<File> {
+    let path = docs.join(page);
     let page = fs::read_to_string(&path).with_context(|| {
         format!(
             "cannot read {}: set --docs to the documentation directory",
             path.display()
         )
     })?;
-    let text = reasons::page(&page).with_context(|| format!("in {}", path.display()))?;
+    let text = with_part(&page, name, part).with_context(|| format!("in {}", path.display()))?;
     Ok(File { path, text })
+}
+
+fn with_part(page: &str, name: &str, part: &str) -> anyhow::Result<String> {
+    let [begin, end] = ["begin", "end"].map(|edge| format!("<!-- {name}:{edge} -->"));
+    let (before, rest) = page.split_once(&begin).with_context(|| format!("{begin} is missing"))?;
+    let (_, after) = rest
+        .split_once(&end)
+        .with_context(|| format!("{end} is missing after {begin}"))?;
+    Ok(format!("{before}{begin}\n{part}{end}{after}"))
 }
 
 /// One object as YAML, without what a manifest does not say.
@@ -147,4 +163,17 @@ fn manifest(comment: &str, objects: Vec<String>) -> String {
         .map(|object| format!("{}\n", object.trim_end()))
         .collect();
     format!("{header}{}", bodies.join("---\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_part_between_the_comments_is_replaced() {
+        let page = |part| format!("before\n<!-- list:begin -->\n{part}<!-- list:end -->\nafter\n");
+        assert_eq!(with_part(&page("old\n"), "list", "new\n").unwrap(), page("new\n"));
+        assert!(with_part("text", "list", "").is_err());
+        assert!(with_part("<!-- list:end --> <!-- list:begin -->", "list", "").is_err());
+    }
 }

@@ -1,10 +1,6 @@
-//! The list of reasons in `docs/reference/conditions-and-reasons.md`: one table for each place where reasons are told, between two comments.
+//! The list of reasons in `docs/reference/conditions-and-reasons.md`: one table for each place where reasons are told.
 
-use anyhow::Context;
 use muster_api::reasons::{Place, Reason};
-
-const BEGIN: &str = "<!-- reasons:begin -->";
-const END: &str = "<!-- reasons:end -->";
 
 /// Each place, with the heading and the introduction of its section.
 const PLACES: &[(Place, &str)] = &[
@@ -34,19 +30,9 @@ const PLACES: &[(Place, &str)] = &[
     ),
 ];
 
-/// The page with the list as it is to be.
-///
-/// # Errors
-/// The page lacks one of the two comments, or has them in the wrong order.
-pub(super) fn page(page: &str) -> anyhow::Result<String> {
-    let (before, rest) = page
-        .split_once(BEGIN)
-        .context("the `reasons:begin` comment is missing")?;
-    let (_, after) = rest
-        .split_once(END)
-        .context("the `reasons:end` comment is missing after `reasons:begin`")?;
-    let tables: Vec<String> = PLACES.iter().map(|(place, title)| table(*place, title)).collect();
-    Ok(format!("{before}{BEGIN}\n{}{END}{after}", tables.concat()))
+/// The tables of all places.
+pub(super) fn tables() -> String {
+    PLACES.iter().map(|(place, title)| table(*place, title)).collect()
 }
 
 fn table(place: Place, title: &str) -> String {
@@ -62,14 +48,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_outside_of_the_comments_stays() {
-        let text = page(&format!("before\n{BEGIN}\nan old list\n{END}\nafter\n")).unwrap();
-        assert!(text.starts_with(&format!("before\n{BEGIN}\n")) && text.ends_with(&format!("\n{END}\nafter\n")));
-        assert!(text.contains("| `QuorumLost` |") && !text.contains("an old list"));
-        assert_eq!(page(&text).unwrap(), text);
-    }
-
-    #[test]
     fn every_place_has_its_table() {
         for reason in Reason::ALL {
             for place in reason.places() {
@@ -79,11 +57,5 @@ mod tests {
                 );
             }
         }
-    }
-
-    #[test]
-    fn a_page_without_the_comments_is_refused() {
-        assert!(page("text").is_err());
-        assert!(page(&format!("{END} {BEGIN}")).is_err());
     }
 }

@@ -21,4 +21,6 @@ pub(crate) struct Context {
     pub(crate) domain: Option<String>,
     pub(crate) events: EventRecorder,
     pub(crate) vitals: Arc<Vitals>,
+    /// Held during each poll of a Secret, so that all namespaces share one rate.
+    pub(crate) secret_polls: Arc<tokio::sync::Mutex<()>>,
 }

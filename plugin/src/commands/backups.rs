@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use crate::archiver::{LISTING, catalogs};
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::cluster;
+use crate::objects::{can_exist, cluster};
 use crate::output::{Form, for_programs, print};
 use crate::text::{bytes, paragraph, row, table};
 
@@ -63,6 +63,9 @@ struct BackupLine {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) -> Result<()> {
     let (name, all) = (&arguments.name, ListParams::default());
     let (backups, schedules) = (kubernetes.api::<EtcdBackup>(), kubernetes.api::<EtcdBackupSchedule>());
+    if !can_exist(name) {
+        cluster(kubernetes, name).await?;
+    }
     let (backups, schedules, answers) = tokio::try_join!(
         ask("list the EtcdBackups", backups.list(&all)),
         ask("list the EtcdBackupSchedules", schedules.list(&all)),

@@ -18,6 +18,7 @@ use crate::output::tell;
 use crate::pod::etcdctl;
 use crate::text::{UNKNOWN, bytes};
 use crate::view::detail::ClusterDetail;
+use crate::view::seat::SeatLine;
 
 /// Timeout for one defragmentation. etcd copies tens of megabytes per second.
 const DEFRAGMENTATION: Duration = Duration::from_secs(1_810);
@@ -48,7 +49,7 @@ pub(crate) struct DefragArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> Result<()> {
     let name = &arguments.name;
     let mut look = look(kubernetes, name).await?;
-    ensure_whole(&look.detail, None).with_context(|| format!("cannot defragment {name}"))?;
+    ensure_whole(&look.detail).with_context(|| format!("cannot defragment {name}"))?;
     let versions = look.detail.seats.iter().filter_map(|seat| seat.version.as_deref());
     if let Some(defect) = versions.filter_map(defragmentation_defect).next() {
         ensure!(
@@ -125,7 +126,7 @@ async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> 
     let start = Instant::now();
     loop {
         let look = look(kubernetes, name).await?;
-        match ensure_whole(&look.detail, None) {
+        match ensure_whole(&look.detail) {
             Ok(()) => return Ok(look),
             Err(missing) if start.elapsed() >= RECOVERY => return Err(missing),
             Err(_) => tokio::time::sleep(PAUSE).await,
@@ -133,18 +134,33 @@ async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> 
     }
 }
 
-/// Checks that every wanted seat has a ready voter that has caught up, and that there are no other seats. The seat
-/// `spared` is exempt.
+/// Checks that every wanted seat has a ready voter that has caught up, and that there are no other seats.
 ///
 /// # Errors
 /// The message names each unhealthy seat and the cause.
-pub(crate) fn ensure_whole(shown: &ClusterDetail, spared: Option<&str>) -> Result<()> {
+pub(crate) fn ensure_whole(shown: &ClusterDetail) -> Result<()> {
+    ensure_serving(shown, |_| true, false)
+}
+
+/// The same for all seats but `spared`. If that one is down, scaling waits for its replacement, so only the `voters` count,
+/// whether or not they are wanted.
+///
+/// # Errors
+/// The message names each unhealthy seat and the cause.
+pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String]) -> Result<()> {
+    let is_up = |seat: &SeatLine| seat.name == spared && seat.pod == "Ready";
+    let only_voters = !voters.is_empty() && !shown.seats.iter().any(is_up);
+    let counts = |seat: &SeatLine| seat.name != spared && (!only_voters || voters.contains(&seat.name));
+    ensure_serving(shown, counts, only_voters)
+}
+
+fn ensure_serving(shown: &ClusterDetail, counts: impl Fn(&SeatLine) -> bool, may_be_unwanted: bool) -> Result<()> {
     let size = usize::try_from(shown.cluster.size).unwrap_or_default();
     ensure!(size > 0, "the cluster is hibernated");
     let missing = shown.seats.iter().enumerate().filter_map(|(number, seat)| {
         let why = match &seat.etcd {
-            _ if spared == Some(seat.name.as_str()) => return None,
-            _ if number >= size => "is being removed by a scale-down".into(),
+            _ if !counts(seat) => return None,
+            _ if number >= size && !may_be_unwanted => "is being removed by a scale-down".into(),
             _ if seat.pod != "Ready" => format!("is not ready (its pod is {})", seat.pod),
             None => match &seat.unanswered {
                 Some(error) => format!("is not responding ({error})"),
@@ -187,13 +203,31 @@ mod tests {
     }
 
     #[test]
+    fn a_member_that_is_down_can_be_replaced_while_scaling_waits_for_it() {
+        let voters = ["db-0", "db-1", "db-2"].map(str::to_owned);
+        let mut shown = detail_of(&healthy());
+        shown.cluster.size = 2;
+        assert!(
+            ensure_spare(&shown, "db-1", &voters).is_err(),
+            "the scale-down continues"
+        );
+        shown.seats[1].pod = "Terminating".into();
+        ensure_spare(&shown, "db-1", &voters).unwrap();
+        shown.seats[2].etcd = None;
+        assert!(ensure_spare(&shown, "db-1", &voters).is_err(), "another voter is down");
+        shown.cluster.size = 3;
+        ensure_spare(&shown, "db-1", &voters[..2]).unwrap();
+        assert!(ensure_spare(&shown, "db-1", &[]).is_err(), "any seat may be a voter");
+    }
+
+    #[test]
     fn only_a_healthy_cluster_can_spare_a_member() {
         let whole = detail_of(&healthy());
-        ensure_whole(&whole, None).unwrap();
+        ensure_whole(&whole).unwrap();
         let refusal = |change: fn(&mut ClusterDetail)| {
             let mut shown = whole.clone();
             change(&mut shown);
-            ensure_whole(&shown, None).unwrap_err().to_string()
+            ensure_whole(&shown).unwrap_err().to_string()
         };
         assert!(refusal(|shown| shown.cluster.size = 0).contains("hibernated"));
         assert!(refusal(|shown| shown.cluster.size = 2).contains("db-2 is being removed by a scale-down"));
@@ -201,7 +235,7 @@ mod tests {
         assert!(refusal(|shown| shown.seats[1].etcd.as_mut().unwrap().learner = true).contains("learner"));
         assert!(refusal(|shown| shown.seats[1].pod = "Terminating".into()).contains("db-1 is not ready"));
         assert!(refusal(|shown| shown.seats[1].etcd = None).contains("db-1 is not responding"));
-        let troubled = ensure_whole(&detail_of(&troubled()), None).unwrap_err().to_string();
+        let troubled = ensure_whole(&detail_of(&troubled())).unwrap_err().to_string();
         assert!(
             troubled.contains("db-0 is not ready (its pod is Running), and db-2"),
             "{troubled}"

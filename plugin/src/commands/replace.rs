@@ -7,10 +7,11 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use muster_api::crd::status::Role;
 use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
-use super::defrag::{ensure_whole, successor};
+use super::defrag::{ensure_spare, successor};
 use super::promote_leader::hand_on;
 use super::why::seat_name;
 use crate::confirm::confirm;
@@ -54,23 +55,35 @@ struct Plan {
 }
 
 /// Checks that the cluster can afford to lose the seat's data and, temporarily, its member.
-async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) -> Result<Permits> {
-    ensure_whole(&look.detail, Some(seat))?;
+async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, way: &Way) -> Result<Permits> {
+    ensure_spare(&look.detail, seat, &voters(look))?;
     let number = look.names.seat_of_pod(seat).context("no such seat")?;
     let (api, name) = (kubernetes.api::<PersistentVolumeClaim>(), look.names.claim(number));
     let pvcs = ask("read a PVC", api.get_opt(&name)).await?.map(|pvc| (number, pvc));
-    gate::permit(look, Holders::Any, &pvcs.into_iter().collect(), Act::Replace(number))
+    let act = match way {
+        Way::Order(_) => Act::OrderRemoval(number),
+        Way::Delete | Way::DeleteBecause(_) => Act::Replace(number),
+    };
+    gate::permit(look, Holders::Any, &pvcs.into_iter().collect(), act)
+}
+
+/// The pods of the published voters.
+fn voters(look: &ClusterLook) -> Vec<String> {
+    let members = look.cluster.status.iter().flat_map(|status| &status.members);
+    let voters = members.filter(|member| member.role != Role::Learner);
+    let seats = voters.filter_map(|member| look.names.seat_of_peer_url(&member.peer_url));
+    seats.map(|seat| look.names.pod(seat)).collect()
 }
 
 async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Plan> {
     let name = &arguments.name;
     let look = look(kubernetes, name).await?;
     let seat = seat_name(&look, &arguments.seat)?;
-    let permits = permit(kubernetes, &look, &seat).await;
-    let permits = permits.with_context(|| format!("cannot replace {seat}"))?;
     let number = look.names.seat_of_pod(&seat).context("no such seat")?;
     let claim = look.names.claim(number);
     let way = order::way(kubernetes, &look, number).await?;
+    let permits = permit(kubernetes, &look, &seat, &way).await;
+    let permits = permits.with_context(|| format!("cannot replace {seat}"))?;
     let outdated = claim_template::outdated(kubernetes, &look, &claim).await;
     let mut outdated = outdated.with_context(|| format!("cannot replace {seat}"))?;
     // A new StatefulSet does not adopt a terminating pod.
@@ -115,7 +128,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
             claim_template::renew(kubernetes, &look, set).await?;
             // Another member may have failed meanwhile.
             let now = crate::look::look(kubernetes, name).await?;
-            permit(kubernetes, &now, &seat).await.map(|permits| (now, permits))
+            permit(kubernetes, &now, &seat, &way)
+                .await
+                .map(|permits| (now, permits))
         };
         (look, permits) = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
     }

@@ -6,23 +6,26 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use futures::future::join_all;
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::catalog::sources::{continuous_schedule, snapshot_of};
 use muster_api::catalog::{Catalog, Lineage, Scope};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::backup::store::AGE_IDENTITY;
 use muster_api::crd::backup::{EtcdBackup, EtcdBackupSpec};
+use muster_api::protocol::archiver::MARKER_INTERVAL;
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::orders::rollback::{Order, Source};
-use muster_api::values::restore_target::{RestoreTarget, TargetError};
+use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::time;
 use muster_api::{HexId, Names};
 
 use self::preview::{Goal, Preview};
+use self::target::Target;
 use super::why::ANSWER;
-use crate::archiver::{LISTING, catalogs};
+use crate::archiver::{LISTING, catalogs, revision_at};
 use crate::confirm::confirm;
 use crate::forward::progress;
 use crate::kubernetes::{ApiAccess, ask};
@@ -32,6 +35,7 @@ use crate::output::{print, tell};
 mod follow;
 mod preview;
 mod reach;
+mod target;
 
 /// Interval between requests for the catalog while the target is not yet in the store.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -48,15 +52,18 @@ const FLUSH: Duration = Duration::from_secs(10);
 Examples:
   kubectl muster backups db                                what can be restored
   kubectl muster rollback db --to 2027-01-01T03:00:00Z
+  kubectl muster rollback db --to '10m ago'
   kubectl muster rollback db --to 88312 --yes
   kubectl muster rollback db --to nightly-29979540         an EtcdBackup
   kubectl muster rollback db --to end --timeline ID        undo a rollback")]
 pub(crate) struct RollbackArguments {
     /// Name of the EtcdCluster
     name: String,
-    /// A time with its zone, a revision, `end` of a timeline, or an EtcdBackup as NAME or etcdbackup/NAME
-    #[arg(long, value_name = "TIME|REVISION|BACKUP", value_parser = source)]
-    to: Source,
+    /// A time with its zone, `10m ago` or `-10m`, a revision, `end` of a timeline, a snapshot's key, or an EtcdBackup as NAME
+    /// or etcdbackup/NAME
+    #[arg(long, value_name = "TIME|REVISION|BACKUP", allow_hyphen_values = true)]
+    #[arg(value_parser = |text: &str| target::parse(text, Timestamp::now()))]
+    to: Target,
     /// Timeline as shown by `backups`. Default: the one of this cluster or its ancestors that contains the target
     #[arg(long, value_name = "ID")]
     timeline: Option<String>,
@@ -76,36 +83,47 @@ impl RollbackArguments {
         format!("rollback {name} --to end --timeline {timeline}{secret}")
     }
 
-    /// Refuses an encrypted backup for which the Job would have no Secret at all.
-    fn can_decrypt(&self, backup: &EtcdBackupSpec) -> Result<()> {
-        ensure!(
-            backup.recipients.is_empty() || backup.store.secret_name.is_some() || self.secret.is_some(),
-            "the backup is encrypted, and its store has no Secret. Pass --secret with a Secret that has the key age-identity"
-        );
-        Ok(())
+    /// Refuses an encrypted backup for which the Job would have no age identity. A Secret that the user may not read is left
+    /// to the Job.
+    async fn can_decrypt(&self, kubernetes: &ApiAccess, backup: &EtcdBackupSpec) -> Result<()> {
+        if backup.recipients.is_empty() {
+            return Ok(());
+        }
+        let Some(name) = self.secret.as_ref().or(backup.store.secret_name.as_ref()) else {
+            return has_identity("its store has no Secret", None);
+        };
+        match ask("read the Secret", kubernetes.api::<Secret>().get_opt(name)).await {
+            Ok(None) => has_identity(&format!("Secret {name} does not exist"), None),
+            Ok(found) => has_identity(&format!("Secret {name} has no key {AGE_IDENTITY}"), found.as_ref()),
+            Err(_) => Ok(()),
+        }
     }
 }
 
-fn source(text: &str) -> Result<Source, String> {
-    let name = text.strip_prefix("etcdbackup/").unwrap_or(text);
-    let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || "-.".contains(letter);
-    // A bare date is a valid name, but far more likely an incomplete time.
-    let is_name = name.chars().all(is_plain) && text.contains(|letter: char| letter.is_ascii_lowercase());
-    match text.parse::<RestoreTarget>() {
-        Ok(target) => Ok(Source::Point { target, timeline: None }),
-        Err(TargetError::Unknown(_)) if is_name && !name.is_empty() => Ok(Source::Backup(name.to_owned())),
-        Err(error @ TargetError::Unknown(_)) => Err(format!("{error}, or name an EtcdBackup")),
-        Err(error) => Err(error.to_string()),
-    }
+fn has_identity(otherwise: &str, secret: Option<&Secret>) -> Result<()> {
+    let identity = secret.and_then(|secret| secret.data.as_ref()?.get(AGE_IDENTITY));
+    ensure!(
+        identity.is_some_and(|identity| !identity.0.is_empty()),
+        "nothing was changed: the backup is encrypted, and {otherwise}. Pass --secret with a Secret that has the key \
+         {AGE_IDENTITY} and the store's credentials"
+    );
+    Ok(())
 }
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -> Result<()> {
     let name = &arguments.name;
     let id = replaceable(&cluster(kubernetes, name).await?)?;
     let revision = revision(kubernetes, name).await?;
-    let (source, goal, catalog) = match &arguments.to {
-        Source::Backup(backup) => of_backup(kubernetes, arguments, backup).await?,
-        Source::Point { target, .. } => of_point(kubernetes, arguments, *target, (id, revision)).await?,
+    let wanted = match &arguments.to {
+        Target::Source(source) => source.clone(),
+        Target::Key(key) => of_key(kubernetes, name, key).await?,
+    };
+    let (source, goal, catalog) = match wanted {
+        Source::Backup(backup) => of_backup(kubernetes, arguments, &backup).await?,
+        Source::Point { target, timeline } => {
+            let timeline = arguments.timeline.clone().or(timeline);
+            of_point(kubernetes, arguments, (target, timeline), (id, revision)).await?
+        }
     };
     let undo = catalog.as_ref().and_then(|catalog| catalog.end_of(id));
     let undo = undo.map(|(timeline, _)| kubernetes.kubectl.muster(&arguments.undo(&timeline.id)));
@@ -170,6 +188,25 @@ async fn revision(kubernetes: &ApiAccess, name: &str) -> Result<Option<i64>> {
 /// The order's source, the data that it restores, and the catalog if an archiver returned one.
 type Checked = (Source, Goal, Option<Catalog>);
 
+/// The EtcdBackup of a snapshot or, for one that the archiver took, its revision.
+async fn of_key(kubernetes: &ApiAccess, name: &str, key: &str) -> Result<Source> {
+    let (api, all) = (kubernetes.api::<EtcdBackup>(), ListParams::default());
+    let has_key = |backup: &EtcdBackup| {
+        let snapshot = backup.status.as_ref().and_then(|status| status.snapshot.as_ref());
+        snapshot.is_some_and(|snapshot| snapshot.key == key)
+    };
+    let backups = ask("list the EtcdBackups", api.list(&all)).await?;
+    if let Some(backup) = backups.items.into_iter().find(has_key) {
+        return Ok(Source::Backup(backup.name_any()));
+    }
+    let catalogs = catalogs(kubernetes, name, LISTING).await?.into_values().flatten();
+    let found = catalogs.into_iter().find_map(|catalog| reach::of_key(&catalog, key));
+    let listing = kubernetes.kubectl.muster(&format!("backups {name}"));
+    found.with_context(|| {
+        format!("no EtcdBackup and no continuous backup of {name} has the snapshot {key}. See {listing}")
+    })
+}
+
 async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup: &str) -> Result<Checked> {
     ensure!(
         arguments.timeline.is_none(),
@@ -179,7 +216,9 @@ async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup
     let listing = kubernetes.kubectl.muster(&format!("backups {}", arguments.name));
     let snapshot = snapshot_of(&arguments.name, backup, found.as_ref());
     let snapshot = snapshot.map_err(|cause| anyhow!("{cause} See {listing}"))?;
-    found.map_or(Ok(()), |found| arguments.can_decrypt(&found.spec))?;
+    if let Some(found) = &found {
+        arguments.can_decrypt(kubernetes, &found.spec).await?;
+    }
     // The catalog is needed only to show whether the rollback can be undone.
     let answers = catalogs(kubernetes, &arguments.name, ANSWER).await.unwrap_or_default();
     let catalog = answers.into_values().find_map(Result::ok);
@@ -202,16 +241,16 @@ async fn lineage(kubernetes: &ApiAccess, name: &str, id: HexId) -> Lineage {
 async fn of_point(
     kubernetes: &ApiAccess,
     arguments: &RollbackArguments,
-    target: RestoreTarget,
+    (target, timeline): (RestoreTarget, Option<String>),
     present: (HexId, Option<i64>),
 ) -> Result<Checked> {
-    let (name, timeline) = (&arguments.name, arguments.timeline.clone());
+    let name = &arguments.name;
     let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
     let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await?;
     let schedule = continuous_schedule(name, &schedules.items).map_err(|cause| anyhow!(cause))?;
-    arguments.can_decrypt(&schedule.spec.template)?;
+    arguments.can_decrypt(kubernetes, &schedule.spec.template).await?;
     let interval = schedule.spec.continuous.as_ref().and_then(|it| it.interval().ok());
-    let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default() + FLUSH;
+    let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default().max(MARKER_INTERVAL) + FLUSH;
     let lineage = lineage(kubernetes, name, present.0).await;
     let (asked_at, mut waits) = (Timestamp::now(), false);
     loop {
@@ -226,7 +265,10 @@ async fn of_point(
             }
         };
         match reach::find(&catalog, target, Scope::new(timeline.as_deref(), Some(&lineage))) {
-            Ok((timeline, goal)) => {
+            Ok((timeline, mut goal)) => {
+                if let (RestoreTarget::Time(time), Some(timeline)) = (target, &timeline) {
+                    goal.refine(revision_at(kubernetes, name, &schedule.name_any(), (timeline, time)).await);
+                }
                 return Ok((Source::Point { target, timeline }, goal, Some(catalog)));
             }
             Err(_)
@@ -248,45 +290,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_target_is_a_time_a_revision_or_a_backup() {
-        let read = |text: &str| source(text).map_or_else(|error| error, |source| source.to_string());
-        for (text, expected) in [
-            ("2027-01-01T04:00:00+01:00", "2027-01-01T03:00:00Z"),
-            ("88312", "revision 88312"),
-            ("nightly-1", "EtcdBackup nightly-1"),
-            ("etcdbackup/88312", "EtcdBackup 88312"),
+    fn an_encrypted_backup_needs_an_identity_and_so_does_the_undo_command() {
+        let secret = |data| serde_json::from_value::<Secret>(serde_json::json!({ "data": data })).unwrap();
+        assert!(has_identity("", Some(&secret(serde_json::json!({ AGE_IDENTITY: "a2V5" })))).is_ok());
+        for data in [
+            serde_json::json!({ "AWS_REGION": "a2V5" }),
+            serde_json::json!({ AGE_IDENTITY: "" }),
         ] {
-            assert_eq!(read(text), expected);
+            let refusal = has_identity("it is missing", Some(&secret(data))).unwrap_err();
+            assert!(
+                refusal.to_string().contains("it is missing. Pass --secret"),
+                "{refusal}"
+            );
         }
-        for text in [
-            "2027-01-01T03:00:00",
-            "2027-01-01 03:00",
-            "2027-01-01",
-            "03:00",
-            "etcdbackup/",
-        ] {
-            assert!(source(text).unwrap_err().contains("2027-01-01T03:00:00Z"), "{text}");
-        }
-    }
-
-    #[test]
-    fn an_encrypted_backup_needs_a_secret_and_so_does_the_undo_command() {
-        let backup = |store| serde_json::json!({ "clusterName": "db", "store": store, "recipients": ["age1"] });
-        let [without, with] = [None, Some("store")]
-            .map(|secret| serde_json::json!({ "claimName": "backups", "secretName": secret }))
-            .map(|store| serde_json::from_value(backup(store)).unwrap());
-        let mut arguments = RollbackArguments {
+        let arguments = RollbackArguments {
             name: "db".into(),
-            to: source("7").unwrap(),
+            to: Target::Key(String::new()),
             timeline: None,
-            secret: None,
+            secret: Some("keys".into()),
             yes: true,
         };
-        assert!(arguments.can_decrypt(&with).is_ok());
-        let refusal = arguments.can_decrypt(&without).unwrap_err();
-        assert!(refusal.to_string().contains("--secret"), "{refusal}");
-        arguments.secret = Some("keys".into());
-        assert!(arguments.can_decrypt(&without).is_ok());
         assert_eq!(arguments.undo("t"), "rollback db --to end --timeline t --secret keys");
     }
 

@@ -18,7 +18,6 @@ const WITHOUT_MODE: &[Reason] = &[
     R::BackedUp,
     R::BackupInterrupted,
     R::BackupMissing,
-    R::BackupTooNew,
     R::BackupUnreadable,
     R::CARotated,
     R::CatchingUp,

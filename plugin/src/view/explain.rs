@@ -13,7 +13,7 @@ use super::detail::ClusterDetail;
 use super::messages::{Line, Printed, grouped, split};
 use super::rank::{Rank, affected_pod, rank};
 use super::wait::{Waiting, is_settled};
-use crate::failure_modes::{Subject, about, reason};
+use crate::failure_modes::{FailureMode, Subject, about, reason};
 use crate::kubectl::Kubectl;
 use crate::text::{BAD, HEAD, WARN, age, paint, paragraph};
 
@@ -44,7 +44,7 @@ pub(crate) fn explain(shown: &ClusterDetail, waits: &[Waiting], kubectl: &Kubect
         }
         let mut block = entry.heading(now) + &entry.message();
         // Reasons that share a failure mode share its advice.
-        let mode = reason(&entry.wait.reason).and_then(about);
+        let mode = entry.mode();
         if mode.is_none_or(|mode| advised.insert(mode.link())) && !is_settled(&entry.wait.reason) {
             let pod = entry.pod(shown);
             block.push_str(&entry.advice(&Subject { kubectl, cluster, pod }));
@@ -105,6 +105,13 @@ fn entries<'a>(shown: &ClusterDetail, waits: &'a [Waiting]) -> Vec<Entry<'a>> {
 }
 
 impl Entry<'_> {
+    /// The failure mode of the reason or, if the message ends with a Job's own reason in parentheses, of that one.
+    fn mode(&self) -> Option<FailureMode> {
+        let quoted = self.wait.sentence.trim_end_matches('.').strip_suffix(')');
+        let inner = quoted.and_then(|text| about(reason(text.rsplit_once('(')?.1)?));
+        inner.or_else(|| about(reason(&self.wait.reason)?))
+    }
+
     fn pod<'a>(&'a self, shown: &'a ClusterDetail) -> Option<&'a str> {
         let of_condition = || affected_pod(reason(&self.wait.reason)?, &self.lines, &shown.seats);
         match self.seats[..] {
@@ -153,7 +160,7 @@ impl Entry<'_> {
 
     fn advice(&self, subject: &Subject<'_>) -> String {
         let reason = reason(&self.wait.reason);
-        let mode = reason.and_then(about);
+        let mode = self.mode();
         let mut items = match (&self.wait.remedy, &mode, reason) {
             (Some(remedy), ..) => vec![("What to do:", remedy.action.clone()), ("Run:", remedy.command.clone())],
             (None, Some(mode), _) if self.rank == Rank::NeedsUser => {

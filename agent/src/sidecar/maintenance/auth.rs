@@ -1,16 +1,19 @@
 //! Keeps etcd's authentication in the state that the operator requests. The leader's agent does this.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use k8s_openapi::jiff::Timestamp;
+use muster_api::HexId;
 use muster_api::crd::auth::AuthStatus;
 use muster_api::protocol::workload::AuthWish;
-use muster_membership::Workload;
+use muster_membership::{Birth, Workload};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
+use crate::certificates::Certificates;
+use crate::client_auth::root_token;
 use crate::etcd::authentication::{Login, disable, let_agents_in, read_password};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
@@ -42,10 +45,32 @@ struct AuthReconciler {
     url: String,
     /// The common name in the agents' certificates.
     user: String,
-    /// The Secret with root's password, and its file in the pod.
+    pod: String,
+    namespace: String,
+    /// The Secret with root's password.
     secret: String,
-    password: PathBuf,
+    certificates: Certificates,
     known: AuthState,
+}
+
+/// The task's input.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct AuthInput {
+    wish: AuthWish,
+    /// `Some` if the users came with the snapshot that the spec names. Whoever has that can read all of its data anyway, so
+    /// the agents take the users over without the old password.
+    restored: Option<Restored>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Restored {
+    /// The cluster ID, if the token key depends on it.
+    own_token_key: Option<HexId>,
+}
+
+/// Whether the record's cluster started from the snapshot in the spec, given that its founder started from some snapshot.
+fn is_of_restore(record: &Birth) -> bool {
+    record.restore.is_some() && record.predecessors.is_empty() && record.joins.is_empty() && !record.adopts
 }
 
 /// What the previous steps have shown.
@@ -72,16 +97,20 @@ enum AuthError {
     )]
     NoSecret(String),
     #[error(
-        "No member can join or leave: etcd has authentication enabled and rejects the agents. As root, run etcdctl \
-         user add {user} --no-password and etcdctl user grant-role {user} root; or put the root password in Secret \
-         {secret} and set spec.auth.enabled."
+        "No member can join or leave: etcd has authentication enabled and rejects the agents. Put the root password \
+         in Secret {secret} and set spec.auth.enabled, or run `{etcdctl} user add {user} --no-password` and \
+         `{etcdctl} user grant-role {user} root`."
     )]
-    LockedOut { user: String, secret: String },
+    LockedOut {
+        user: String,
+        secret: String,
+        etcdctl: String,
+    },
     #[error(
         "No member can join or leave: etcd has authentication enabled, and agents cannot authenticate without TLS. \
-         As root, run etcdctl auth disable."
+         Run `{0} auth disable`."
     )]
-    Nameless,
+    Nameless(String),
     #[error("Authentication is unchanged: the API server has not confirmed the StatefulSet's requested state.")]
     Unconfirmed,
     #[error("A request as the agents' etcd user failed: {0}.")]
@@ -93,7 +122,7 @@ enum AuthError {
 pub(super) struct Auth {
     workload: Arc<WorkloadReader>,
     /// The requested state; `None` unless this is the leader's agent.
-    task: Task<Option<AuthWish>>,
+    task: Task<Option<AuthInput>>,
 }
 
 impl Auth {
@@ -104,8 +133,10 @@ impl Auth {
             workload: ctx.workload.clone(),
             url: ctx.local_url(),
             user: ctx.names.member_common_name(&ctx.config.namespace),
+            pod: ctx.config.pod.clone(),
+            namespace: ctx.config.namespace.clone(),
             secret: ctx.names.root_password(),
-            password: ctx.config.certificates.root_password(),
+            certificates: ctx.config.certificates.clone(),
             known: AuthState::default(),
         };
         Self {
@@ -121,12 +152,18 @@ impl Auth {
         } else {
             self.workload.auth()
         };
-        self.task.set(view.leads.then_some(wish));
+        let founder = view.volume.map(|volume| volume.identity());
+        let founder =
+            founder.filter(|it| it.restored_from.is_some() && view.observed.known_record().is_some_and(is_of_restore));
+        let restored = founder.map(|it| Restored {
+            own_token_key: it.own_token_key,
+        });
+        self.task.set(view.leads.then_some(AuthInput { wish, restored }));
     }
 }
 
 impl AuthReconciler {
-    async fn run(mut self, mut wish: watch::Receiver<Option<AuthWish>>, state: watch::Sender<Option<AuthStatus>>) {
+    async fn run(mut self, mut wish: watch::Receiver<Option<AuthInput>>, state: watch::Sender<Option<AuthStatus>>) {
         loop {
             let wanted = *wish.borrow_and_update();
             let pause = match wanted {
@@ -178,9 +215,9 @@ impl AuthReconciler {
         }
     }
 
-    async fn settle(&mut self, wish: AuthWish) -> Result<(), AuthError> {
+    async fn settle(&mut self, AuthInput { wish, restored }: AuthInput) -> Result<(), AuthError> {
         match wish {
-            AuthWish::On => self.enable().await,
+            AuthWish::On => self.enable(restored).await,
             AuthWish::Off => self.disable().await,
             AuthWish::Nothing | AuthWish::Tell => self.look(wish).await,
         }
@@ -216,7 +253,7 @@ impl AuthReconciler {
         Ok(())
     }
 
-    async fn enable(&mut self) -> Result<(), AuthError> {
+    async fn enable(&mut self, restored: Option<Restored>) -> Result<(), AuthError> {
         let password = self.password();
         if password.is_empty() {
             if self.known.enabled.is_none() {
@@ -249,13 +286,25 @@ impl AuthReconciler {
                 self.confirm(AuthWish::On).await?;
                 let_agents_in(&self.url, *root, &self.user).await?;
             }
-            _ if !known => return Err(self.locked_out()),
+            _ if !known => self.take_over(restored, &password).await?,
             Login::OtherPassword => return self.adopt(&password).await,
             _ => {}
         }
         self.known.other = None;
         self.known.brief_looks = BRIEF_LOOKS;
         Ok(())
+    }
+
+    /// Lets the agents in without root's old password, if the cluster was restored.
+    async fn take_over(&self, restored: Option<Restored>, password: &str) -> Result<(), AuthError> {
+        let token = restored.and_then(|it| root_token(&self.certificates, it.own_token_key, Timestamp::now()));
+        let token = token.ok_or_else(|| self.locked_out())?;
+        self.confirm(AuthWish::On).await?;
+        match self.etcd.take_over(&self.url, token, &self.user, password).await {
+            // The spec has chosen another kind of token.
+            Err(failure) if failure.to_string().contains("invalid auth token") => Err(self.locked_out()),
+            done => Ok(done?),
+        }
     }
 
     /// Logs in as root, and records from the response whether authentication is enabled.
@@ -290,14 +339,17 @@ impl AuthReconciler {
     }
 
     fn password(&self) -> String {
-        read_password(&self.password)
+        read_password(&self.certificates.root_password())
     }
 
     fn locked_out(&self) -> AuthError {
+        let (pod, namespace) = (&self.pod, &self.namespace);
+        let etcdctl = format!("kubectl exec {pod} -n {namespace} -c etcd -- etcdctl --user root:PASSWORD");
         if self.url.starts_with("http:") {
-            return AuthError::Nameless;
+            return AuthError::Nameless(etcdctl);
         }
         AuthError::LockedOut {
+            etcdctl,
             user: self.user.clone(),
             secret: self.secret.clone(),
         }
@@ -349,10 +401,17 @@ mod tests {
             url: etcd.url(),
             user: "agents".into(),
             secret: "c-etcd-root".into(),
-            password: PathBuf::new(),
+            pod: "c-0".into(),
+            namespace: "ns".into(),
+            certificates: Certificates::default(),
             known: AuthState::default(),
         };
-        let settled = reconciler.settle(AuthWish::Off).await;
+        let settled = reconciler
+            .settle(AuthInput {
+                wish: AuthWish::Off,
+                restored: None,
+            })
+            .await;
         api.abort();
         assert_eq!(settled.is_ok(), wish == AuthWish::Off, "{settled:?}");
         let asked = etcd.asked().pop().unwrap_or_default();

@@ -11,6 +11,7 @@ mod followers;
 mod former_alarms;
 mod hash_check;
 mod quota_alarm;
+mod reach;
 mod slow_disk;
 mod task;
 mod users;
@@ -18,6 +19,7 @@ pub(crate) mod wal_upgrade;
 
 use std::sync::Arc;
 
+use muster_api::HexId;
 use muster_api::protocol::status_report::{DataHash, DiskReport};
 use muster_membership::Time;
 
@@ -28,6 +30,7 @@ use self::downgrade::Downgrade;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
 use self::quota_alarm::QuotaAlarm;
+use self::reach::Reach;
 use self::slow_disk::SlowDisk;
 use self::users::Users;
 use self::wal_upgrade::{WalMarker, WalUpgrade};
@@ -47,6 +50,7 @@ pub(crate) struct Maintenance {
     compaction: Compaction,
     defrag: Defrag,
     hash_check: HashCheck,
+    reach: Reach,
     slow_disk: SlowDisk,
     wal_upgrade: WalUpgrade,
 }
@@ -66,6 +70,7 @@ impl Maintenance {
             compaction: Compaction::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             hash_check: HashCheck::start(ctx),
+            reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
             wal_upgrade: WalUpgrade::start(ctx),
         })
@@ -79,6 +84,7 @@ impl Maintenance {
         self.former_alarms.update(view);
         self.compaction.update(view);
         self.defrag.update(view);
+        self.reach.update(view);
         self.slow_disk.update(view);
         self.auth.update(view);
         self.users.update(view);
@@ -120,6 +126,11 @@ impl Maintenance {
     /// The fsync latency for the seat's status; `None` unless the local disk is slow.
     pub(crate) fn slow_fsync_milliseconds(&self) -> Option<i64> {
         self.slow_disk.published()?.as_millis().try_into().ok()
+    }
+
+    /// The voters to which the local member has no connection, if it leads.
+    pub(crate) fn unreachable_members(&self) -> Vec<HexId> {
+        self.reach.unreachable()
     }
 
     /// The most recent data hashes of the local member, newest last.

@@ -92,6 +92,10 @@ impl Reporter {
         let why = self
             .transfer
             .message(member, &self.ctx.config.data_dir(), decision, now);
+        let why = match decision.reason {
+            Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
+            _ => why,
+        };
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);
@@ -156,6 +160,7 @@ impl Reporter {
     fn seat_status(&self, member: &LocalMember, facts: &Facts<'_>) -> SeatStatus {
         SeatStatus {
             name: self.ctx.config.pod.clone(),
+            pod_uid: Some(self.ctx.config.pod_uid.clone()),
             phase: seat_phase(facts.state.phase),
             reason: facts.state.reason_name(),
             why: facts.state.why.clone(),
@@ -172,6 +177,7 @@ impl Reporter {
             database_message: facts.maintenance.database_message(),
             differs_at: facts.maintenance.data_differs_at(),
             slow_fsync_milliseconds: facts.maintenance.slow_fsync_milliseconds(),
+            unreachable_members: facts.maintenance.unreachable_members(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
             follows_orders: true,

@@ -1,7 +1,9 @@
 //! The archiver itself: where it resumes, when it takes a base, and what it reports.
 
 use anyhow::ensure;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::catalog::Catalog;
+use muster_api::protocol::archiver::{FAILING, RevisionAt};
 use muster_test_support::authority::TestAuthority;
 use muster_test_support::local_etcd::{LocalEtcd, programs};
 use muster_test_support::wait::{holds, secs, until};
@@ -240,17 +242,57 @@ async fn an_archiver_says_what_it_waits_for_and_an_idle_cluster_gets_markers() {
     bench.bucket.state().quirks = vec![old_key];
     let archiver = Archiver::start(&bench.world, &bench.members.endpoints(), &["--marker-interval=2s"]);
     await_readiness(&archiver, 503, "InvalidAccessKeyId").await;
+    let cause = archiver.probe().await.unwrap_err();
+    assert!(
+        cause.starts_with(FAILING) && cause.contains("InvalidAccessKeyId"),
+        "{cause}"
+    );
     assert_eq!(archiver.get("/healthz").await.unwrap().0, 200);
     assert_eq!(archiver.get("/catalog").await.unwrap().0, 503);
     bench.world.set("AWS_ACCESS_KEY_ID", "rotated");
     await_readiness(&archiver, 503, "no member serves linearizable reads").await;
     bench.members.restart(0);
     await_readiness(&archiver, 200, "the archive reaches").await;
+    assert_eq!(archiver.probe().await, Ok(()));
     let (revision, before) = (bench.members.revision().await, segments(&bench).len() as f64);
     await_metric(&archiver, "segments_total", |segments| segments >= before + 2.0).await;
     assert_eq!(ranges(&bench).await, [[(revision, revision)]]);
     let range = bench.catalog().await.timelines.remove(0).ranges.remove(0);
     assert!(range.first.time < range.last.time, "{range:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make archive"]
+async fn a_deleted_base_is_replaced_long_before_the_next_round_of_pruning() {
+    let bench = Bench::start(1, 1, false).await;
+    let archiver = bench.archiver();
+    for (bases, keeps_entry) in [(2.0, false), (3.0, true)] {
+        store(&bench, &archiver, "before").await;
+        let is_kept = |key: &str| key.contains("/segments/") || keeps_entry && key.ends_with(".json");
+        bench.bucket.state().objects.retain(|key, _| is_kept(key));
+        await_metric(&archiver, "bases_total", |taken| taken >= bases).await;
+        assert_ends_at(&bench, store(&bench, &archiver, "after").await).await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make archive"]
+async fn a_recent_time_of_a_quiet_cluster_soon_has_its_revision() {
+    let bench = Bench::start(1, 1, false).await;
+    let archiver = Archiver::start(&bench.world, &bench.members.endpoints(), &["--interval=1s"]);
+    store(&bench, &archiver, "first").await;
+    let (revision, between) = (store(&bench, &archiver, "second").await, Timestamp::now());
+    let last = store(&bench, &archiver, "last").await;
+    let timeline = bench.catalog().await.timelines.remove(0).id;
+    for (time, revision) in [(between, revision), (Timestamp::now(), last)] {
+        let found = async || {
+            Ok(serde_json::from_str(
+                &archiver.get(&RevisionAt::path(&timeline, time)).await?.1,
+            )?)
+        };
+        let found: RevisionAt = until("the revision", secs(90), found).await.unwrap();
+        assert_eq!(found, RevisionAt { revision, exact: true });
+    }
 }
 
 #[tokio::test]

@@ -52,6 +52,18 @@ impl Archiver {
         get(&self.port.address.to_string(), path).await
     }
 
+    /// Runs the readiness probe, and returns its output if it fails.
+    pub(crate) async fn probe(&self) -> Result<(), String> {
+        let mut probe = tokio::process::Command::new(env!("CARGO_BIN_EXE_muster-backup"));
+        let output = probe
+            .args(["probe", &self.port.address.to_string()])
+            .output()
+            .await
+            .unwrap();
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        output.status.success().then_some(()).ok_or(text)
+    }
+
     /// The metric `muster_archive_NAME`.
     pub(crate) async fn metric(&self, name: &str) -> Result<f64> {
         let (text, name) = (self.get("/metrics").await?.1, format!("muster_archive_{name} "));

@@ -35,8 +35,8 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
     /// Machine-readable cause of the current problem, for example Unschedulable or
-    /// ImagePullBackOff. Absent if there is no problem. The Degraded or Stalled
-    /// condition has the full message. All reasons are listed in
+    /// ImagePullBackOff. Absent if there is no problem. The Degraded, Stalled or
+    /// Healing condition has the full message. All reasons are listed in
     /// docs/reference/conditions-and-reasons.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -139,6 +139,17 @@ impl EtcdClusterStatus {
         self.replacement.as_ref().filter(|answer| answer.order == text)
     }
 
+    /// Whether a pod's agent follows orders to replace a member. One that has never reported, as after a hibernation, is
+    /// the same as that of any pod from its template. `revision` gives the template of a pod.
+    #[must_use]
+    pub fn follows_orders<R: PartialEq>(&self, pod: &str, revision: impl Fn(&str) -> Option<R>) -> bool {
+        let is_alike = |seat: &SeatStatus| revision(pod).is_some_and(|own| Some(own) == revision(&seat.name));
+        match self.seats.iter().find(|seat| seat.name == pod) {
+            Some(own) => own.follows_orders,
+            None => self.seats.iter().any(|seat| seat.follows_orders && is_alike(seat)),
+        }
+    }
+
     /// The pods whose data was found to differ from that of most members.
     #[must_use]
     pub fn differing_seats(&self) -> Vec<String> {
@@ -202,6 +213,10 @@ pub enum Role {
 pub struct SeatStatus {
     /// Name of the seat's pod.
     pub name: String,
+    /// UID of the pod whose agent wrote this entry. Absent if the agent does not report
+    /// it.
+    #[serde(default, rename = "podUID", skip_serializing_if = "Option::is_none")]
+    pub pod_uid: Option<String>,
     /// Phase of the seat: Waiting, Founding, Joining, Learner, Voter, Leaving, Left,
     /// Refused or Lost. Other Muster releases may report other values.
     #[schemars(with = "String")]
@@ -266,6 +281,10 @@ pub struct SeatStatus {
     /// while its disk is slow, and updated only after a large change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_fsync_milliseconds: Option<i64>,
+    /// IDs of the voters to which the member has no connection. Only the leader's seat
+    /// has it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable_members: Vec<HexId>,
     /// Identifier of the current outage, set while the seat's member has no leader. A
     /// request to recover from this seat's data must include it. See
     /// docs/troubleshooting/disaster-recovery.md.

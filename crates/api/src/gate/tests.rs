@@ -114,6 +114,7 @@ impl World {
                 self.end_pod(seat as usize);
             }
             Act::Resize { .. } => (0..self.places.len()).for_each(|seat| self.end_pod(seat)),
+            Act::OrderRemoval(_) => {}
         }
         true
     }
@@ -215,4 +216,23 @@ fn the_pvcs_of_an_order_and_of_a_scale_down_are_not_reported() {
     let mut left = world.copies_with(|status, _| status.members.truncate(2));
     left.replicas = 2;
     assert_eq!(report(&left, None), None);
+}
+
+#[test]
+fn learners_that_wait_for_a_removal_hold_only_what_deletes_data() {
+    let mut world = World::new(5, false);
+    world.places[0].up = false;
+    let with_learners = |count: usize| {
+        world.copies_with(|status, _| {
+            let learners = status.members.iter_mut().rev().take(count);
+            learners.for_each(|member| member.role = Role::Learner);
+        })
+    };
+    assert!(with_learners(2).permit(Act::Replace(0)).is_err());
+    let permits = with_learners(2).permit(Act::OrderRemoval(0)).unwrap();
+    assert_eq!((permits.pod, permits.pvc), (None, None));
+    assert!(
+        with_learners(3).permit(Act::OrderRemoval(0)).is_err(),
+        "one of two voters"
+    );
 }

@@ -2,6 +2,7 @@
 //!
 //! During an upgrade, programs of different releases read what the others write. Keep every format compatible.
 
+pub mod archiver;
 pub mod backup_result;
 pub mod birth;
 pub mod declared_users;

@@ -6,6 +6,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::protocol::archiver::FAILING;
 
 use crate::backup::job::pods;
 use crate::k8s::conditions::{ARCHIVING, Finding};
@@ -13,6 +14,8 @@ use crate::k8s::diagnose::{Obstacle, pod};
 
 /// How long a new archiver may take to get a node and its volumes, and to store its first snapshot.
 const PATIENCE: SignedDuration = SignedDuration::from_mins(5);
+/// The same if it reports an error. A first attempt may fail because etcd or the pod's network is still starting.
+const PATIENCE_WITH_ERROR: SignedDuration = SignedDuration::from_secs(30);
 /// Obstacles that an ordinary start passes through, as when a node is added or the previous pod still has the volume.
 const PASSING: [Reason; 4] = [
     Reason::Unschedulable,
@@ -55,6 +58,8 @@ pub(super) struct ArchiverView<'a> {
     /// Its pod with the current settings.
     pub(super) pod: Option<&'a Pod>,
     pub(super) obstacle: Option<Obstacle>,
+    /// The output of the pod's failing readiness probe.
+    pub(super) probed: Option<String>,
 }
 
 impl ArchiverView<'_> {
@@ -68,7 +73,8 @@ impl ArchiverView<'_> {
         }
         let passes = |obstacle: &Obstacle| PASSING.contains(&obstacle.reason);
         if self.obstacle.as_ref().is_none_or(passes) && self.is_starting(schedule, now) {
-            let detail = self.obstacle.as_ref().map(|obstacle| format!(": {}", obstacle.clause));
+            let detail = self.obstacle.as_ref().map(|obstacle| obstacle.clause.as_str());
+            let detail = detail.or(self.cause()).map(|detail| format!(": {detail}"));
             let message = format!(
                 "The pod of Deployment {name} is starting{}.",
                 detail.unwrap_or_default()
@@ -89,10 +95,13 @@ impl ArchiverView<'_> {
             }
             (None, Some(_)) => not_archiving(
                 Reason::ArchiveBehind,
-                format!(
-                    "Recent changes are not in the store: the archiver cannot reach the store or etcd, or is catching up. \
-                     Find the cause with: kubectl logs deployment/{name}"
-                ),
+                match self.cause() {
+                    Some(cause) => format!("Recent changes are not in the store: {cause}."),
+                    None => format!(
+                        "Recent changes are not in the store, and the archiver has not said why yet. Its log has the \
+                         cause: kubectl logs deployment/{name}"
+                    ),
+                },
             ),
             (None, None) => not_archiving(
                 Reason::ArchiveBehind,
@@ -101,10 +110,20 @@ impl ArchiverView<'_> {
         }
     }
 
+    /// What the archiver says that it fails at or waits for.
+    fn cause(&self) -> Option<&str> {
+        let output = self.probed.as_deref().filter(|output| !output.is_empty())?;
+        Some(output.strip_prefix(FAILING).unwrap_or(output))
+    }
+
     /// Whether it is too early to report a failure. The time counts across pods, so that pods which keep being replaced
     /// do not look like an endless start. A failure remains until a pod is ready or the spec changes.
     fn is_starting(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> bool {
-        let is_recent = |time: &Time| now.duration_since(time.0) < PATIENCE;
+        let patience = match self.probed.as_ref().is_some_and(|output| output.starts_with(FAILING)) {
+            true => PATIENCE_WITH_ERROR,
+            false => PATIENCE,
+        };
+        let is_recent = |time: &Time| now.duration_since(time.0) < patience;
         let created = self.pod.and_then(|pod| pod.metadata.creation_timestamp.as_ref());
         let allows = |before: &Condition| match before.status.as_str() {
             _ if reports_start(before) => is_recent(&before.last_transition_time),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
-use k8s_openapi::api::core::v1::{ContainerPort, HTTPGetAction, PodSpec, Probe, Toleration};
+use k8s_openapi::api::core::v1::{ContainerPort, ExecAction, HTTPGetAction, PodSpec, Probe, Toleration};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource, ResourceExt};
@@ -115,9 +115,9 @@ fn keep_running(pod: &mut PodSpec) {
             protocol: Some("TCP".into()),
             ..ContainerPort::default()
         }]);
-        container.readiness_probe = Some(probe("/readyz", 5, 2));
+        container.readiness_probe = Some(readiness_probe());
         // A restart loses what is buffered while the store is down.
-        container.liveness_probe = Some(probe("/healthz", 10, 6));
+        container.liveness_probe = Some(liveness_probe());
     }
     let theirs = pod.tolerations.take().unwrap_or_default();
     let is_unset = |key: &&str| !theirs.iter().any(|found| found.key.as_deref() == Some(*key));
@@ -132,13 +132,30 @@ fn keep_running(pod: &mut PodSpec) {
     pod.tolerations = Some(brief.chain(theirs.iter().cloned()).collect());
 }
 
-fn probe(path: &str, period: i32, failures: i32) -> Probe {
+/// A command, because the kubelet records its output in an Event, from which the operator reads the cause.
+fn readiness_probe() -> Probe {
+    let command = ["/muster-backup", "probe", &format!("127.0.0.1:{ARCHIVER_PORT}")].map(str::to_owned);
+    Probe {
+        exec: Some(ExecAction {
+            command: Some(command.into()),
+        }),
+        ..timing(5, 2)
+    }
+}
+
+fn liveness_probe() -> Probe {
     Probe {
         http_get: Some(HTTPGetAction {
-            path: Some(path.into()),
+            path: Some("/healthz".into()),
             port: IntOrString::Int(ARCHIVER_PORT.into()),
             ..HTTPGetAction::default()
         }),
+        ..timing(10, 6)
+    }
+}
+
+fn timing(period: i32, failures: i32) -> Probe {
+    Probe {
         period_seconds: Some(period),
         timeout_seconds: Some(5),
         failure_threshold: Some(failures),

@@ -227,18 +227,21 @@ impl Archiver<'_> {
             true => self.newest_pod().await?,
             false => None,
         };
-        let obstacle: Option<Obstacle> = match &pod {
-            Some(pod) if diagnose::pod::is_ready(pod) => None,
+        let (obstacle, probed): (Option<Obstacle>, _) = match &pod {
+            Some(pod) if diagnose::pod::is_ready(pod) => (None, None),
             Some(pod) => {
                 let events = Events::new(&self.context.client, &self.namespace, named(deployment));
-                of_pod(&events, pod, None, now).await
+                let since = diagnose::pod::unready_since(pod);
+                let probed = diagnose::event::probe_output(&events.of(pod.uid()).await, since);
+                (of_pod(&events, pod, None, now).await, probed)
             }
-            None => diagnose::event::no_pod_of_deployment(&status),
+            None => (diagnose::event::no_pod_of_deployment(&status), None),
         };
         let view = ArchiverView {
             name: &self.name,
             pod: pod.as_ref(),
             obstacle,
+            probed,
         };
         Ok(self.outcome(view.finding(self.schedule, now)))
     }

@@ -115,7 +115,7 @@ fn the_pod_is_that_of_a_job_with_probes_and_is_not_a_member() {
         assert!(arguments.contains(part), "{arguments}");
     }
     assert_eq!(container["image"], "backup:1", "verify is for Jobs");
-    assert_eq!(container["readinessProbe"]["httpGet"]["path"], "/readyz");
+    assert_eq!(container["readinessProbe"]["exec"]["command"][1], "probe");
     assert_eq!(container["livenessProbe"]["httpGet"]["path"], "/healthz");
     let labels = &template["metadata"]["labels"];
     assert!(
@@ -150,6 +150,33 @@ async fn the_condition_follows_the_pod() {
         let container = json!({ "name": "backup", "restartCount": 3, "state": state, "lastState": last });
         world.run_pod(json!({ "containerStatuses": [container] }));
         assert_eq!(world.reconciled().await, reason);
+        assert!(world.message().contains(words), "{}", world.message());
+    }
+}
+
+#[tokio::test]
+async fn the_archivers_error_is_the_message_within_a_minute_of_its_start() {
+    let world = World::new();
+    world.reconciled().await;
+    world.run_pod(ready("False"));
+    let created = Time(Timestamp::now() - SignedDuration::from_secs(31));
+    world.patch(POD, json!({ "metadata": { "creationTimestamp": created } }));
+    for (output, condition, words) in [
+        (
+            "waiting for a base snapshot",
+            "Unknown ArchiverStarting",
+            "starting: waiting for a base",
+        ),
+        (
+            "failing: InvalidAccessKeyId\n",
+            "False ArchiveBehind",
+            "the store: InvalidAccessKeyId.",
+        ),
+    ] {
+        let message = format!("Readiness probe failed: {output}");
+        let event = json!({ "involvedObject": {}, "message": message, "lastTimestamp": Time(Timestamp::now()) });
+        world.patch("events/unhealthy", event);
+        assert_eq!(world.reconciled().await, condition);
         assert!(world.message().contains(words), "{}", world.message());
     }
 }

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER};
+use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER, RENEW_AUTHORITY};
 
 use super::Target;
 use crate::cluster::build;
@@ -18,7 +18,7 @@ use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::as_operator;
-use crate::pki::settings::TlsPlan;
+use crate::pki::settings::{CertificateMaker, TlsPlan};
 use crate::pki::{
     CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, max_check_interval, take,
 };
@@ -91,6 +91,39 @@ impl Target<'_> {
             named_server: next.named_server,
         };
         Ok((state, next.anchors))
+    }
+
+    /// The message about why a missing client certificate is not issued again now, if it is not. A missing CA is left
+    /// for the next regular check, so that there is time to put it back.
+    ///
+    /// # Errors
+    /// A request failed.
+    pub(crate) async fn client_problem(&self, cluster: &ValidSpec) -> Result<Option<String>, ReconcileError> {
+        let (client, authority) = (
+            cluster.names.certificate(Certificate::Client),
+            cluster.names.authority(),
+        );
+        let missing = format!("Secret {client} is missing, so new pods that mount it cannot start.");
+        if cluster.paused {
+            return Ok(Some(format!(
+                "{missing} Set spec.paused to false to have it issued again."
+            )));
+        }
+        if cluster
+            .tls
+            .as_ref()
+            .is_none_or(|tls| tls.maker != CertificateMaker::Operator)
+        {
+            return Ok(None);
+        }
+        let found = self.secrets().get_metadata_opt(&authority).await;
+        Ok(found.map_err(ReconcileError::reading("Secret"))?.is_none().then(|| {
+            format!(
+                "{missing} Secret {authority} is missing too. Restore it from a copy, or rotate the CA now: `kubectl \
+                 annotate --overwrite etcdcluster {} -n {} {RENEW_AUTHORITY}=$(date +%s)`.",
+                cluster.names, self.namespace
+            )
+        }))
     }
 
     /// Reads the named Secrets, and sets their owner reference and the root password's to match the retention policy.

@@ -36,8 +36,24 @@ pub(crate) struct Ensured {
     pub(crate) deferred: Option<ReconcileError>,
 }
 
+/// What the operator remembers of a cluster's Secrets.
+pub(crate) struct Known {
+    /// The result of the last check of the users.
+    pub(crate) users: Arc<UserState>,
+    pub(crate) lacks_client_secret: bool,
+}
+
+/// Why the TLS Secrets are checked before their time.
+#[derive(Clone, Copy, PartialEq)]
+enum Doubt {
+    None,
+    /// The client certificate is missing. That is no reason to replace a missing token key yet.
+    ClientSecret,
+    All,
+}
+
 /// Makes the writes that are due. A paused cluster gets none. `is_shared` tells whether the CAs with a given digest
-/// and given IDs admit another cluster's clients. `user_state` is the result of the last check of the users.
+/// and given IDs admit another cluster's clients.
 ///
 /// # Errors
 /// A request failed, an object belongs to something else, or new pods would have no certificates.
@@ -47,20 +63,25 @@ pub(crate) async fn ensure(
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     resolved: ResolvedSpec,
-    mut user_state: Arc<UserState>,
+    known: Known,
     is_shared: impl Fn(&str, &[String]) -> bool,
 ) -> Result<Ensured, ReconcileError> {
     let (resolved, upgrade_backup) = upgrade_backup::ensure(context, observed, published, existing, resolved).await?;
     let spec = &resolved.spec;
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
-    let doubted = user_state.doubts_certificates && user_state.next_check.is_some_and(|next| next <= now);
-    let certificates = certificates(context, observed, published, existing, spec, doubted, is_shared).await?;
+    let (mut user_state, target) = (known.users, Target::new(&context.client, &observed.cluster));
+    let client_problem = match known.lacks_client_secret {
+        true => target.client_problem(spec).await?,
+        false => None,
+    };
+    let doubt = match known.lacks_client_secret && client_problem.is_none() {
+        _ if user_state.doubts_certificates && user_state.next_check.is_some_and(|next| next <= now) => Doubt::All,
+        true => Doubt::ClientSecret,
+        false => Doubt::None,
+    };
+    let certificates = certificates(context, observed, published, existing, spec, doubt, is_shared).await?;
     let password = match spec.auth == Some(true) && spec.awaits_auth(published) && !spec.paused {
-        true => {
-            Target::new(&context.client, &observed.cluster)
-                .root_password(spec)
-                .await
-        }
+        true => target.root_password(spec).await,
         false => Ok(()),
     };
     let (root_problem, deferred) = match password {
@@ -70,7 +91,7 @@ pub(crate) async fn ensure(
     if user_state.is_due(spec, set, certificates.as_ref(), now) {
         takeover::check(observed, spec)?;
         let round = UserRound {
-            target: Target::new(&context.client, &observed.cluster),
+            target,
             spec,
             certificates: certificates.as_ref(),
             domain: domain(context, spec, published),
@@ -84,6 +105,7 @@ pub(crate) async fn ensure(
             upgrade_backup,
             certificates,
             root_problem,
+            client_problem,
             user_state,
         },
         deferred,
@@ -99,14 +121,14 @@ fn domain<'a>(context: &'a Context, spec: &'a ValidSpec, published: &'a EtcdClus
     domain.unwrap_or("cluster.local")
 }
 
-/// Reconciles the TLS Secrets if a check is due or they are `doubted`, and returns their state.
+/// Reconciles the TLS Secrets if a check is due or there is a `doubt`, and returns their state.
 async fn certificates(
     context: &Context,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     spec: &ValidSpec,
-    doubted: bool,
+    doubt: Doubt,
     is_shared: impl Fn(&str, &[String]) -> bool,
 ) -> Result<Option<CertificateState>, ReconcileError> {
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
@@ -116,11 +138,13 @@ async fn certificates(
         .obstacles
         .values()
         .any(|obstacle| obstacle.reason == Reason::FailedMount);
-    let suspect = !spec.paused && (doubted || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
+    let suspect = !spec.paused
+        && (doubt == Doubt::All || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
     let target = Target::new(&context.client, &observed.cluster);
     let has_key = set.is_some_and(|set| token_key::is_mounted(set, &spec.names));
     let own_key = observed.own_token_key();
-    let Some(tls) = spec.tls.as_ref().filter(|_| suspect || check_is_due(spec, set, now)) else {
+    let is_due = suspect || check_is_due(spec, set, now);
+    let Some(tls) = spec.tls.as_ref().filter(|_| is_due || doubt == Doubt::ClientSecret) else {
         // A new cluster ID comes with an outage, so the Secret gets it long before the next check.
         let is_ready = previous(&observed.cluster, READY).is_some_and(|ready| ready.status == "True");
         if has_key && own_key.is_some() && !is_ready && !spec.paused {
@@ -134,7 +158,7 @@ async fn certificates(
     let (mut state, anchors) = target
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
-    if has_key {
+    if has_key && is_due {
         target.token_key(spec, own_key).await?;
     }
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);

@@ -52,7 +52,7 @@ pub(super) async fn ensure(
     resolved: ResolvedSpec,
 ) -> Result<(ResolvedSpec, UpgradeBackup), ReconcileError> {
     let (cluster, version) = (&observed.cluster, resolved.spec.version);
-    let begins = existing.version.is_minor_upgrade(version) && !resolved.spec.paused && !is_waived(cluster, version);
+    let begins = existing.needs_backup(version) && !resolved.spec.paused && !is_waived(cluster, version);
     let Some(set) = observed.set.as_ref().filter(|_| begins) else {
         return Ok((resolved, UpgradeBackup::NotNeeded));
     };

@@ -3,18 +3,22 @@
 //! Many lost nodes at once are a zone or a network that will probably return. And each replacement copies a database.
 
 use std::collections::{BTreeSet, HashMap};
+use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 use super::{Cache, ClusterEntry};
 use crate::cluster::observe::PodView;
+use crate::k8s::diagnose::absence::Absence;
 
 /// The number of orders that may stand at once.
 const MAX_ORDERS: usize = 5;
 /// How long an admitted order counts by itself. By then it has failed, or the watch has delivered it.
 const IN_FLIGHT: Duration = Duration::from_secs(75);
+/// How long before a loss another one may have begun to count as the same outage. Older ones are pods that nobody heals.
+const SAME_OUTAGE: SignedDuration = SignedDuration::from_hours(1);
 
 /// Admits the operator's orders to replace a member.
 #[derive(Debug)]
@@ -40,8 +44,15 @@ impl Brake {
         caches.push(Arc::downgrade(cache));
     }
 
-    /// Admits an order for `cluster`, which is in the cache `own`, or returns the clause about what holds it.
-    pub(crate) fn hold(&self, cluster: &str, own: &Cache, time: Timestamp, now: Instant) -> Option<String> {
+    /// Admits an order for `cluster`, which is in the cache `own`, or returns the clause about what holds it. `down`
+    /// is the time from the loss of its member until now.
+    pub(crate) fn hold(
+        &self,
+        cluster: &str,
+        own: &Cache,
+        down: RangeInclusive<Timestamp>,
+        now: Instant,
+    ) -> Option<String> {
         // Held to the end, so that concurrent reconciliations count each other's orders.
         let mut admitted = self.admitted.lock().unwrap_or_else(PoisonError::into_inner);
         admitted.retain(|_, at| now.duration_since(*at) < IN_FLIGHT);
@@ -56,14 +67,17 @@ impl Brake {
         let (mut nodes, mut orders) = (BTreeSet::new(), admitted.keys().cloned().collect::<BTreeSet<_>>());
         for cache in &caches {
             for (name, entry) in cache.lock().iter().filter(|(_, entry)| entry.cluster.is_some()) {
-                nodes.extend(entry.lost_nodes(name, time));
+                nodes.extend(entry.lost_nodes(name, &down));
                 orders.extend(entry.ordered.then(|| name.clone()));
             }
         }
         // The cache may not show this cluster's node yet.
         if nodes.len().max(1) > self.max_nodes {
+            // Not in the message: the nodes may be those of other tenants.
+            tracing::warn!(cluster, ?nodes, "healing is on hold because too many nodes are lost");
             return Some(format!(
-                "more than {} nodes with etcd members are down or gone (the operator's --healing-max-nodes)",
+                "more than {} nodes with etcd members are down or gone (the operator's --healing-max-nodes; its log \
+                 names them)",
                 self.max_nodes
             ));
         }
@@ -78,8 +92,9 @@ impl Brake {
 
 impl ClusterEntry {
     /// The nodes that the cluster's pods have lost. A pod whose node is unknown counts as a node of its own.
-    fn lost_nodes(&self, cluster: &str, time: Timestamp) -> impl Iterator<Item = String> {
-        let is_lost = move |pod: &&PodView| pod.absence.is_some_and(|absence| absence.counts(time));
+    fn lost_nodes(&self, cluster: &str, down: &RangeInclusive<Timestamp>) -> impl Iterator<Item = String> {
+        let is_recent = |absence: &Absence| down.start().duration_since(absence.since) <= SAME_OUTAGE;
+        let is_lost = move |pod: &&PodView| pod.absence.filter(is_recent).is_some_and(|it| it.counts(*down.end()));
         self.pods.iter().filter(is_lost).map(move |pod| {
             let earlier = self.left.iter().find(|(seat, _)| *seat == pod.seat);
             let pvc = self.pvcs.iter().find(|pvc| pvc.seat == pod.seat);
@@ -131,7 +146,23 @@ mod tests {
     }
 
     fn hold(brake: &Brake, cache: &Cache, namespace: &str, now: Instant) -> Option<String> {
-        brake.hold(&format!("{namespace}/db"), cache, TIME.parse().unwrap(), now)
+        let time = TIME.parse().unwrap();
+        brake.hold(&format!("{namespace}/db"), cache, time..=time, now)
+    }
+
+    #[test]
+    fn pods_that_were_lost_long_before_hold_no_healing() {
+        let brake = Brake::new(2);
+        let cache = cache(&brake);
+        for (namespace, node) in [("a", "n1"), ("b", "n2"), ("c", "n3")] {
+            lose(&cache, namespace, Some(node));
+        }
+        let is_held = |lost_after: i64| {
+            let at = |minutes| TIME.parse::<Timestamp>().unwrap() + SignedDuration::from_mins(minutes);
+            let hold = brake.hold("d/db", &cache, at(lost_after)..=at(600), Instant::now());
+            hold.is_some()
+        };
+        assert_eq!([-120, 0, 60, 61].map(is_held), [true, true, true, false]);
     }
 
     #[test]

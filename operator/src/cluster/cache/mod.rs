@@ -142,6 +142,21 @@ impl Cache {
         self.lock().iter().any(|(name, entry)| trusts(entry) && name != cluster)
     }
 
+    /// The clusters that use TLS and may have a running member.
+    pub(crate) fn running_with_tls(&self) -> Vec<String> {
+        let runs = |entry: &ClusterEntry| entry.trust.is_some() && entry.pods.iter().any(PodView::may_run);
+        let clusters = self.lock();
+        let running = clusters.iter().filter(|(_, entry)| runs(entry));
+        running.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// The name of the Secret that the cluster's status offers to clients.
+    pub(crate) fn client_secret(&self, cluster: &str) -> Option<String> {
+        let packed = self.lock().get(cluster)?.cluster.clone()?;
+        let stored = packed.unpack()?.data;
+        Some(stored.pointer("/status/endpoints/secretName")?.as_str()?.to_owned())
+    }
+
     /// Whether the wait for the initial lists is over, so that all clusters are reconciled.
     pub(crate) fn has_begun(&self) -> bool {
         self.begun.load(Ordering::Relaxed)

@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::protocol::workload::replicas;
 
 use super::tls::MemberTransport;
 use crate::cluster::observe::ObservedCluster;
@@ -38,10 +39,13 @@ pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: MemberTranspo
         return PodTrust::Nothing;
     }
     let all_have = |revision: &str| {
-        observed
+        let replicas = observed.set.as_ref().map_or(0, replicas);
+        // The pod of a seat that has left never finishes terminating if its node is lost.
+        let mut pods = observed
             .pods
             .iter()
-            .all(|pod| pod.revision.as_deref() == Some(revision))
+            .filter(|pod| pod.seat < replicas || !pod.terminating);
+        pods.all(|pod| pod.revision.as_deref() == Some(revision))
     };
     let up_to_date = observed.set.as_ref().and_then(revision).is_some_and(all_have);
     trusted_by_template(observed)

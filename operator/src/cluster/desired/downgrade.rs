@@ -82,7 +82,7 @@ impl MinorVersions {
     }
 
     /// The state of a downgrade to `wanted`, if there is one. `template` is the version of the pod template.
-    pub(super) fn plan(&self, wanted: Version, template: Version) -> VersionPlan {
+    pub(super) fn plan(&self, wanted: Version, template: Version, may_begin: bool) -> VersionPlan {
         let (to, newest) = (template.minor_version(), self.newest);
         let has_begun = newest > Some(to);
         let kept = self.oldest.is_some_and(|oldest| oldest <= to);
@@ -90,7 +90,7 @@ impl MinorVersions {
             next: None,
             // No member can join during a downgrade, so it begins only when all seats are voters.
             asked: newest
-                .filter(|newest| *newest > wanted.minor_version() && (self.vote || has_begun))
+                .filter(|newest| *newest > wanted.minor_version() && (self.vote && may_begin || has_begun))
                 .and_then(MinorVersion::previous),
             holds_growth: has_begun && !kept,
             unreadable: has_begun && !kept && self.stored.is_none_or(|stored| stored > to),

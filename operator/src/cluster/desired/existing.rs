@@ -19,6 +19,7 @@ use super::version::DataVersion;
 use crate::cluster::observe::birth_record::may_be_formed;
 use crate::cluster::observe::members::reported_version;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+use crate::cluster::precedence::{Effect, Operation, UnderWay};
 use crate::cluster::spec::{Invalid, ValidSpec, validate};
 use crate::k8s::ownership::{self, ClusterIdentity};
 
@@ -31,6 +32,7 @@ pub(crate) struct ExistingData {
     pub(super) migration: MigrationState,
     /// The IDs of the etcd clusters that this one has replaced in a recovery.
     pub(super) predecessors: Vec<HexId>,
+    pub(super) under_way: UnderWay,
 }
 
 /// A spec that is safe to apply to the existing data now.
@@ -52,6 +54,7 @@ impl ExistingData {
         let stays = |record: &&ConfigMap| ownership::check("ConfigMap", &record.metadata, cluster).is_ok();
         let record = observed.record.as_ref().filter(stays);
         let formed = may_be_formed(record, published.cluster_id);
+        let migration = MigrationState::of(observed, published, record, formed);
         Self {
             version: DataVersion::of(observed, published, set, record),
             reached: MemberTransport::of(
@@ -62,7 +65,8 @@ impl ExistingData {
                 formed,
                 holds_data(observed, published, cluster),
             ),
-            migration: MigrationState::of(observed, published, record, formed),
+            under_way: UnderWay::of(observed, published).with(Operation::Migration, migration.in_progress),
+            migration,
             predecessors: predecessors(set, record),
         }
     }
@@ -95,7 +99,8 @@ impl ExistingData {
         self.version.check_readable()?;
         self.reached.check(spec.transport).map_err(Invalid::Transport)?;
 
-        let mut versions = self.version.plan(spec.version);
+        let may_downgrade = self.under_way.hold(Operation::Downgrade).is_none();
+        let mut versions = self.version.plan(spec.version, may_downgrade);
         if let Err(refusal) = self.version.check(&spec, self.migration.is_pending(), awaited_backup) {
             let present = self.version.to_complete(spec.version, &refusal).ok_or(refusal)?;
             wanted.version = Some(present.version.to_string());
@@ -105,7 +110,16 @@ impl ExistingData {
             spec = validate(cluster, &wanted)?;
         }
         self.migration.check(&spec, self.version.present_options())?;
+        let hold = self.under_way.hold(Operation::Hibernation);
+        if spec.size == 0 && hold.is_some_and(|hold| hold.effect == Effect::Refused) {
+            return Err(Invalid::HibernationDuringMigration);
+        }
         Ok(ResolvedSpec { spec, versions })
+    }
+
+    /// Whether the change to this version begins a minor upgrade that a backup has to precede.
+    pub(crate) fn needs_backup(&self, wanted: Version) -> bool {
+        self.version.is_minor_upgrade(wanted) && self.under_way.hold(Operation::UpgradeBackup).is_none()
     }
 }
 

@@ -71,7 +71,7 @@ impl MigrationState {
         let Some(join) = spec.joins.as_ref().filter(|_| self.in_progress) else {
             return Ok(());
         };
-        check(join, spec.transport, spec.size)?;
+        check(join, spec.transport)?;
         match present.filter(|_| self.formed) {
             Some(present) if QUOTA.of(&spec.pods.options) < QUOTA.of(present) => Err(Invalid::QuotaLowered),
             _ => Ok(()),
@@ -79,8 +79,8 @@ impl MigrationState {
     }
 }
 
-/// Rejects a transport that the old members cannot reach, and a size that would cost them their quorum.
-fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invalid> {
+/// Rejects a transport that the old members cannot reach.
+fn check(join: &Migration, transport: Transport) -> Result<(), Invalid> {
     let secure = |url: &&String| url.starts_with("https://");
     let (advice, unlike) = match transport {
         Transport::Both => (
@@ -97,13 +97,7 @@ fn check(join: &Migration, transport: Transport, size: u32) -> Result<(), Invali
             join.endpoints.iter().find(|url| !secure(url)),
         ),
     };
-    if let Some(url) = unlike {
-        return Err(Invalid::MigrationTransport(url.clone(), advice));
-    }
-    match size {
-        0 => Err(Invalid::HibernationDuringMigration),
-        _ => Ok(()),
-    }
+    unlike.map_or(Ok(()), |url| Err(Invalid::MigrationTransport(url.clone(), advice)))
 }
 
 #[cfg(test)]
@@ -111,18 +105,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn seats_and_members_elsewhere_speak_alike_and_the_seats_do_not_all_end() {
+    fn the_seats_need_the_transport_of_the_old_members() {
         let join = |url: &str| Migration {
             endpoints: vec![url.to_owned()],
             retire: false,
         };
         let (plain, secure) = (join("http://old:2379"), join("https://old:2379"));
-        assert!(check(&plain, Transport::Plain, 3).is_ok() && check(&secure, Transport::Tls, 3).is_ok());
-        assert!(check(&plain, Transport::Both, 3).is_err() && check(&secure, Transport::Both, 3).is_err());
-        assert!(check(&plain, Transport::Tls, 3).is_err() && check(&secure, Transport::Plain, 3).is_err());
-        assert!(matches!(
-            check(&plain, Transport::Plain, 0),
-            Err(Invalid::HibernationDuringMigration)
-        ));
+        assert!(check(&plain, Transport::Plain).is_ok() && check(&secure, Transport::Tls).is_ok());
+        assert!(check(&plain, Transport::Both).is_err() && check(&secure, Transport::Both).is_err());
+        assert!(check(&plain, Transport::Tls).is_err() && check(&secure, Transport::Plain).is_err());
     }
 }

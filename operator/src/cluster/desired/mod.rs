@@ -23,6 +23,7 @@ pub(crate) use self::existing::{ExistingData, ResolvedSpec};
 use self::tls::{SwitchInput, TransportPlan};
 use self::users::UserState;
 use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::precedence::{Operation, UnderWay};
 use crate::cluster::spec::{Invalid, PodOptions, ValidSpec, validate};
 use crate::k8s::platform::Users;
 use crate::k8s::template_digest::digest;
@@ -68,6 +69,8 @@ pub(crate) struct DesiredCluster {
     pub(crate) auth_wish: AuthWish,
     /// Why there is no password for etcd's root user.
     pub(crate) root_problem: Option<String>,
+    /// The message about a client certificate that is missing and is not issued again now.
+    pub(crate) client_problem: Option<String>,
     pub(crate) user_state: Arc<UserState>,
 }
 
@@ -78,6 +81,8 @@ pub(crate) struct Prerequisites {
     pub(crate) certificates: Option<CertificateState>,
     /// Why there is no password for etcd's root user.
     pub(crate) root_problem: Option<String>,
+    /// The message about a client certificate that is missing and is not issued again now.
+    pub(crate) client_problem: Option<String>,
     pub(crate) user_state: Arc<UserState>,
 }
 
@@ -126,6 +131,7 @@ impl DesiredCluster {
             upgrade_backup,
             certificates,
             root_problem,
+            client_problem,
             user_state,
         } = prerequisites;
         let input = SwitchInput {
@@ -149,6 +155,7 @@ impl DesiredCluster {
             trust: trust.filter(|_| switch.pods.has_tls()),
             auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
             root_problem,
+            client_problem,
             user_state,
             switch,
             spec,
@@ -179,9 +186,33 @@ impl DesiredCluster {
             trust: spec.transport.has_tls().then(String::new),
             auth_wish: AuthWish::Nothing,
             root_problem: None,
+            client_problem: None,
             user_state: Arc::default(),
             spec,
         })
+    }
+
+    /// The operations that are under way, with those that only the desired state shows.
+    pub(crate) fn under_way(&self, observed: &ObservedCluster, published: &EtcdClusterStatus) -> UnderWay {
+        UnderWay::of(observed, published)
+            .with(Operation::Migration, self.migrating)
+            .with(Operation::Downgrade, self.versions.holds_growth)
+    }
+
+    /// The advice for a seat that needs a new member while a downgrade admits none.
+    pub(crate) fn revert_downgrade(&self, published: &EtcdClusterStatus) -> Option<String> {
+        let versions = published
+            .seats
+            .iter()
+            .filter_map(|seat| seat.version.as_ref()?.parse::<Version>().ok());
+        let version = versions.max().filter(|_| self.versions.holds_growth)?;
+        let namespace = self.spec.namespace.iter().map(|name| format!(" -n {name}"));
+        Some(format!(
+            "The downgrade admits no new member yet, so revert it until all members vote: kubectl patch etcdcluster {}{} \
+             --type merge -p '{{\"spec\":{{\"version\":\"{version}\"}}}}'",
+            self.spec.names,
+            namespace.collect::<String>()
+        ))
     }
 
     /// Whether new pods accept plain text besides TLS.

@@ -13,11 +13,12 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::protocol::birth::key;
+use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::replicas;
 use muster_api::values::version::{Version, VersionError};
 
 use super::downgrade::{MinorVersions, VersionPlan};
-use crate::cluster::observe::birth_record::may_be_formed;
+use crate::cluster::observe::birth_record::{awaits_snapshot, may_be_formed};
 use crate::cluster::observe::members::{may_be_member, reported_version};
 use crate::cluster::observe::stateful_set::{last_applied_template, revision, template_version};
 use crate::cluster::observe::{ObservedCluster, PodView};
@@ -48,6 +49,8 @@ pub(crate) struct DataVersion {
     minors: MinorVersions,
     /// The name of the StatefulSet to take over, if its etcd version is unknown.
     silent: Option<String>,
+    /// Whether the founder still waits for its snapshot, so that any version may start from it.
+    awaits_snapshot: bool,
 }
 
 /// The version, image and etcd options that the pods keep while the version in the spec has to wait.
@@ -73,7 +76,8 @@ impl DataVersion {
             .and_then(|record| record.data.as_ref()?.get(key::VERSION))
             .filter(|text| !text.is_empty());
         let runs = set.and_then(|set| runs(observed, published, set));
-        let formed = may_be_formed(record, published.cluster_id);
+        let awaits_snapshot = awaits_snapshot(&Names::new(&name), record, published);
+        let formed = may_be_formed(record, published.cluster_id) && !awaits_snapshot;
         let known: Option<Version> = recorded.and_then(|text| text.parse().ok());
         let lowest = runs.map(|(lowest, _)| lowest);
         let told = || set.is_none().then(|| told(published)).flatten();
@@ -89,6 +93,7 @@ impl DataVersion {
         });
         Self {
             planned,
+            awaits_snapshot,
             silent: taken_over
                 .filter(|_| formed && present.is_none() && data.is_none())
                 .map(|set| set.name_any()),
@@ -166,7 +171,11 @@ impl DataVersion {
         if self.template.as_ref().is_some_and(same) || self.runs == Some((wanted.version, wanted.version)) {
             return Ok(());
         }
-        if let Some((template, _)) = self.template.as_ref().filter(|_| !replaces_template) {
+        if let Some((template, _)) = self
+            .template
+            .as_ref()
+            .filter(|_| !replaces_template && !self.awaits_snapshot)
+        {
             self.minors.check(wanted.version, *template)?;
         }
         if let Some(written) = self.data {
@@ -201,16 +210,16 @@ impl DataVersion {
     }
 
     /// Whether there is data, and `wanted` is a later minor version than that of the pod template.
-    pub(crate) fn is_minor_upgrade(&self, wanted: Version) -> bool {
+    pub(super) fn is_minor_upgrade(&self, wanted: Version) -> bool {
         let present = self.template.as_ref().filter(|_| self.data.is_some());
         present.is_some_and(|(version, _)| version.minor_version() < wanted.minor_version())
     }
 
-    /// The state of a downgrade to `wanted`; the default if there is none.
-    pub(crate) fn plan(&self, wanted: Version) -> VersionPlan {
+    /// The state of a downgrade to `wanted`; the default if there is none. Without `may_begin`, none is requested.
+    pub(super) fn plan(&self, wanted: Version, may_begin: bool) -> VersionPlan {
         let template = self.template.as_ref();
         template.map_or_else(VersionPlan::default, |(template, _)| {
-            self.minors.plan(wanted, *template)
+            self.minors.plan(wanted, *template, may_begin)
         })
     }
 
@@ -241,7 +250,7 @@ impl DataVersion {
     /// The version to write to the birth record, if that has another one. `wanted` is the version of a StatefulSet that
     /// is about to be created: it is recorded before the first pod exists, because the pods may never all be ready.
     pub(crate) fn to_record(&self, wanted: Version) -> Option<Version> {
-        let first = self.recorded.is_none() || (self.template.is_none() && self.data.is_none());
+        let first = self.recorded.is_none() || self.awaits_snapshot || (self.template.is_none() && self.data.is_none());
         let lowest = self.runs.map(|(lowest, _)| lowest);
         let note = lowest.or_else(|| first.then(|| self.default_version().unwrap_or(wanted)));
         note.filter(|note| self.recorded.as_ref() != Some(&note.to_string()))

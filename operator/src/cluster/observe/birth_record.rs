@@ -1,7 +1,10 @@
 //! Facts read from a cluster's birth record.
 
 use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::Reason;
+use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::protocol::birth::{BirthRecord, Founding};
+use muster_api::protocol::names::Names;
 use muster_api::values::id::HexId;
 
 /// The parse error of a birth record that agents cannot read.
@@ -17,6 +20,13 @@ pub(crate) fn founder(record: Option<&ConfigMap>, cluster_id: Option<HexId>) -> 
         Founding::Claimed(claim) if cluster_id.is_none() => Some(claim.seat),
         _ => None,
     }
+}
+
+/// Whether the founder of a restore reports that it has no snapshot yet, and so no data.
+pub(crate) fn awaits_snapshot(names: &Names, record: Option<&ConfigMap>, published: &EtcdClusterStatus) -> bool {
+    let pod = founder(record, published.cluster_id).map(|seat| names.pod(seat));
+    let mut seats = published.seats.iter();
+    seats.any(|seat| Some(&seat.name) == pod.as_ref() && seat.reason == Reason::WaitingForSnapshot.name())
 }
 
 /// The ID of the etcd cluster that an administrator has abandoned, until another cluster replaces it.

@@ -29,6 +29,7 @@ pub(crate) mod birth_record;
 pub(crate) mod format_v1;
 pub(crate) mod members;
 mod obstacles;
+mod own;
 pub(crate) mod pvcs;
 mod revision;
 pub(crate) mod stateful_set;

@@ -6,20 +6,25 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{Client, ResourceExt};
+use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::status::SeatStatus;
 use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::replicas;
 
 use super::{PvcView, admission};
 use crate::k8s::conditions::{READY, previous};
 use crate::k8s::diagnose::read::{Events, of_pod};
-use crate::k8s::diagnose::{Obstacle, event, pod};
+use crate::k8s::diagnose::{Obstacle, event, pod, silence};
 use crate::k8s::error::named;
 
 #[cfg(test)]
 mod tests;
+
+/// The time within which an agent that has started writes its status entry.
+const TIME_TO_REPORT: SignedDuration = SignedDuration::from_secs(30);
 
 /// The objects from which a cluster's obstacles are diagnosed.
 pub(super) struct ObstacleInput<'a> {
@@ -67,8 +72,23 @@ impl ObstacleInput<'_> {
                 self.now,
             )
             .await
-            .or_else(|| admission::held_by_others(pod, self.now)),
+            .or_else(|| admission::held_by_others(pod, self.now))
+            .or_else(|| self.unreported(pod)),
         }
+    }
+
+    /// The obstacle of a pod whose agent runs and has not written its entry. It cannot report why, either.
+    fn unreported(&self, pod: &Pod) -> Option<Obstacle> {
+        let mut seats = self.cluster.status.iter().flat_map(|status| &status.seats);
+        let entry = seats.find(|entry| entry.name == pod.name_any());
+        let is_earlier = |entry: &SeatStatus| entry.pod_uid.is_some() && entry.pod_uid != pod.uid();
+        let runs_for = self.now.duration_since(silence::agent_runs_since(pod)?);
+        (entry.is_none_or(is_earlier) && runs_for >= TIME_TO_REPORT).then(|| Obstacle {
+            reason: Reason::ApiServerSilent,
+            clause: "its agent runs, but has not reached the API server at kubernetes.default.svc:443: allow the pods \
+                     egress to that Service and its endpoints, and check that their ServiceAccount has its Role"
+                .into(),
+        })
     }
 
     /// When the cluster was last ready, according to its `Ready` condition.

@@ -11,6 +11,7 @@ use super::copies;
 use super::size::{SizePlan, SizeStep};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+use crate::k8s::diagnose::absence::Sign;
 
 /// A PVC that may be deleted.
 pub(crate) type Leftover = (PvcView, Permit<PersistentVolumeClaim>);
@@ -100,11 +101,13 @@ impl Leftovers<'_> {
     }
 }
 
-/// The status entries of seats beyond the replicas whose pods are gone. No agent is left to remove them.
+/// The status entries of seats beyond the replicas whose pods are gone, or were scaled away with a lost node. No agent is
+/// left to remove them.
 fn seat_entries<'a>(names: &Names, seats: &'a [SeatStatus], replicas: u32, pods: &[PodView]) -> Vec<&'a SeatStatus> {
+    let is_lost = |pod: &PodView| replicas > 0 && pod.absence.is_some_and(|absence| absence.sign == Sign::Silent);
     let orphaned = |entry: &&SeatStatus| {
         names.seat_of_pod(&entry.name).is_some_and(|seat| seat >= replicas)
-            && !pods.iter().any(|pod| pod.name == entry.name)
+            && !pods.iter().any(|pod| pod.name == entry.name && !is_lost(pod))
     };
     seats.iter().filter(orphaned).collect()
 }

@@ -11,7 +11,7 @@ use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement;
 use muster_api::protocol::workload;
 
-use crate::cluster::observe::birth_record::{founder, given_up, may_be_formed};
+use crate::cluster::observe::birth_record::{awaits_snapshot, founder, given_up, may_be_formed};
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 
 /// The copies of the cluster's data. They do not depend on a valid spec.
@@ -34,7 +34,7 @@ pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> C
     let orphans = seats.filter(|seats| *seats <= MAX_SIZE as u32).max().unwrap_or(0);
     let recovery = record.and_then(|record| record.data.as_ref()?.get(key::RECOVER));
     let recovers = recovery.is_some() && published.seats.iter().any(|seat| seat.outage.as_ref() == recovery);
-    let superseded = recovers || super::rollback::is_under_way(observed);
+    let superseded = recovers || observed.rolls_back();
     Copies::new(&Facts {
         names: &names,
         status: published,
@@ -50,7 +50,7 @@ pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> C
 pub(super) fn holders(names: &Names, record: Option<&ConfigMap>, published: &EtcdClusterStatus) -> Holders {
     let given_up = given_up(record);
     let is_given_up = given_up.is_some() && published.cluster_id.is_none_or(|id| Some(id) == given_up);
-    if is_given_up || !may_be_formed(record, published.cluster_id) {
+    if is_given_up || !may_be_formed(record, published.cluster_id) || awaits_snapshot(names, record, published) {
         return Holders::None;
     }
     let Some(founder) = founder(record, published.cluster_id) else {

@@ -18,10 +18,12 @@ use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, SeatStatus};
 use muster_api::gate::{Copies, Permit};
 use muster_api::protocol::orders::replacement::{self, Order, REPLACE};
 
+use self::guards::Held;
 use self::suspects::Suspect;
 use super::size::SizePlan;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
+use crate::cluster::precedence::UnderWay;
 use crate::pki::later;
 
 mod guards;
@@ -48,8 +50,12 @@ pub(crate) struct HealingPlan {
 /// A write of healing.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum HealingStep {
-    /// Write the order. `cause` is the message about the suspect.
-    Order { order: Order, cause: String },
+    /// Write the order. `cause` is the message about the suspect, which has been down from `since`.
+    Order {
+        order: Order,
+        cause: String,
+        since: Timestamp,
+    },
     /// Remove an order that was not carried out. Holds the message for the Event.
     Withdraw(String),
     /// Delete the PVC of the removed member, and evict its pod without a grace period.
@@ -67,12 +73,12 @@ impl HealingPlan {
         self.step.is_none() && self.down_since.is_none()
     }
 
-    /// Holds a new order back if `brake` gives a cause. It is called only if there is such an order.
-    pub(crate) fn unless_braked(&mut self, brake: impl FnOnce() -> Option<String>) {
-        if let Some(HealingStep::Order { cause, .. }) = &self.step
-            && let Some(why) = brake()
+    /// Holds a new order back if `brake` gives a cause. It is called only if there is such an order, with the time of the loss.
+    pub(crate) fn unless_braked(&mut self, brake: impl FnOnce(Timestamp) -> Option<String>) {
+        if let Some(HealingStep::Order { cause, since, .. }) = &self.step
+            && let Some(why) = brake(*since)
         {
-            self.report = Some(held(cause, &why));
+            self.report = Some(held(cause, why));
             self.step = None;
         }
     }
@@ -114,6 +120,7 @@ pub(crate) fn plan(
         size,
         set,
         copies: super::copies::of(observed, published),
+        under_way: cluster.under_way(observed, published),
         now,
     };
     let mut down = scene.down_since();
@@ -150,6 +157,7 @@ struct Scene<'a> {
     size: &'a SizePlan,
     set: &'a StatefulSet,
     copies: Copies,
+    under_way: UnderWay,
     now: Timestamp,
 }
 
@@ -162,14 +170,14 @@ impl Scene<'_> {
         }
         let order = match self.order_for(suspect.seat) {
             Ok(order) => order,
-            Err(why) => return HealingPlan::reporting(held(cause, &why)),
+            Err(why) => return HealingPlan::reporting(held(cause, why)),
         };
         let due = suspect.due.max(suspect.given_up.unwrap_or(suspect.due));
         let last = self.annotation(HEALED).parse::<Timestamp>().ok();
         let allowed = last.map(|last| later(last, settings.interval));
         if let Some(allowed) = allowed.filter(|allowed| *allowed > due.max(self.now)) {
             let why = format!("spec.healing.interval allows the next replacement at {allowed}");
-            return HealingPlan::reporting(held(cause, &why)).until(allowed);
+            return HealingPlan::reporting(held(cause, why)).until(allowed);
         }
         if self.now < due {
             let proviso = match suspect.given_up {
@@ -183,8 +191,8 @@ impl Scene<'_> {
             let why = "Kubernetes has not evicted the pod yet, because of its tolerations or a large outage";
             return HealingPlan::reporting(held(cause, why));
         }
-        let (report, cause) = (self.started(&order, None), cause.clone());
-        HealingPlan::reporting(report).with_step(HealingStep::Order { order, cause })
+        let (report, cause, since) = (self.started(&order, None), cause.clone(), suspect.since);
+        HealingPlan::reporting(report).with_step(HealingStep::Order { order, cause, since })
     }
 
     /// The plan for a pod that its new template may have stranded. Manual reports it when it would advise a replacement.
@@ -199,10 +207,18 @@ impl Scene<'_> {
         let clause = obstacle.map_or("the pod cannot be scheduled", |obstacle| &obstacle.clause);
         let why = "the pod's template has never run with this volume, so the cause may be the spec and not the node. \
                    Correct or revert the last change of the spec";
-        Some(HealingPlan::reporting(held(
-            &format!("{}: {clause}.", self.name(seat)),
-            why,
-        )))
+        let node = &self.pvc(seat)?.last_pod.as_ref()?.node;
+        let next = self.risk(seat).map_or_else(
+            || {
+                Some(format!(
+                    "Only if node {node} is gone for good, run: {}",
+                    self.replace_command(seat)
+                ))
+            },
+            |risk| risk.next,
+        );
+        let (cause, why) = (format!("{}: {clause}.", self.name(seat)), why.to_owned());
+        Some(HealingPlan::reporting(held(&cause, Held { why, next })))
     }
 
     /// The plan in the mode Manual.
@@ -211,24 +227,45 @@ impl Scene<'_> {
             return HealingPlan::default().until(suspect.due);
         }
         if let Some(why) = self.risk(suspect.seat) {
-            return HealingPlan::reporting(held(&suspect.cause, &why));
+            return HealingPlan::reporting(held(&suspect.cause, why));
         }
-        let spec = &self.cluster.spec;
-        let namespace = spec.namespace.iter().map(|namespace| format!(" -n {namespace}"));
         let message = format!(
-            "{} The member is probably gone for good. To replace it and delete its volume, run: kubectl muster replace \
-             {} {}{}",
+            "{} The member is probably gone for good. To replace it and delete its volume, run: {}",
             suspect.cause,
-            spec.names,
-            suspect.seat,
-            namespace.collect::<String>()
+            self.replace_command(suspect.seat)
         );
         HealingPlan::reporting((Reason::MemberProbablyLost, message))
     }
 
-    /// The operator's order for a seat, or the clause about what forbids one.
-    fn order_for(&self, seat: u32) -> Result<Order, String> {
-        if let Some(why) = self.risk(seat).or_else(|| self.busy()).or_else(|| self.old_agents()) {
+    fn replace_command(&self, seat: u32) -> String {
+        format!(
+            "kubectl muster replace {} {seat}{}",
+            self.cluster.spec.names,
+            self.namespace()
+        )
+    }
+
+    /// The namespace flag of a command.
+    fn namespace(&self) -> String {
+        let namespace = self.cluster.spec.namespace.iter();
+        namespace.map(|namespace| format!(" -n {namespace}")).collect()
+    }
+
+    /// The operator's order for a seat, or what forbids one.
+    fn order_for(&self, seat: u32) -> Result<Order, Held> {
+        self.risk(seat).map_or(Ok(()), Err)?;
+        self.automatic_order(seat).map_err(|why| Held {
+            why,
+            next: Some(format!(
+                "If the member is gone for good, replace it yourself: {}",
+                self.replace_command(seat)
+            )),
+        })
+    }
+
+    /// The order for a seat that the others can spare, or the clause about why it takes an administrator.
+    fn automatic_order(&self, seat: u32) -> Result<Order, String> {
+        if let Some(why) = self.busy().or_else(|| self.old_agents()) {
             return Err(why);
         }
         // The seat's own entry outlasts a member that was removed just as an earlier order was withdrawn.
@@ -285,8 +322,10 @@ impl Scene<'_> {
     }
 }
 
-fn held(cause: &str, why: &str) -> (Reason, String) {
-    (Reason::HealingHeld, format!("{cause} Healing is on hold: {why}."))
+fn held(cause: &str, held: impl Into<Held>) -> (Reason, String) {
+    let Held { why, next } = held.into();
+    let next = next.map(|next| format!(" {next}")).unwrap_or_default();
+    (Reason::HealingHeld, format!("{cause} Healing is on hold: {why}.{next}"))
 }
 
 /// Quotes the message in the agents' answer.

@@ -114,14 +114,12 @@ pub(crate) fn plan(
     let mut origin = origin::to_record(cluster, observed.record.as_ref(), published.cluster_id.is_some());
     origin.extend(origin::revisions(cluster, observed.record.as_ref(), published));
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
-    let mut size_input = size_input::size_input(cluster, observed, published);
-    rollback::hold_size(observed, &mut size_input);
+    let size_input = size_input::size_input(cluster, observed, published);
     let copies = copies::of(observed, published);
     let (size, size_permit, size_hold) = permitted(size::plan(&size_input), &copies, cluster);
     let template = pod_template::kept(observed, cluster, &size);
     let rollout_input = RolloutInput::new(observed, published, cluster, &size, copies, now);
-    let mut rollout = rollout::plan(&rollout_input, &size);
-    rollout::hold_for_rollback(observed, &rollout_input, &mut rollout);
+    let rollout = rollout::plan(&rollout_input, &size);
     let healing = healing::plan(cluster, observed, published, &size, now);
     let pvcs = pvcs::plan(cluster, observed, published);
     let expansion = pvc_expansion::plan(cluster, observed, published, &size);

@@ -8,20 +8,17 @@
 //! written last: it says that the data is unchanged only after a compare-and-swap has withdrawn the request. etcd pods
 //! can write both the status and the birth record, so only the annotation ever starts a Job.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::status::EtcdClusterStatus;
-use muster_api::protocol::birth::rollback::{HINT, Progress, REQUEST, Request, State};
+use muster_api::protocol::birth::rollback::{HINT, Progress, Request, State};
 use muster_api::protocol::birth::{BirthRecord, Founding};
-use muster_api::protocol::names::{BACKUP_OF, CLUSTER_LABEL, Names};
+use muster_api::protocol::names::{BACKUP_OF, Names};
 use muster_api::protocol::orders::rollback::{Order, RollbackPhase, RollbackStatus, ordered};
 use muster_api::{Reason, digest};
 
-use super::size_input::SizeInput;
 use crate::backup::job::observe::JobView;
 use crate::backup::job::rollback::{JOB_REQUEST, RollbackJob};
 use crate::cluster::observe::ObservedCluster;
@@ -54,48 +51,17 @@ pub(crate) struct RollbackPlan {
     pub(crate) report: Option<(Reason, RollbackStatus)>,
 }
 
-fn stored(observed: &ObservedCluster) -> Option<&RollbackStatus> {
-    observed.cluster.status.as_ref()?.rollback.as_ref()
-}
-
-/// The birth record, if it is the cluster's.
-pub(crate) fn own_record(observed: &ObservedCluster) -> Option<&ConfigMap> {
-    let record = observed.record.as_ref();
-    record.filter(|record| belongs_to(&record.metadata, &observed.cluster.metadata, CLUSTER_LABEL))
-}
-
-/// The StatefulSet, if it is the cluster's.
-pub(crate) fn own_set(observed: &ObservedCluster) -> Option<&StatefulSet> {
-    let set = observed.set.as_ref();
-    set.filter(|set| belongs_to(&set.metadata, &observed.cluster.metadata, CLUSTER_LABEL))
-}
-
-/// The text of the request in the birth record.
-pub(crate) fn requested(observed: &ObservedCluster) -> Option<&String> {
-    own_record(observed)?.data.as_ref()?.get(REQUEST)
-}
-
 /// The text of an order that the status does not know yet.
 pub(crate) fn new_order(observed: &ObservedCluster) -> Option<&str> {
-    ordered(&observed.cluster.metadata).filter(|text| stored(observed).is_none_or(|status| status.order != *text))
-}
-
-/// Whether a rollback has started and not ended.
-pub(crate) fn is_under_way(observed: &ObservedCluster) -> bool {
-    stored(observed).is_some_and(|status| status.phase.is_under_way()) || requested(observed).is_some()
+    ordered(&observed.cluster.metadata).filter(|text| observed.rollback().is_none_or(|status| status.order != *text))
 }
 
 /// Whether there is anything to start, follow or clean up.
 pub(crate) fn is_open(observed: &ObservedCluster) -> bool {
-    let hinted = own_set(observed).is_some_and(|set| set.annotations().contains_key(HINT));
-    hinted || is_under_way(observed) || new_order(observed).is_some()
-}
-
-/// Keeps the size during a rollback, which needs its seat and a majority of the present voters.
-pub(super) fn hold_size(observed: &ObservedCluster, input: &mut SizeInput) {
-    if let Some(applied) = input.set.and_then(|set| set.applied).filter(|_| is_under_way(observed)) {
-        input.size = applied.size;
-    }
+    let hinted = observed
+        .own_set()
+        .is_some_and(|set| set.annotations().contains_key(HINT));
+    hinted || observed.rolls_back() || new_order(observed).is_some()
 }
 
 /// The reason and the message of the `Reconciling` condition during a rollback.
@@ -117,9 +83,9 @@ pub(crate) fn plan(
     now: Timestamp,
 ) -> RollbackPlan {
     // An order that is under way ends before the next one is considered.
-    let running = stored(observed).filter(|status| status.phase.is_under_way());
+    let running = observed.rollback().filter(|status| status.phase.is_under_way());
     let text = running.map(|status| status.order.as_str()).or(new_order(observed));
-    let data = own_record(observed).and_then(|record| record.data.as_ref());
+    let data = observed.own_record().and_then(|record| record.data.as_ref());
     let uid = observed.cluster.uid().unwrap_or_default();
     let scene = Scene {
         observed,

@@ -20,10 +20,11 @@ use muster_api::gate::{Act, Copies, Permit};
 use muster_api::protocol::image::ETCDUTL;
 
 use super::size::{SizePlan, SizeStep};
-use super::{copies, origin, rollback};
+use super::{copies, origin};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::stateful_set::revision;
 use crate::cluster::observe::{ObservedCluster, PodView};
+use crate::cluster::precedence::Operation;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -65,6 +66,8 @@ pub(crate) struct RolloutInput<'a> {
     pub(crate) without_certificates: bool,
     /// Whether a new pod could not read the data of the pod that it replaces.
     pub(crate) unreadable: bool,
+    /// Whether another operation holds the rollout. A pod that cannot run is still evicted: that operation may need it.
+    pub(crate) yields: bool,
 }
 
 /// The state of the rollout, and its next step.
@@ -114,20 +117,16 @@ pub(crate) fn plan(input: &RolloutInput<'_>, size: &SizePlan) -> RolloutPlan {
     let may_evict = matches!(size.step, SizeStep::Keep | SizeStep::AwaitReady);
     let is_due = input.all_healthy() && !input.outdated().is_empty();
     let evict = input.next().filter(|_| may_evict);
+    let is_stuck = |seat| input.failing.contains(&seat) || input.await_image.contains(&seat);
     let hold = input.migration_hold().filter(|_| is_due).or_else(|| input.gate_hold());
     RolloutPlan {
         generation: input.generation,
         outdated: input.outdated().len(),
         hold: hold.filter(|_| may_evict && evict.is_none()),
-        evict: evict.map(|(pod, permit)| (pod.clone(), permit)),
+        evict: evict
+            .filter(|(pod, _)| !input.yields || is_stuck(pod.seat))
+            .map(|(pod, permit)| (pod.clone(), permit)),
     }
-}
-
-/// Evicts no pod during a rollback, unless it cannot run: the rollback may be waiting for that very pod.
-pub(super) fn hold_for_rollback(observed: &ObservedCluster, input: &RolloutInput<'_>, plan: &mut RolloutPlan) {
-    let is_stuck = |seat| input.failing.contains(&seat) || input.await_image.contains(&seat);
-    plan.evict
-        .take_if(|(pod, _)| rollback::is_under_way(observed) && !is_stuck(pod.seat));
 }
 
 impl<'a> RolloutInput<'a> {
@@ -183,6 +182,10 @@ impl<'a> RolloutInput<'a> {
             namespace: cluster.spec.namespace.clone(),
             without_certificates: cluster.lacks_certificates(),
             unreadable: cluster.versions.unreadable,
+            yields: cluster
+                .under_way(observed, published)
+                .hold(Operation::Rollout)
+                .is_some(),
         }
     }
 

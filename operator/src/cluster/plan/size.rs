@@ -232,9 +232,12 @@ impl Sizing<'_> {
             .filter(|(seat, view)| **seat < replicas && view.quorum == Quorum::Lost);
         let voters = lost.map(|(_, view)| view.voters).max()?;
         let quorum = voters / 2 + 1;
-        // The voters' seats need not be the lowest ones.
+        // The voters' seats need not be the lowest ones, and a lost one does not help.
         let voter_seats = Some(&self.input.voters).filter(|seats| seats.len() == voters as usize);
-        let last = voter_seats.and_then(|seats| seats.iter().nth(quorum as usize - 1));
+        let last = voter_seats.and_then(|seats| {
+            let mut able = seats.difference(&self.input.lost);
+            able.nth(quorum as usize - 1).or(seats.iter().nth(quorum as usize - 1))
+        });
         let enough = last.map_or(quorum, |seat| seat.saturating_add(1)).min(MAX_SIZE as u32);
         (enough > replicas).then_some((voters, enough))
     }

@@ -10,14 +10,16 @@ use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrink};
 
 use crate::cluster::desired::DesiredCluster;
-use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::birth_record::may_be_formed;
+use crate::cluster::observe::{ObservedCluster, PodView};
+use crate::cluster::precedence::Operation;
+use crate::k8s::diagnose::absence::Sign;
 use crate::k8s::{managed_fields, ownership};
 
 /// The facts that scaling depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SizeInput {
-    /// `spec.size`, capped at the last applied size while a downgrade keeps members from joining.
+    /// `spec.size`, or the last applied size while another operation holds the change.
     pub(crate) size: u32,
     /// Whether the operator still is a field manager of `spec.size`: it has adopted the size, and the StatefulSet may
     /// not record that yet. Such a size does not count as a change by the user.
@@ -39,6 +41,8 @@ pub(crate) struct SizeInput {
     pub(crate) pods: BTreeSet<u32>,
     /// The seats whose pods are ready and not terminating.
     pub(crate) ready: BTreeSet<u32>,
+    /// The seats whose pods have lost their nodes, or cannot be scheduled because of their volumes.
+    pub(crate) lost: BTreeSet<u32>,
 }
 
 /// The scaling state of a StatefulSet.
@@ -87,11 +91,19 @@ pub(crate) fn size_input(
         .as_ref()
         .map(|set| set_state(set, cluster.spec.owner_uid()));
     let applied = set.and_then(|set| set.applied).map(|applied| applied.size);
+    let is_lost = |pod: &&PodView| pod.absence.is_some_and(|absence| absence.sign != Sign::Unconfirmed);
+    let is_held = |applied: &u32| {
+        let operation = match cluster.spec.size {
+            // Whatever was interrupted by a hibernation needs the pods back.
+            _ if *applied == 0 => return false,
+            0 => Operation::Hibernation,
+            size if size > *applied => Operation::ScaleUp,
+            _ => Operation::ScaleDown,
+        };
+        cluster.under_way(observed, published).hold(operation).is_some()
+    };
     SizeInput {
-        size: match applied {
-            Some(applied) if cluster.versions.holds_growth => cluster.spec.size.min(applied),
-            _ => cluster.spec.size,
-        },
+        size: applied.filter(is_held).unwrap_or(cluster.spec.size),
         adopted: managed_fields::given_up(observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default())
             .is_some(),
         reverts: cluster.spec.scale_policy == StatefulSetScalePolicy::Revert,
@@ -108,6 +120,7 @@ pub(crate) fn size_input(
             .filter(|pod| pod.ready && !pod.terminating)
             .map(|pod| pod.seat)
             .collect(),
+        lost: observed.pods.iter().filter(is_lost).map(|pod| pod.seat).collect(),
         pods,
     }
 }

@@ -30,7 +30,7 @@ pub(super) async fn advance(
     target.record_healing(applied.set(), plan).await?;
     let (result, reason, note) = match &plan.step {
         None => return Ok(None),
-        Some(HealingStep::Order { order, cause }) => {
+        Some(HealingStep::Order { order, cause, .. }) => {
             tracing::warn!(cluster = named(cluster), %order, "{cause} Ordered the member's replacement.");
             return Ok(None);
         }

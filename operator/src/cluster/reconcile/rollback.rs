@@ -104,8 +104,12 @@ async fn write(
 ) -> Result<Advance, ReconcileError> {
     let target = Target::new(&context.client, &observed.cluster);
     let request = plan.request.as_ref().map(Request::to_json);
-    let record = rollback::own_record(observed).filter(|_| rollback::requested(observed) != request.as_ref());
-    let set = rollback::own_set(observed).filter(|set| set.annotations().get(HINT) != plan.hint.as_ref());
+    let record = observed
+        .own_record()
+        .filter(|_| observed.rollback_request() != request.as_ref());
+    let set = observed
+        .own_set()
+        .filter(|set| set.annotations().get(HINT) != plan.hint.as_ref());
     let job = job.filter(|_| plan.delete_job);
     let before = observed.published().rollback;
     let report = plan

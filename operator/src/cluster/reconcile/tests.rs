@@ -1,5 +1,6 @@
 //! Tests of the writes of a whole reconciliation, against a mock API server that starts with only an EtcdCluster.
 
+mod operations;
 mod statuses;
 mod token_key;
 
@@ -55,6 +56,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
         users: Default::default(),
         domain: None,
         vitals: Default::default(),
+        secret_polls: Default::default(),
     };
     let state = ControllerState::new(context.into(), Brake::new(2).into());
     state.cache.begin();

@@ -374,7 +374,7 @@ impl<'a> HealthInput<'a> {
             return (!self.pods.is_empty()).then(|| Progress {
                 phase: Phase::Hibernating,
                 reason: Reason::Hibernating,
-                message: "Pods are terminating; no member is removed.".into(),
+                message: format!("Pods are terminating; no member is removed.{}", self.stuck_pods()),
             });
         }
         if self.status.cluster_id.is_none() || self.unrecorded {
@@ -389,6 +389,10 @@ impl<'a> HealthInput<'a> {
             let message = self
                 .seat_sentence(seat)
                 .unwrap_or_else(|| format!("{} is about to join.", self.names().pod(seat)));
+            let message = match self.cluster.revert_downgrade(self.status) {
+                Some(advice) => format!("{}. {advice}", message.trim_end_matches('.')),
+                None => message,
+            };
             return Some(Progress {
                 phase: Phase::Joining,
                 reason: Reason::Joining,

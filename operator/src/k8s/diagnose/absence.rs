@@ -38,6 +38,8 @@ pub(crate) enum Sign {
     Unconfirmed,
     /// The pod cannot be scheduled because of its volume. A cordoned or full node looks like a deleted one.
     Stranded,
+    /// The pod has a node, but the path of its local volume is missing there. Only Events show this.
+    VolumeGone,
 }
 
 impl Absence {
@@ -63,7 +65,7 @@ impl Absence {
     pub(crate) fn counts(&self, now: Timestamp) -> bool {
         let patience = match self.sign {
             Sign::Unconfirmed => ENDING,
-            Sign::Silent | Sign::Stranded => SignedDuration::MIN,
+            Sign::Silent | Sign::Stranded | Sign::VolumeGone => SignedDuration::MIN,
         };
         now.duration_since(self.since) >= patience
     }

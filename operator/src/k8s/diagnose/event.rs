@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 
-use super::{Obstacle, introduced, pod};
+use super::{Obstacle, introduced, message, pod};
 
 /// The age from which a failure Event counts. A first attempt may fail only because the caches of Kubernetes do not
 /// have a new object yet.
@@ -131,6 +131,17 @@ pub(crate) fn not_grown(events: &[Event]) -> Option<String> {
     let newest = newest_first(events).into_iter().find(word)?;
     let failed = newest.reason.as_deref().is_some_and(|word| word.ends_with("Failed"));
     failed.then(|| words(newest).to_owned())
+}
+
+/// The output of a pod's readiness probe, if it last failed at `since` or later.
+pub(crate) fn probe_output(events: &[Event], since: Option<Timestamp>) -> Option<String> {
+    let output = |event: &Event| {
+        words(event)
+            .strip_prefix("Readiness probe failed: ")
+            .map(message::clause)
+    };
+    let is_recent = |event: &&Event| since.is_none_or(|since| last(event) >= Some(since - SLACK));
+    newest_first(events).into_iter().filter(is_recent).find_map(output)
 }
 
 /// Finds a failed image pull in a pod's Events, with the message that the pod's status yields a little later. Only

@@ -37,6 +37,13 @@ impl Obstacle {
             clause: clause.into(),
         }
     }
+
+    /// Whether the kubelet does not find the path of a `local` or `hostPath` volume, as on a node that has a new disk.
+    pub(crate) fn lacks_volume(&self) -> bool {
+        let has = |words: &str| self.clause.contains(words);
+        let is_missing = has("NewMounter initialization failed") && has("does not exist");
+        self.reason == Reason::FailedMount && (is_missing || has("hostPath type check failed"))
+    }
 }
 
 /// Joins an introduction and the normalized message `said`, unless that is empty.

@@ -36,6 +36,13 @@ pub(crate) fn silence(pod: &Pod) -> Option<Silence> {
     Some(Silence { since, cause })
 }
 
+/// When the pod's agent started, if it runs on a node that responds.
+pub(crate) fn agent_runs_since(pod: &Pod) -> Option<Timestamp> {
+    let agent = containers(pod).find(|container| container.name == AGENT)?;
+    let started = agent.state.as_ref()?.running.as_ref()?.started_at.as_ref()?;
+    (!condition_is(pod, "ContainersReady", "True")).then_some(started.0)
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
-use crate::objects::{ClusterObject, stateful_set};
+use crate::objects::{ClusterObject, PodsBySeat, stateful_set};
 use crate::view::conditions::holds;
 
 /// How a seat is replaced.
@@ -49,7 +49,7 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
         Some(_) => pod.uid(),
         None => pvc.filter(is_marked).and_then(|pvc| pvc.uid()),
     };
-    Ok(order(&look.cluster, &look.names, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
+    Ok(order(&look.cluster, &look.pods, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
 }
 
 /// Whether the pod is not scheduled, is past the end of its grace period, or is on a node that does not respond.
@@ -66,15 +66,23 @@ fn lacks_node(pod: &Pod) -> bool {
 }
 
 /// Builds the order for a seat whose volume has this UID, or returns why an order would not be carried out.
-fn order(cluster: &ClusterObject, names: &Names, seat: u32, volume: Option<String>) -> Result<Order, &'static str> {
-    let status = cluster.status.clone().unwrap_or_default();
+fn order(cluster: &ClusterObject, pods: &PodsBySeat, seat: u32, volume: Option<String>) -> Result<Order, &'static str> {
+    let (names, status) = (
+        Names::new(cluster.name_any()),
+        cluster.status.clone().unwrap_or_default(),
+    );
     let mut conditions = status.conditions.iter();
     if cluster.spec.paused || conditions.any(|condition| condition.type_ == STALLED && holds(condition)) {
         return Err("the cluster is paused or stalled");
     }
     let entry = |seat: u32| status.seats.iter().find(|entry| entry.name == names.pod(seat));
     let size = u32::try_from(cluster.spec.size).unwrap_or_default();
-    if !(0..size).all(|seat| entry(seat).is_some_and(|entry| entry.follows_orders)) {
+    let revision = |name: &str| {
+        pods.get(&names.seat_of_pod(name)?)?
+            .labels()
+            .get("controller-revision-hash")
+    };
+    if !(0..size).all(|seat| status.follows_orders(&names.pod(seat), revision)) {
         return Err("an agent is from a release without healing, or has never reported");
     }
     let mut members = status.members.iter();
@@ -151,7 +159,7 @@ mod tests {
             });
             change(&mut cluster);
             let cluster = serde_json::from_value(cluster).unwrap();
-            order(&cluster, &Names::new("db"), 1, volume.map(str::to_owned))
+            order(&cluster, &PodsBySeat::new(), 1, volume.map(str::to_owned))
         };
         let order = ordered(Some("uid"), |_| ()).unwrap();
         assert_eq!((order.seat, order.member, &*order.pvc_uid), (1, HexId(0xaa), "uid"));

@@ -3,6 +3,7 @@
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::crd::backup::BackupSnapshot;
+use muster_api::protocol::archiver::RevisionAt;
 use muster_api::protocol::orders::rollback::Source;
 use muster_api::values::restore_target::RestoreTarget;
 
@@ -14,9 +15,17 @@ pub(super) struct Goal {
     /// The etcd cluster that wrote it.
     pub(super) id: Option<HexId>,
     pub(super) revision: Option<i64>,
-    /// For a target time, a lower bound of its revision. Only the Job reads the segment that has the exact revision.
+    /// For a target time, a lower bound of its revision, if the archiver cannot read the segment that has it.
     pub(super) at_least: Option<i64>,
     pub(super) time: Option<Timestamp>,
+}
+
+impl Goal {
+    /// Adds what the archiver has found in the segments about a target time.
+    pub(super) fn refine(&mut self, found: Option<RevisionAt>) {
+        self.revision = found.filter(|it| it.exact).map(|it| it.revision);
+        self.at_least = self.at_least.max(found.map(|it| it.revision));
+    }
 }
 
 impl From<RestoreTarget> for Goal {
@@ -135,5 +144,27 @@ mod tests {
             preview.text(NOW)
         });
         golden("rollback", &previews.concat());
+    }
+
+    #[test]
+    fn the_revision_of_a_time_is_shown_if_the_archiver_can_read_it() {
+        for (exact, words) in [
+            (true, "(revisions so far: 31)"),
+            (false, "(revisions so far: at most 31)"),
+        ] {
+            let target = "2026-01-01T22:00:00Z".parse().unwrap();
+            let (timeline, mut goal) = find(&catalog(), target, Scope::Timeline("new")).unwrap();
+            goal.refine(Some(RevisionAt { revision: 379, exact }));
+            let preview = Preview {
+                cluster: "apps/db".into(),
+                id: HexId(7),
+                revision: Some(410),
+                source: &Source::Point { target, timeline },
+                goal,
+                undo: None,
+            };
+            assert!(preview.lost().contains(words), "{}", preview.lost());
+            assert_eq!(preview.text(NOW).contains("revision 379"), exact);
+        }
     }
 }

@@ -3,7 +3,8 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
-use muster_api::catalog::{Catalog, Found, Point, Scope, Span, Timeline};
+use muster_api::catalog::{Catalog, Found, Lineage, Point, Scope, Span, Timeline};
+use muster_api::protocol::orders::rollback::Source;
 use muster_api::values::restore_target::RestoreTarget;
 
 use super::preview::Goal;
@@ -22,6 +23,18 @@ pub(super) fn find(
         Ok(Found::Snapshot(_)) => Ok((None, Goal::from(target))),
         Err(refusal) => Err(refusal.message),
     }
+}
+
+/// The point of the snapshot with this key, if a timeline of its cluster has it.
+pub(super) fn of_key(catalog: &Catalog, key: &str) -> Option<Source> {
+    let snapshot = catalog.snapshots.iter().find(|snapshot| snapshot.key == key)?;
+    let (target, own) = (
+        RestoreTarget::Revision(snapshot.revision),
+        Lineage(vec![snapshot.cluster_id]),
+    );
+    find(catalog, target, Scope::new(None, Some(&own))).ok()?;
+    // No timeline is named, so that the key of a deleted cluster's snapshot is refused like its revision.
+    Some(Source::Point { target, timeline: None })
 }
 
 /// Whether the target is not in the future, but is later than what is stored for the current cluster ID and revision.
@@ -60,8 +73,6 @@ fn goal(catalog: &Catalog, timeline: &Timeline, range: &Span, target: RestoreTar
 
 #[cfg(test)]
 mod tests {
-    use muster_api::catalog::Lineage;
-
     use super::*;
     use crate::archiver::tests::catalog;
     use crate::view::tests::NOW;

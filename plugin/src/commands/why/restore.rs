@@ -112,6 +112,19 @@ mod tests {
     }
 
     #[test]
+    fn a_backup_that_is_too_new_gets_advice_about_the_version() {
+        let (shown, kubectl) = (detail_of(&restoring(false)), Kubectl::new("apps"));
+        let message = "The cluster is waiting for its snapshot: set spec.version to 3.7.3 or later (BackupTooNew)";
+        let text = explain(
+            &shown,
+            &[wait("db", "Degraded", "RestoreHeldUp", message)],
+            &kubectl,
+            NOW,
+        );
+        assert!(text.contains("too-new") && !text.contains("credentials"), "{text}");
+    }
+
+    #[test]
     fn the_upload_comes_first_if_the_cluster_waits_for_a_file() {
         let shown = why(Some(Missing::File), true);
         assert!(

@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use super::rules;
 
+/// The key of a store's Secret that holds the age private keys.
+pub const AGE_IDENTITY: &str = "age-identity";
+
 /// Where snapshots are stored: an object storage bucket or a PVC.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(validation = rules::one_store())]

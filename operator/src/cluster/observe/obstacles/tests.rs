@@ -221,3 +221,25 @@ async fn a_pod_that_does_not_end_is_told_of_a_minute_after_its_time() {
         assert_eq!(obstacle.map(|obstacle| obstacle.reason), told);
     }
 }
+
+#[tokio::test]
+async fn an_agent_that_runs_and_has_not_reported_cannot_reach_the_api_server() {
+    let reason = async |started: &str, entry: Value| {
+        let running = |name| json!([{ "name": name, "state": { "running": { "startedAt": started } } }]);
+        let status = json!({ "initContainerStatuses": running("agent"), "containerStatuses": running("etcd") });
+        let mut fixture = bench().with_pod(started, status);
+        fixture.cluster.status = serde_json::from_value(json!({ "seats": entry })).unwrap();
+        fixture.look().await.0.map(|obstacle| obstacle.reason)
+    };
+    let entry = |uid: Option<&str>| json!([{ "name": "q-0", "phase": "Voter", "podUID": uid }]);
+    let (early, late, silent) = (
+        "2026-11-27T11:59:30Z",
+        "2026-11-27T11:59:31Z",
+        Some(Reason::ApiServerSilent),
+    );
+    assert_eq!(reason(early, json!([])).await, silent);
+    assert_eq!(reason(early, entry(Some("previous"))).await, silent);
+    assert_eq!(reason(late, json!([])).await, None);
+    assert_eq!(reason(early, entry(Some("pod"))).await, None);
+    assert_eq!(reason(early, entry(None)).await, None, "an agent of an earlier release");
+}

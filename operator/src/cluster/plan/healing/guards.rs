@@ -1,35 +1,56 @@
-//! The states of a cluster in which the operator orders no replacement. Each guard returns a clause for the status.
+//! The states of a cluster in which the operator orders no replacement.
 
 use muster_api::crd::status::{MemberStatus, Quorum, Role};
 use muster_api::gate::Act;
-use muster_api::protocol::transport::PeerListener;
-use muster_api::protocol::workload::peer_listener;
 
 use super::Scene;
 use crate::cluster::plan::pvcs::is_known;
-use crate::cluster::plan::size::SizeStep;
+use crate::cluster::precedence::Operation;
+
+/// What holds a replacement.
+pub(super) struct Held {
+    /// The cause, as a clause.
+    pub(super) why: String,
+    /// The sentence that says how to continue, unless the hold ends by itself.
+    pub(super) next: Option<String>,
+}
+
+impl<T: Into<String>> From<T> for Held {
+    fn from(why: T) -> Self {
+        let why = why.into();
+        Self { why, next: None }
+    }
+}
 
 impl Scene<'_> {
-    /// Why replacing the seat's member could cost data or the quorum, whoever orders it. The agents demand more than the
-    /// gate: all other voters must be live.
-    pub(super) fn risk(&self, seat: u32) -> Option<String> {
-        let size = self.size.size;
-        let votes = |member: &MemberStatus| member.role == Role::Voter && member.started;
-        let serves = |seat: u32| self.has_quorum(seat) && self.member(seat).is_some_and(votes);
-        let others = (0..size).filter(|other| *other != seat && !serves(*other));
+    /// Why replacing the seat's member could cost data or the quorum, or could not finish, whoever orders it. The agents
+    /// demand more than the gate: all other voters must be live.
+    pub(super) fn risk(&self, seat: u32) -> Option<Held> {
+        if let Some(hold) = self.under_way.hold(Operation::Replacement) {
+            return Some(self.held_by(hold.by));
+        }
+        let others = (0..self.size.size.max(self.size.replicas)).filter(|other| *other != seat && self.is_down(*other));
         let others: Vec<String> = others.map(|other| self.name(other)).collect();
         if !others.is_empty() {
-            return Some(format!(
-                "all other members must be ready voters (not ready: {})",
-                others.join(", ")
-            ));
+            let names = others.join(", ");
+            return Some(format!("all other members must be ready voters (not ready: {names})").into());
         }
-        let mut entries = (0..size).filter_map(|seat| self.entry(seat));
+        let mut entries = (0..self.size.replicas).filter_map(|seat| self.entry(seat));
         if entries.any(|entry| entry.differs_at.is_some() || entry.alarms.iter().any(|alarm| alarm == "CORRUPT")) {
             return Some("members have different data, and this one may have the correct copy".into());
         }
-        let hold = self.copies.permit(Act::Replace(seat)).err()?;
-        Some(self.copies.cause(&hold))
+        let hold = self.copies.permit(Act::OrderRemoval(seat)).err()?;
+        Some(self.copies.cause(&hold).into())
+    }
+
+    /// Whether the seat has a voter that does not serve, or is wanted and has no node. A seat that is joining does not
+    /// count: its promotion may wait for the removal of the lost member.
+    fn is_down(&self, seat: u32) -> bool {
+        let votes = |member: &MemberStatus| member.role != Role::Learner;
+        match self.member(seat).is_some_and(votes) {
+            true => !self.has_quorum(seat),
+            false => seat < self.size.size && self.is_without_node(seat),
+        }
     }
 
     /// Whether the seat's pod is ready, and its agent reports a quorum.
@@ -37,38 +58,29 @@ impl Scene<'_> {
         self.is_ready(seat) && self.entry(seat).is_some_and(|entry| entry.quorum == Quorum::Ok)
     }
 
-    /// The operation that has to end first. A rollout is none: it waits for the lost seat.
+    /// What keeps the operator from ordering a replacement that an administrator could order.
     pub(super) fn busy(&self) -> Option<String> {
-        let cluster = self.cluster;
-        let has_others = |member: &MemberStatus| {
-            let seat = cluster.spec.names.seat_of_peer_url(&member.peer_url);
-            seat.is_none_or(|seat| seat >= self.size.size)
-        };
-        let moves = peer_listener(self.set).is_some_and(|named| {
-            let mut members = self.published.members.iter();
-            members.any(|member| PeerListener::of_url(&member.peer_url) != Some(named))
-        });
         let states = [
-            (cluster.spec.paused, "spec.paused is true"),
-            (cluster.migrating, "a migration is in progress"),
-            (
-                self.size.step != SizeStep::Keep || self.published.members.iter().any(has_others),
-                "the cluster is being scaled, or has members beyond its size",
-            ),
-            (
-                cluster.switch.waits.is_some() || moves,
-                "TLS is being switched on or off",
-            ),
-            (cluster.versions.asked.is_some(), "an etcd downgrade is in progress"),
-            (cluster.lacks_certificates(), "a new pod would have no certificate"),
+            (self.cluster.spec.paused, "spec.paused is true"),
+            (self.cluster.lacks_certificates(), "a new pod would have no certificate"),
         ];
-        states.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why.into())
+        let state = states.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why.into());
+        state.or_else(|| Some(self.held_by(self.under_way.hold(Operation::Healing)?.by).why))
+    }
+
+    fn held_by(&self, operation: Operation) -> Held {
+        let revert = self.cluster.revert_downgrade(self.published);
+        Held {
+            why: format!("a {} is in progress", operation.name()),
+            next: revert.filter(|_| operation == Operation::Downgrade),
+        }
     }
 
     /// The lost seat's agent counts too: if its node returns, an older agent would rejoin on the PVC that is to be deleted.
     pub(super) fn old_agents(&self) -> Option<String> {
-        let follows = |seat: &u32| self.entry(*seat).is_some_and(|entry| entry.follows_orders);
-        let old = (0..self.size.size).filter(|seat| !follows(seat));
+        let revision = |name: &str| self.pod(self.cluster.spec.names.seat_of_pod(name)?)?.revision.as_ref();
+        let follows = |seat: &u32| self.published.follows_orders(&self.name(*seat), revision);
+        let old = (0..self.size.replicas).filter(|seat| !follows(seat));
         let old: Vec<String> = old.map(|seat| self.name(seat)).collect();
         (!old.is_empty()).then(|| {
             format!(

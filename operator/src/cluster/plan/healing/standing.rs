@@ -69,7 +69,7 @@ impl Scene<'_> {
         if !self.is_without_node(seat) {
             return Some("the pod has a node again".into());
         }
-        self.order_for(seat).err()
+        self.order_for(seat).err().map(|held| held.why)
     }
 
     fn withdraw(&self, order: &Order, why: &str) -> HealingPlan {
@@ -107,7 +107,7 @@ impl Scene<'_> {
             Err(hold) => {
                 let why = self.copies.cause(&hold);
                 let why = format!("its volume is kept until the other members serve without it, because {why}");
-                return HealingPlan::reporting(held(&cause, &why));
+                return HealingPlan::reporting(held(&cause, why));
             }
         };
         let next = match pvc {

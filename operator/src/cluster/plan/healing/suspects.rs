@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::Reason;
 use muster_api::crd::healing::DOWN_SINCE;
 
 use super::Scene;
@@ -21,6 +22,7 @@ pub(super) struct Suspect {
     pub(super) seat: u32,
     /// The message that names the pod and the sign.
     pub(super) cause: String,
+    pub(super) since: Timestamp,
     /// The end of the waiting time.
     pub(super) due: Timestamp,
     /// From when Kubernetes no longer expects the pod to run where it was; `None` until it evicts the pod.
@@ -59,9 +61,23 @@ impl Scene<'_> {
 
     /// The sign that the seat's pod shows. Only a bound PVC ties a pod to a node.
     fn sign(&self, seat: u32) -> Option<Absence> {
-        let absence = self.pod(seat)?.absence.filter(|absence| absence.counts(self.now))?;
+        let absence = self.pod(seat)?.absence.filter(|absence| absence.counts(self.now));
+        let absence = absence.or_else(|| self.sign_in_obstacle(seat))?;
         let is_tied = self.cluster.spec.pvc.is_some() && self.pvc(seat).is_none_or(|pvc| pvc.bound);
         (absence.sign != Sign::Stranded || is_tied).then_some(absence)
+    }
+
+    /// The sign in what keeps the pod from running: its volume is gone from its node, or it has found no node since it lost
+    /// one. The scheduler names only the first filter that a node fails, so full nodes hide that the volume is out of reach.
+    fn sign_in_obstacle(&self, seat: u32) -> Option<Absence> {
+        let obstacle = self.observed.obstacles.get(&seat)?;
+        let (sign, since) = match obstacle.reason {
+            Reason::Unschedulable => (Sign::Stranded, self.recorded(seat)?),
+            _ if obstacle.lacks_volume() => (Sign::VolumeGone, self.pod(seat)?.unready_since?),
+            _ => return None,
+        };
+        let deadline = None;
+        Some(Absence { sign, since, deadline })
     }
 
     /// Whether the seat has lost its node, or has not been given another one since.
@@ -69,14 +85,18 @@ impl Scene<'_> {
         self.absence(seat).is_some() || self.pod(seat).is_none_or(|pod| pod.node.is_none())
     }
 
+    /// Since when the seat is down according to the annotation. That is not updated while the cluster is paused, and may be
+    /// from an outage that has ended since.
+    fn recorded(&self, seat: u32) -> Option<Timestamp> {
+        let since = *parse(self.annotation(DOWN_SINCE)).get(&seat)?;
+        let unready = previous(&self.observed.cluster, READY).filter(|ready| ready.status != "True")?;
+        Some(unready.last_transition_time.0.max(since))
+    }
+
     /// Since when the wanted seats that have lost their nodes are down.
     pub(super) fn down_since(&self) -> DownSince {
-        let recorded = parse(self.annotation(DOWN_SINCE));
-        // The annotation is not updated while the cluster is paused, and may be from an outage that has ended since.
-        let unready = previous(&self.observed.cluster, READY).filter(|ready| ready.status != "True");
         let since = |seat: u32| {
-            let carried = recorded.get(&seat).filter(|_| self.is_without_node(seat)).zip(unready);
-            let carried = carried.map(|(since, unready)| unready.last_transition_time.0.max(*since));
+            let carried = self.recorded(seat).filter(|_| self.is_without_node(seat));
             let own = self.absence(seat).map(|absence| absence.since);
             Some((seat, own.into_iter().chain(carried).min()?))
         };
@@ -90,21 +110,27 @@ impl Scene<'_> {
             .filter_map(|(seat, since)| Some((*since, *seat, self.absence(*seat)?)));
         let (since, seat, absence) = shown.min_by_key(|(since, seat, _)| (*since, *seat))?;
         let (name, after) = (self.name(seat), self.cluster.spec.healing.after);
-        Some(match self.pod(seat)?.node.as_ref() {
-            Some(node) => Suspect {
-                seat,
-                cause: format!("{name}: its node {node} has not responded since {since}."),
-                due: later(since, after),
-                given_up: absence.deadline,
-            },
-            None => Suspect {
-                seat,
-                cause: format!(
-                    "{name}: the pod has been down since {since}, and no node that can take it has its volume."
-                ),
-                due: later(since, after * 2),
-                given_up: Some(since),
-            },
+        let waited_twice = (later(since, after * 2), Some(since));
+        let (cause, (due, given_up)) = match self.pod(seat)?.node.as_ref() {
+            Some(node) if absence.sign == Sign::VolumeGone => (
+                format!("the pod has been down since {since}, and its volume is missing on node {node}"),
+                waited_twice,
+            ),
+            Some(node) => (
+                format!("its node {node} has not responded since {since}"),
+                (later(since, after), absence.deadline),
+            ),
+            None => (
+                format!("the pod has been down since {since}, and no node that can take it has its volume"),
+                waited_twice,
+            ),
+        };
+        Some(Suspect {
+            seat,
+            cause: format!("{name}: {cause}."),
+            since,
+            due,
+            given_up,
         })
     }
 }

@@ -1,11 +1,10 @@
 //! Tests of the suspicion and the guards. Times are seconds after node `n1`, which runs `db-1`, stopped responding.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use muster_api::HexId;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::status::Quorum;
 use muster_api::protocol::transport::PeerListener;
-use muster_api::protocol::workload::PEER_LISTENER;
-use muster_api::{HexId, Names};
 use serde_json::json;
 
 use super::*;
@@ -13,6 +12,7 @@ use crate::cluster::desired::tests::desired;
 use crate::cluster::observe::pvcs::LastPod;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::conditions::{Finding, READY};
+use crate::k8s::diagnose::Obstacle;
 use crate::k8s::diagnose::absence::{Absence, Sign};
 
 mod orders;
@@ -107,6 +107,11 @@ impl Case {
         cluster.status = None;
         let ready = Finding::new(READY, false, Reason::MembersNotReady, "").condition(cluster, &Time(at(second)));
         cluster.status.get_or_insert_default().conditions = vec![ready];
+    }
+
+    fn obstruct(&mut self, reason: Reason, clause: &str) {
+        let clause = clause.to_owned();
+        self.observed.obstacles.insert(1, Obstacle { reason, clause });
     }
 
     fn annotate(&mut self, key: &str, value: &dyn ToString) {
@@ -207,7 +212,11 @@ fn a_pod_of_an_untried_template_is_healed_only_with_another_sign_of_a_lost_node(
     );
     let manual = stranded(|case| case.cluster.spec.healing.mode = HealingMode::Manual);
     assert_eq!(manual.plan(AFTER).report, None);
-    assert!(!manual.waits(2 * AFTER, Reason::HealingHeld).contains("kubectl"));
+    let message = manual.waits(2 * AFTER, Reason::HealingHeld);
+    assert!(
+        message.contains("the spec. Only if node n1 is gone for good"),
+        "{message}"
+    );
     let signs: [Change; 3] = [
         // The node was silent under the previous pod.
         |case| case.record(10),
@@ -248,7 +257,7 @@ fn the_waiting_time_starts_again_after_a_node_has_run_the_pod() {
 }
 
 /// The states in which no member may be replaced, and words of their messages.
-const RISKS: [(Change, &str); 9] = [
+const RISKS: [(Change, &str); 10] = [
     (
         |case| {
             case.size.size = 2;
@@ -261,9 +270,10 @@ const RISKS: [(Change, &str); 9] = [
     (|case| case.status.seats[0].quorum = Quorum::Lost, "not ready: db-0"),
     (
         |case| case.status.members[2].role = muster_api::crd::status::Role::Learner,
-        "not ready: db-2",
+        "only 1 of the 2 members",
     ),
     (|case| case.size.size = 4, "not ready: db-3"),
+    (|case| case.cluster.versions.holds_growth = true, "downgrade"),
     (|case| case.status.seats[0].differs_at = Some(9), "different data"),
     (
         |case| case.status.seats[2].alarms = vec!["CORRUPT".into()],
@@ -279,21 +289,8 @@ const RISKS: [(Change, &str); 9] = [
 ];
 
 /// The further states in which the operator orders nothing.
-const HOLDS: [(Change, &str); 11] = [
+const HOLDS: [(Change, &str); 6] = [
     (|case| case.cluster.migrating = true, "migration"),
-    (|case| case.size.step = SizeStep::AwaitReady, "scaled"),
-    (
-        |case| {
-            let mut other = case.status.members[0].clone();
-            (other.role, other.started) = (muster_api::crd::status::Role::Learner, false);
-            other.peer_url = Names::new("db").peer_url(PeerListener::Tls, 3, "ns", "cluster.local");
-            case.status.members.push(other);
-        },
-        "beyond its size",
-    ),
-    (|case| case.cluster.switch.waits = Some(String::new()), "TLS"),
-    (|case| case.annotate(PEER_LISTENER, &PeerListener::Transit), "TLS"),
-    (|case| case.cluster.versions.asked = "3.5".parse().ok(), "downgrade"),
     (|case| case.status.seats[0].follows_orders = false, "agents of db-0"),
     (|case| case.status.seats[1].follows_orders = false, "agents of db-1"),
     (|case| case.observed.pvcs[1].used_by = None, "PVC data-db-1"),
@@ -322,11 +319,60 @@ fn each_guard_holds_the_order_and_is_named() {
 }
 
 #[test]
-fn a_finished_switch_or_recovery_holds_nothing() {
+fn a_hold_that_an_administrator_can_pass_names_the_command() {
+    for (change, words) in HOLDS {
+        let mut case = lost();
+        change(&mut case);
+        let message = case.waits(AFTER, Reason::HealingHeld);
+        assert!(
+            message.ends_with("kubectl muster replace db 1 -n ns"),
+            "{words}: {message}"
+        );
+    }
+}
+
+#[test]
+fn a_finished_recovery_holds_nothing() {
     let mut case = lost();
-    case.annotate(PEER_LISTENER, &PeerListener::Tls);
     case.observed.record = serde_json::from_value(json!({ "data": { "recover": "o1" } })).ok();
     assert!(case.order(AFTER).is_some());
+}
+
+#[test]
+fn full_nodes_do_not_hide_a_lost_one() {
+    let pending = |was_down: bool| {
+        let mut case = lost();
+        if was_down {
+            case.record(10);
+        }
+        case.recreate(None, false);
+        case.obstruct(Reason::Unschedulable, "0/2 nodes are available: 2 Insufficient memory");
+        case
+    };
+    pending(true).waits(2 * AFTER - 1, Reason::HealingScheduled);
+    assert!(pending(true).order(2 * AFTER).is_some());
+    assert_eq!(pending(false).plan(2 * AFTER), HealingPlan::default());
+}
+
+#[test]
+fn a_volume_that_is_missing_on_its_node_counts_as_lost() {
+    let unmounted = |words: &str| {
+        let mut case = lost();
+        case.recreate(Some("n1"), false);
+        case.observed.pods[1].unready_since = Some(at(0));
+        case.obstruct(Reason::FailedMount, words);
+        case
+    };
+    for words in [
+        r#"MountVolume.NewMounter initialization failed for volume "pv" : path "/mnt/a" does not exist"#,
+        r#"MountVolume.SetUp failed for volume "pv" : hostPath type check failed: /mnt/a is not a directory"#,
+    ] {
+        let message = unmounted(words).waits(2 * AFTER - 1, Reason::HealingScheduled);
+        assert!(message.contains("its volume is missing on node n1"), "{message}");
+        assert!(unmounted(words).order(2 * AFTER).is_some());
+    }
+    let other = unmounted(r#"MountVolume.SetUp failed for volume "tls" : secret "db-tls" not found"#);
+    assert_eq!(other.plan(2 * AFTER), HealingPlan::default());
 }
 
 #[test]
@@ -345,11 +391,11 @@ fn the_next_order_waits_for_the_interval() {
 
 #[test]
 fn the_brake_is_asked_only_about_a_new_order_and_holds_it() {
-    lost().plan(1).unless_braked(|| panic!("no order is due"));
+    lost().plan(1).unless_braked(|_| panic!("no order is due"));
     let mut plan = lost().plan(AFTER);
-    plan.unless_braked(|| None);
+    plan.unless_braked(|_| None);
     assert!(plan.step.is_some());
-    plan.unless_braked(|| Some("too many".into()));
+    plan.unless_braked(|_| Some("too many".into()));
     let (reason, message) = plan.report.unwrap();
     assert_eq!((plan.step, reason), (None, Reason::HealingHeld));
     assert!(message.ends_with("on hold: too many."), "{message}");

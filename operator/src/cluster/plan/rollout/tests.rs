@@ -87,6 +87,7 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         namespace: None,
         without_certificates: false,
         unreadable: false,
+        yields: false,
         old_members_live: 0,
     }
 }

@@ -30,6 +30,7 @@ fn at_rest(n: u32) -> SizeInput {
         seats: (0..n).map(|i| (i, seat)).collect(),
         pods: (0..n).collect(),
         ready: (0..n).collect(),
+        lost: [].into(),
     }
 }
 

@@ -1,8 +1,10 @@
-//! The warning about seats whose agents cannot update their status entries.
+//! The messages about seats that are out of reach: of Kubernetes, or of the leader.
 
 use muster_api::crd::status::SeatStatus;
 
 use super::HealthInput;
+use crate::cluster::observe::PodView;
+use crate::k8s::diagnose::absence::Sign;
 
 impl HealthInput<'_> {
     /// The message that lists the seats with stale entries, and since when they are stale.
@@ -10,6 +12,35 @@ impl HealthInput<'_> {
         let silent = self.current_seats().filter_map(|seat| self.silence(seat));
         let silent: Vec<String> = silent.collect();
         (!silent.is_empty()).then(|| format!("{}. status.seats shows the last known state.", silent.join(". ")))
+    }
+
+    /// The message about members to which the leader has no connection. Kubernetes takes a minute to notice a lost node.
+    pub(super) fn unreachable(&self) -> Option<String> {
+        let leads = |seat: &&SeatStatus| Some(&seat.name) == self.status.leader.as_ref() && self.is_ready(seat);
+        let leader = self.current_seats().find(leads)?;
+        let seats = self.seats_of(|member| leader.unreachable_members.contains(&member.id));
+        let names: Vec<String> = seats.into_iter().map(|seat| self.names().pod(seat)).collect();
+        (!names.is_empty()).then(|| {
+            format!(
+                "The leader, {}, has no connection to {}, which Kubernetes has not noticed yet. Check the node and the \
+                 network between the pods.",
+                leader.name,
+                names.join(", ")
+            )
+        })
+    }
+
+    /// The sentences about pods that cannot terminate because their nodes do not respond, each after a space.
+    pub(super) fn stuck_pods(&self) -> String {
+        let sentence = |pod: &PodView| {
+            pod.absence.filter(|absence| absence.sign == Sign::Silent)?;
+            let (name, node) = (&pod.name, pod.node.as_ref()?);
+            Some(format!(
+                " {name} cannot terminate, because its node does not respond. If the node is gone for good, run \
+                 `kubectl delete node {node}`."
+            ))
+        };
+        self.pods.iter().filter_map(sentence).collect()
     }
 
     /// The message to show instead of the seat's own, if its entry is stale.

@@ -1,6 +1,7 @@
 //! One test for each state of a cluster.
 
 mod authentication;
+mod causes;
 mod database;
 mod image;
 mod nodes;

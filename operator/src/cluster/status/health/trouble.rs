@@ -1,7 +1,7 @@
 //! Finds the worst problem of a cluster, and its reason and message.
 
 use muster_api::Reason;
-use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
+use muster_api::crd::status::{Quorum, Role, SeatPhase, SeatStatus};
 
 use super::HealthInput;
 use crate::cluster::plan::rollout::RolloutHold;
@@ -91,6 +91,12 @@ impl HealthInput<'_> {
         if !progressing && !self.unready().is_empty() {
             return trouble(Reason::MembersNotReady, self.waiting_seats());
         }
+        if let Some(message) = self.unreachable().filter(|_| !progressing) {
+            return trouble(Reason::MembersNotReady, message);
+        }
+        if let Some(message) = &self.cluster.client_problem {
+            return trouble(Reason::CertificateUnusable, message.clone());
+        }
         let message = self.unsettled_auth()?;
         trouble(Reason::AuthenticationUnsettled, message)
     }
@@ -114,6 +120,12 @@ impl HealthInput<'_> {
             .iter()
             .map(|name| format!(" --namespace {name}"));
         format!("kubectl{}", namespace.collect::<String>())
+    }
+
+    /// A command of the plugin for the cluster's namespace. kubectl accepts no flag before a plugin's name.
+    fn muster(&self, arguments: &str) -> String {
+        let namespace = self.cluster.spec.namespace.iter().map(|name| format!(" -n {name}"));
+        format!("kubectl muster {arguments}{}", namespace.collect::<String>())
     }
 
     /// The message about a cluster that was copied from another namespace together with its volumes.
@@ -195,8 +207,16 @@ impl HealthInput<'_> {
         ))
     }
 
-    /// The value of `status.reason`. For a lost quorum, it is the obstacle that keeps a pod from running, if any.
+    /// The value of `status.reason`. Healing that is not held takes the place of the pod's symptom. For a lost quorum, it is
+    /// the obstacle that keeps a pod from running, if any.
     pub(super) fn cause(&self, trouble: Option<&Trouble>) -> Option<Reason> {
+        let is_symptom = |trouble: &Trouble| {
+            trouble.reason == Reason::MembersNotReady || self.obstructed().any(|(_, it)| it.reason == trouble.reason)
+        };
+        let healing = self.healing.map(|(reason, _)| *reason);
+        if healing.is_some_and(|reason| reason != Reason::HealingHeld) && trouble.is_none_or(is_symptom) {
+            return healing;
+        }
         let reason = trouble?.reason;
         let obstacle = self.obstructed().next().filter(|_| reason == Reason::QuorumLost);
         Some(obstacle.map_or(reason, |(_, obstacle)| obstacle.reason))
@@ -263,6 +283,14 @@ impl HealthInput<'_> {
             return format!("{}{said}", self.plan.why);
         }
         let kubectl = self.kubectl();
+        if let Some(empty) = self.empty_voters(voters) {
+            return format!(
+                "The volumes of {empty} are empty, so quorum does not return by waiting. Bring back their old volumes, or \
+                 recover from the data of {}: `{}`.{said}",
+                names.join(", "),
+                self.muster(&format!("recover {}", self.names()))
+            );
+        }
         format!(
             "{} of {voters} voters are responding but have no quorum: {}. Quorum returns once enough of the others \
              are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check \
@@ -273,11 +301,30 @@ impl HealthInput<'_> {
         )
     }
 
+    /// The pods of voters that are back without their data, if the rest of the `voters` are no quorum.
+    fn empty_voters(&self, voters: i32) -> Option<String> {
+        let listed = self.seats_of(|member| member.role == Role::Voter);
+        let is_empty = |seat: &&SeatStatus| {
+            let was_voter = self
+                .names()
+                .seat_of_pod(&seat.name)
+                .is_some_and(|it| listed.contains(&it));
+            let waits = seat.member_id.is_none() && seat.reason == Reason::NoMemberAnswers.name();
+            was_voter && waits && self.silence(seat).is_none()
+        };
+        let empty: Vec<&str> = self.current_seats().filter(is_empty).map(|seat| &*seat.name).collect();
+        (!empty.is_empty() && 2 * empty.len() >= usize::try_from(voters).ok()?).then(|| empty.join(", "))
+    }
+
     /// The message about a seat: its obstacle if its pod cannot run, otherwise its agent's message.
     pub(super) fn seat_sentence(&self, seat: u32) -> Option<String> {
         let pod = self.names().pod(seat);
         if let Some(obstacle) = self.obstacles.get(&seat).filter(|_| self.unready().contains(&seat)) {
-            return Some(format!("{pod}: {}.", obstacle.clause));
+            let cure = obstacle.lacks_volume().then(|| {
+                let command = self.muster(&format!("replace {} {seat}", self.names()));
+                format!(" If the disk is gone for good, replace the member: `{command}`.")
+            });
+            return Some(format!("{pod}: {}.{}", obstacle.clause, cure.unwrap_or_default()));
         }
         self.status
             .seats

@@ -1,10 +1,12 @@
 //! Requests to the JSON gateway with no token, or with one that was revoked.
 
+use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::protocol::birth::token_key;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::client_auth::root_token;
 
 impl World {
     async fn log_in(&self, password: &str) -> String {
@@ -27,6 +29,31 @@ impl World {
 }
 
 const ACCEPTED: &str = "raft_term";
+
+#[tokio::test]
+#[ignore = "needs etcd: make users"]
+async fn the_agents_of_a_restored_cluster_take_its_users_over_with_a_token_of_their_own() {
+    let mut world = World::start().await;
+    world.admin(&format!("user delete {AGENTS}"));
+    world.admin(&format!("--user root:{ROOT_PASSWORD} snapshot save snapshot.db"));
+    world.own_token_key = Some(HexId(2));
+    world.restore("snapshot.db").await;
+    let (etcd, url) = (Etcd::new(world.certificates.clone()), &world.url);
+    let token = |own| root_token(&world.certificates, own, Timestamp::now()).unwrap();
+    let refusal = etcd.take_over(url, token(None), AGENTS, "new").await.unwrap_err();
+    assert!(refusal.to_string().contains("invalid auth token"), "{refusal}");
+    assert_eq!(etcd.lets_agents_in(url, AGENTS).await, Ok(false));
+    for _ in 0..2 {
+        let taken = etcd.take_over(url, token(world.own_token_key), AGENTS, "new");
+        assert_eq!(taken.await, Ok(()));
+    }
+    assert_eq!(etcd.lets_agents_in(url, AGENTS).await, Ok(true));
+    assert!(matches!(etcd.log_in(url, "new").await, Ok(Login::Done(_))));
+    assert!(matches!(
+        etcd.log_in(url, ROOT_PASSWORD).await,
+        Ok(Login::OtherPassword)
+    ));
+}
 
 #[tokio::test]
 #[ignore = "needs etcd: make users"]

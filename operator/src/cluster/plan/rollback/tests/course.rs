@@ -8,7 +8,7 @@ use muster_api::protocol::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
 use super::*;
 use crate::backup::job::observe::JobEnd;
 use crate::cluster::desired::tests::desired;
-use crate::cluster::plan::rollout::{RolloutInput, hold_for_rollback};
+use crate::cluster::plan::rollout::RolloutInput;
 
 /// The number of kinds of writes in a plan.
 const WRITES: usize = 5;
@@ -247,13 +247,11 @@ fn scaling_and_the_rollout_wait_for_the_rollback() {
         };
         case.observed.pvcs = (0..3).map(pvc).collect();
         let (observed, published) = (&case.observed, case.observed.published());
-        let mut input = crate::cluster::plan::size_input::size_input(&cluster, observed, &published);
-        hold_size(observed, &mut input);
+        let input = crate::cluster::plan::size_input::size_input(&cluster, observed, &published);
         let size = crate::cluster::plan::size::plan(&input);
         let copies = crate::cluster::plan::copies::of(observed, &published);
         let input = RolloutInput::new(observed, &published, &cluster, &size, copies, Timestamp::UNIX_EPOCH);
-        let mut rollout = crate::cluster::plan::rollout::plan(&input, &size);
-        hold_for_rollback(observed, &input, &mut rollout);
+        let rollout = crate::cluster::plan::rollout::plan(&input, &size);
         (size.size, rollout.evict.is_some())
     };
     assert_eq!(

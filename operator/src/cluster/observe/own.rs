@@ -1,0 +1,39 @@
+//! The observed objects that belong to the cluster, and the rollback that they show.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::ConfigMap;
+use muster_api::protocol::birth::rollback::REQUEST;
+use muster_api::protocol::names::CLUSTER_LABEL;
+use muster_api::protocol::orders::rollback::RollbackStatus;
+
+use super::ObservedCluster;
+use crate::k8s::ownership::belongs_to;
+
+impl ObservedCluster {
+    /// The birth record, if it is the cluster's.
+    pub(crate) fn own_record(&self) -> Option<&ConfigMap> {
+        let record = self.record.as_ref();
+        record.filter(|record| belongs_to(&record.metadata, &self.cluster.metadata, CLUSTER_LABEL))
+    }
+
+    /// The StatefulSet, if it is the cluster's.
+    pub(crate) fn own_set(&self) -> Option<&StatefulSet> {
+        let set = self.set.as_ref();
+        set.filter(|set| belongs_to(&set.metadata, &self.cluster.metadata, CLUSTER_LABEL))
+    }
+
+    /// The stored status of the latest rollback.
+    pub(crate) fn rollback(&self) -> Option<&RollbackStatus> {
+        self.cluster.status.as_ref()?.rollback.as_ref()
+    }
+
+    /// The text of the rollback request in the birth record.
+    pub(crate) fn rollback_request(&self) -> Option<&String> {
+        self.own_record()?.data.as_ref()?.get(REQUEST)
+    }
+
+    /// Whether a rollback has started and not ended.
+    pub(crate) fn rolls_back(&self) -> bool {
+        self.rollback().is_some_and(|status| status.phase.is_under_way()) || self.rollback_request().is_some()
+    }
+}

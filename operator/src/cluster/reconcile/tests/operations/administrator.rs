@@ -1,0 +1,134 @@
+//! Starts operations, and runs the commands that the conditions offer. It knows nothing but their messages.
+
+use kube::ResourceExt;
+use muster_api::Reason;
+use muster_api::crd::tls::{PlaintextClients, TlsMode};
+use muster_api::gate::Act;
+use muster_api::protocol::orders::replacement::{Order, REPLACE};
+use muster_api::protocol::orders::rollback::ROLLBACK;
+
+use super::world::{World, names};
+use crate::cluster::plan::copies;
+use crate::cluster::precedence::Operation;
+
+/// The word that follows `start` in `text`.
+fn after<'a>(text: &'a str, start: &str) -> Option<&'a str> {
+    text.split_once(start)?.1.split([' ', '`', '"']).next()
+}
+
+impl World {
+    pub(super) fn start(&mut self, operation: Operation) {
+        let serial = self.next_serial();
+        let spec = &mut self.observed.cluster.spec;
+        match operation {
+            Operation::ScaleUp => spec.size = self.awake + 2,
+            Operation::ScaleDown => spec.size = if self.awake == 5 { 3 } else { self.awake - 1 },
+            Operation::Hibernation => spec.size = 0,
+            Operation::Rollout => spec.etcd_options = vec![format!("--max-txn-ops={}", 200 + serial)],
+            Operation::TlsSwitch => {
+                let tls = spec.tls.as_mut().unwrap();
+                match tls.plaintext_clients {
+                    PlaintextClients::Refused => tls.plaintext_clients = PlaintextClients::Accepted,
+                    PlaintextClients::Accepted => {
+                        *tls = Default::default();
+                        tls.mode = TlsMode::Disabled;
+                    }
+                }
+            }
+            Operation::CaRotation => self.bundles.1 += 2,
+            Operation::VolumeGrowth => spec.storage.size = Some(format!("{}Gi", 100 + serial)),
+            Operation::VersionChange => spec.version = Some("3.7.3".into()),
+            Operation::Downgrade if spec.version.as_deref() == Some("3.7.3") => spec.version = Some("3.6.16".into()),
+            Operation::Downgrade => spec.version = Some("3.5.35".into()),
+            // The plugin may refuse, and then changes nothing.
+            Operation::Replacement => _ = self.replace(1),
+            Operation::Rollback => {
+                let (id, now) = (self.observed.published().cluster_id, self.now);
+                let order = id.map(|id| format!("cluster={id},to={serial},ordered={now}"));
+                let annotations = self.observed.cluster.annotations_mut();
+                annotations.extend(order.map(|order| (ROLLBACK.to_owned(), order)));
+            }
+            // The spec has these from the start.
+            Operation::Restore | Operation::Migration => {}
+            Operation::UpgradeBackup | Operation::Healing | Operation::Recovery => panic!("{operation:?}"),
+        }
+        if self.observed.cluster.spec.size > 0 {
+            self.awake = self.observed.cluster.spec.size;
+        }
+    }
+
+    pub(super) fn wake(&mut self) {
+        self.observed.cluster.spec.size = self.awake;
+    }
+
+    /// Runs the command that the status offers, or reverts a spec that it calls invalid.
+    pub(super) fn follow_advice(&mut self) -> Result<(), String> {
+        let text = self.messages();
+        let version = after(&text, r#"{"spec":{"version":""#).or(after(&text, "set spec.version to "));
+        let command = if self.status().reason.as_deref() == Some(Reason::InvalidSpec.name()) {
+            self.observed.cluster.spec = self.accepted.clone();
+            self.awake = Some(self.accepted.size).filter(|size| *size > 0).unwrap_or(self.awake);
+            "revert the spec".to_owned()
+        } else if let Some(seat) = after(&text, "kubectl muster replace db ") {
+            self.replace(seat.parse().unwrap())?;
+            format!("replace {seat}")
+        } else if let Some(node) = after(&text, "kubectl delete node ") {
+            self.delete_node(node);
+            format!("delete {node}")
+        } else if let Some(version) = version {
+            self.observed.cluster.spec.version = Some(version.to_owned());
+            format!("set spec.version to {version}")
+        } else {
+            return Err("no message has a command".into());
+        };
+        if self.commands.iter().filter(|earlier| **earlier == command).count() > 1 {
+            return Err(format!("`{command}` does not help"));
+        }
+        self.commands.push(command);
+        Ok(())
+    }
+
+    fn delete_node(&mut self, node: &str) {
+        self.observed.pods.retain(|pod| pod.node.as_deref() != Some(node));
+    }
+
+    /// What `kubectl muster replace` does, with the deletion of a lost node that it asks for.
+    fn replace(&mut self, seat: u32) -> Result<(), String> {
+        let (status, pod) = (self.observed.published(), self.pod(seat).cloned().ok_or("no pod")?);
+        let is_settled = self.observed.pods.iter().all(|pod| pod.ready);
+        if !self.others_are_live(seat) || pod.ready && !is_settled {
+            return Err("the plugin refuses, because another member is down".into());
+        }
+        let entry = |seat| status.seats.iter().find(|entry| entry.name == names().pod(seat));
+        let mut members = status.members.iter();
+        let member = members.find(|member| member.name == pod.name).map(|member| member.id);
+        let pvc = self.observed.pvcs.iter().find(|pvc| pvc.seat == seat).ok_or("no PVC")?;
+        let revision = |name: &str| self.pod(names().seat_of_pod(name)?)?.revision.as_ref();
+        let mut wanted = 0..self.observed.cluster.spec.size as u32;
+        let all_follow = wanted.all(|seat| status.follows_orders(&names().pod(seat), revision));
+        let member = member.or_else(|| entry(seat)?.member_id);
+        let member = member.filter(|_| !self.has_node(&pod) && all_follow && pvc.used_by.is_some());
+        let order = member.map(|member| Order {
+            seat,
+            member,
+            pvc_uid: pvc.uid.clone(),
+            token: format!("manual-{}", self.now),
+        });
+        let act = order.as_ref().map_or(Act::Replace(seat), |_| Act::OrderRemoval(seat));
+        let copies = copies::of(&self.observed, &status);
+        copies.permit(act).map_err(|hold| copies.cause(&hold))?;
+        if let Some(order) = order {
+            self.annotate(REPLACE, Some(order.to_string()));
+            return Ok(());
+        }
+        self.observed
+            .pvcs
+            .iter_mut()
+            .for_each(|pvc| pvc.deleted |= pvc.seat == seat);
+        self.delete_pod(seat);
+        if let Some(node) = pod.node.as_ref().filter(|_| !self.has_node(&pod)) {
+            self.delete_node(node);
+        }
+        Ok(())
+    }
+}
