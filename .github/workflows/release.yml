@@ -47,6 +47,9 @@ jobs:
       - name: Check that the tag is the workspace's version
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
 
+      - name: Take the release notes from the changelog
+        run: hack/release-notes.sh "${GITHUB_REF_NAME#v}" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME" >"$RUNNER_TEMP/notes.md"
+
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
@@ -74,4 +77,4 @@ jobs:
             PLUGINS="darwin-arm64=out/plugins/darwin-arm64 darwin-amd64=out/plugins/darwin-amd64"
 
       - name: Publish the files
-        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file CHANGELOG.md out/release/*
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/notes.md" out/release/*
