@@ -1,4 +1,4 @@
-//! Finds the voters to which the leader has no connection. etcd knows that within seconds, and Kubernetes only after a minute.
+//! Finds the voters from which the leader receives nothing. That shows within 25 s, and to Kubernetes only after a minute.
 
 use std::time::Duration;
 
@@ -18,6 +18,7 @@ const BUSY: Duration = Duration::from_secs(1);
 /// The consecutive readings without a connection after which a voter is reported. A restart of etcd takes fewer.
 const PATIENCE: u32 = 5;
 const TIMEOUT: Duration = Duration::from_secs(5);
+const RECEIVED: &str = "etcd_network_peer_received_bytes_total";
 
 /// Watches the leader's connections.
 #[derive(Debug)]
@@ -59,8 +60,8 @@ async fn work(url: String, mut voters: watch::Receiver<Vec<HexId>>, unreachable:
         } else if let Ok(page) = MetricsPage::read(&url, METRICS_PORT, TIMEOUT).await {
             misses = misses.after(&watched, &page);
         }
-        unreachable.send_replace(misses.lasting());
-        let pause = match (watched.is_empty(), misses.0.is_empty()) {
+        unreachable.send_replace(misses.at_least(PATIENCE));
+        let pause = match (watched.is_empty(), misses.at_least(1).is_empty()) {
             (true, _) => Duration::MAX,
             (false, true) => REST,
             (false, false) => BUSY,
@@ -71,23 +72,24 @@ async fn work(url: String, mut voters: watch::Receiver<Vec<HexId>>, unreachable:
     }
 }
 
-/// The voters that had no connection at the last reading, each with the number of such readings in a row.
+/// For each voter, the bytes received from it at the last reading, and the readings in a row at which they had not grown.
 #[derive(Debug, Default)]
-struct Misses(Vec<(HexId, u32)>);
+struct Misses(Vec<(HexId, Option<f64>, u32)>);
 
 impl Misses {
-    /// A member that has never connected has no sample.
+    /// A follower answers ten heartbeats a second. etcd's gauge of active peers stays up when a node dies silently.
     fn after(&self, voters: &[HexId], page: &MetricsPage) -> Self {
-        let is_active =
-            |id: &HexId| page.sum("etcd_network_active_peers", &format!("Remote=\"{:x}\"", id.0)) > Some(0.0);
-        let before = |id: HexId| self.0.iter().find(|(known, _)| *known == id).map_or(0, |(_, it)| *it);
-        let missed = voters.iter().filter(|id| !is_active(id));
-        Self(missed.map(|id| (*id, before(*id).saturating_add(1))).collect())
+        let next = |id: &HexId| {
+            let bytes = page.sum(RECEIVED, &format!("From=\"{:x}\"", id.0));
+            let same = self.0.iter().find(|(known, before, _)| known == id && *before == bytes);
+            (*id, bytes, same.map_or(0, |(.., misses)| misses.saturating_add(1)))
+        };
+        Self(voters.iter().map(next).collect())
     }
 
-    fn lasting(&self) -> Vec<HexId> {
-        let lasting = self.0.iter().filter(|(_, misses)| *misses >= PATIENCE);
-        lasting.map(|(id, _)| *id).collect()
+    fn at_least(&self, readings: u32) -> Vec<HexId> {
+        let missed = self.0.iter().filter(|(.., misses)| *misses >= readings);
+        missed.map(|(id, ..)| *id).collect()
     }
 }
 
@@ -96,21 +98,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_voter_is_unreachable_after_several_readings_and_until_it_connects() {
-        let page = |active: u8| -> MetricsPage {
-            let line = |id, value| format!("etcd_network_active_peers{{Local=\"1\",Remote=\"{id}\"}} {value}\n");
-            [line("a2", 1), line("b3", active), line("d5", 0)]
-                .concat()
-                .as_str()
-                .into()
+    fn a_voter_is_reported_while_nothing_arrives_from_it() {
+        let voters = [0xa, 0xab, 0xc].map(HexId);
+        let page = |a: u32, ab: u32| {
+            let text = format!("{RECEIVED}{{From=\"a\"}} {a}\n{RECEIVED}{{From=\"ab\"}} {ab}\n");
+            MetricsPage::from(text.as_str())
         };
-        let voters = [0xa2, 0xb3, 0xc4].map(HexId);
         let mut misses = Misses::default();
-        for _ in 0..PATIENCE {
-            assert_eq!(misses.lasting(), []);
-            misses = misses.after(&voters, &page(0));
+        for reading in 0..=PATIENCE {
+            assert_eq!(misses.at_least(PATIENCE), []);
+            misses = misses.after(&voters, &page(7, reading));
         }
-        assert_eq!(misses.lasting(), voters[1..]);
-        assert_eq!(misses.after(&voters, &page(1)).lasting(), voters[2..]);
+        // The last one has never been heard.
+        assert_eq!(misses.at_least(PATIENCE), [voters[0], voters[2]]);
+        assert_eq!(misses.after(&voters, &page(8, 99)).at_least(PATIENCE), [voters[2]]);
     }
 }
