@@ -295,7 +295,9 @@ impl SnapshotStore {
         self.check_newest_entry(&catalog).await?;
         match catalog.latest_snapshot(Timestamp::now()) {
             Ok(snapshot) => Ok((snapshot.clone(), catalog.beyond(snapshot).cloned())),
-            Err(refusal) if refusal.reason == Reason::BackupMissing => Err(self.missing(refusal)),
+            Err(refusal) if refusal.reason == Reason::BackupMissing => {
+                Err(self.missing(format_args!("{refusal}{}", self.other_clusters(cluster).await)))
+            }
             Err(refusal) => Err(refusal.into()),
         }
     }

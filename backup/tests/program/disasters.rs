@@ -94,6 +94,17 @@ async fn an_unreadable_newest_entry_does_not_make_an_older_snapshot_the_newest()
 }
 
 #[tokio::test]
+async fn a_wrong_name_is_answered_with_those_in_the_store() {
+    let world = World::new();
+    save(&world, 4, voter(), &[]).await;
+    for until in [&[][..], &["--until=end"]] {
+        let arguments = [&["resolve", "--latest-of", "other/db"], until].concat();
+        let message = world.failure(&arguments).await.message;
+        assert!(message.ends_with(&format!("the store has {CLUSTER}")), "{message}");
+    }
+}
+
+#[tokio::test]
 async fn neither_a_copy_nor_a_rolled_back_cluster_prunes_the_snapshots_of_the_original() {
     let world = World::new();
     let nightly = |instance| ["--schedule", "nightly", "--keep-last", "1", "--instance", instance];

@@ -146,7 +146,12 @@ impl<'a> Route<'a> {
                 Err(error) => return Err(error),
             };
             let Some(pause) = pauses.next().filter(|_| is_due && begin.elapsed() < limit) else {
-                return Err(wanted.explain(route.blame(error), &route.history, Timestamp::now()));
+                let error = wanted.explain(route.blame(error), &route.history, Timestamp::now());
+                let others = match route.history.snapshots.is_empty() {
+                    true => store.other_clusters(wanted.cluster).await,
+                    false => String::new(),
+                };
+                return Err(BackupError::new(error.reason, format!("{error}{others}")));
             };
             tracing::info!("waiting for the archiver to store {}", wanted.target.describe());
             tokio::time::sleep(pause).await;
