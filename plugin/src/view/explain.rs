@@ -11,6 +11,7 @@ use muster_api::Reason;
 
 use super::detail::ClusterDetail;
 use super::messages::{Line, Printed, grouped, split};
+use super::notices::notices;
 use super::rank::{Rank, affected_pod, rank};
 use super::wait::{Waiting, is_settled};
 use crate::failure_modes::{FailureMode, Subject, about, reason};
@@ -50,6 +51,9 @@ pub(crate) fn explain(shown: &ClusterDetail, waits: &[Waiting], kubectl: &Kubect
             block.push_str(&entry.advice(&Subject { kubectl, cluster, pod }));
         }
         blocks.push(block);
+    }
+    for notice in notices(shown, kubectl) {
+        blocks.push(paragraph("", &notice.message) + &paragraph("  What to do: ", &notice.advice));
     }
     if !others.is_empty() {
         blocks.push(format!("{}\n{others}", paint(HEAD, "Also reported:")));

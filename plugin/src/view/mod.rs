@@ -7,6 +7,7 @@ pub(crate) mod explain;
 #[cfg(test)]
 pub(crate) mod golden;
 pub(crate) mod messages;
+pub(crate) mod notices;
 pub(crate) mod rank;
 pub(crate) mod seat;
 #[cfg(test)]

@@ -16,6 +16,7 @@ use crate::text::{bytes, percent};
 use crate::view::conditions::{TROUBLES, is_complaint};
 use crate::view::detail::ClusterDetail;
 use crate::view::messages::split;
+use crate::view::notices::notices;
 use crate::view::rank::affected_pod;
 
 /// Database size, in percent of the quota, that triggers a warning.
@@ -99,6 +100,8 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
         restored,
     ];
     let mut found: Vec<_> = checks.iter().flat_map(|check| check(examined)).collect();
+    let notices = notices(examined.detail, examined.kubectl).into_iter();
+    found.extend(notices.map(|notice| Diagnosis::warning(notice.message, notice.advice)));
     found.sort_by_key(|diagnosis| std::cmp::Reverse(diagnosis.severity));
     found
 }

@@ -122,3 +122,18 @@ fn a_member_that_is_probably_lost_comes_first_with_the_command_that_replaces_it(
     let (first, _) = words.split_once("db: Degraded").unwrap();
     assert!(first.contains("kubectl muster replace db db-2 -n apps"), "{shown}");
 }
+
+#[test]
+fn a_ready_cluster_still_shows_a_failed_rollback_and_a_user_that_is_stuck() {
+    use serde_json::{from_value, json};
+    let mut shown = detail_of(&healthy());
+    shown.cluster.rollback = from_value(json!({ "order": "o", "phase": "Failed", "message": "No segment." })).unwrap();
+    let user = |name, reason| json!({ "name": name, "ready": false, "reason": reason, "message": "No Secret." });
+    shown.users = from_value(json!([user("shop", "UserSecretFailed"), user("new", "UserPending")])).unwrap();
+    let text = explain(&shown, &[], &Kubectl::new("apps"), NOW);
+    assert!(text.contains("rollback failed: No segment.") && text.contains("User shop is not ready: No Secret."));
+    assert!(
+        text.matches("What to do:").count() == 2 && !text.contains("User new"),
+        "{text}"
+    );
+}
