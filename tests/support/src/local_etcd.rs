@@ -178,10 +178,11 @@ impl LocalEtcd {
             }
             self.spawn(index)?;
         }
+        let is_refusal = |error: &str| error.contains("user name is empty") || error.contains("permission denied");
         for (index, member) in self.members.iter().enumerate() {
             let serves = async || match self.connect(index).await?.get("\0", None).await {
                 // With authentication on, etcd refuses the read once it has started.
-                Err(error) if error.to_string().contains("user name is empty") => Ok(()),
+                Err(error) if is_refusal(&error.to_string()) => Ok(()),
                 answer => Ok(answer.map(drop)?),
             };
             let served = until("etcd to serve", secs(120), serves).await;
