@@ -18,7 +18,8 @@ fn sources(folder: &Path) -> Vec<PathBuf> {
         .into_iter()
         .filter(rust)
         .filter(|path| !path.ends_with("tests.rs"));
-    files.chain(folders.iter().flat_map(|folder| sources(folder))).collect()
+    let folders = folders.iter().filter(|folder| !folder.ends_with("tests"));
+    files.chain(folders.flat_map(|folder| sources(folder))).collect()
 }
 
 /// The words after `Reason::` in those files.
