@@ -1,5 +1,6 @@
 //! Snapshots, continuous backups, restores and rollbacks.
 
+mod causes;
 mod continuous;
 mod cut_connection;
 mod injected_sidecars;
@@ -32,4 +33,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     restore_from_other_tools::SCENARIOS,
     continuous::SCENARIOS,
     rollback::SCENARIOS,
+    causes::SCENARIOS,
 ];

@@ -15,10 +15,11 @@ use crate::wait::{secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "network-policy",
-    "an enforced NetworkPolicy: 1→3→5→3; outsiders reach no peer port; only chosen clients connect; it can be disabled",
+    "an enforced NetworkPolicy: 1→3→5→3; outsiders reach no peer port; only chosen clients connect; denied egress is reported",
     network_policy
 )
 .alone()
+.within(600)
 .needs(&[Tool::KubeRouter])];
 
 /// Time for a node to act on a changed policy.
@@ -43,6 +44,7 @@ async fn network_policy(cx: &Ctx) -> Result<()> {
         demo.scale(size, By::Scale).await?;
     }
     with_tls(cx).await?;
+    without_egress(cx).await?;
     cx.step("clients from the pods of the other cluster alone");
     let from = json!([{ "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "other" } } }]);
     set(cx, json!({ "clientsFrom": from, "metricsFrom": from })).await?;
@@ -85,6 +87,20 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     reached(&secure, &[(2379, true), (2380, false), (2384, false), (2385, false)]).await?;
     set_on(&secure, json!({ "policy": "Disabled" })).await?;
     reached(&secure, &[(2380, true), (2384, true), (2385, true)]).await
+}
+
+/// The agents of a new cluster cannot reach the API server, and so cannot report that.
+async fn without_egress(cx: &Ctx) -> Result<()> {
+    let closed = cx.cluster("closed").without_tls();
+    let policy = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "no-egress" },
+        "spec": { "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "closed" } }, "policyTypes": ["Egress"] },
+    });
+    cx.kubectl.apply(&policy).await?;
+    closed.apply(3).await?;
+    cx.note(closed.says("Ready", "kubernetes.default.svc:443", secs(75)).await?);
+    cx.kubectl.run_line("delete networkpolicy no-egress").await?;
+    closed.converged(3, secs(120)).await.map(drop)
 }
 
 async fn set(cx: &Ctx, network: Value) -> Result<()> {

@@ -2,6 +2,7 @@
 
 mod behind_backup;
 mod drill;
+mod empty_volumes;
 mod healing;
 mod last_copy;
 mod missing_etcdutl;
@@ -20,4 +21,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     behind_backup::SCENARIOS,
     stranded_pod::SCENARIOS,
     silent_node::SCENARIOS,
+    empty_volumes::SCENARIOS,
 ];

@@ -1,5 +1,6 @@
 //! Helpers that scenarios of several areas use.
 
+mod advice;
 pub(crate) mod application;
 pub(crate) mod archive;
 pub(crate) mod backups;

@@ -9,6 +9,7 @@ use crate::churn::Observation;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::reissue_certificates;
 use crate::scenarios::shared::tls::{ask, plain, secret};
 use crate::wait::{secs, until, until_every};
@@ -36,7 +37,31 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         secrets_lost
     )
     .within(900),
+    scenario!(
+        Hard,
+        "tls-client-secret",
+        "the clients' Secret of an idle cluster is deleted, and is back within a minute; without the CA, the status has a command",
+        client_secret
+    ),
 ];
+
+async fn client_secret(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    cluster.reported(&cluster.create(1).await?).await?;
+    let before = secret(cx, "demo-client-tls").await?;
+    cx.kubectl.run_line("delete secret demo-client-tls").await?;
+    let after = until("the Secret", secs(60), async || secret(cx, "demo-client-tls").await).await?;
+    ensure!(after["ca.crt"] == before["ca.crt"], "the CA has changed");
+    // This reads the Secret again.
+    cluster.converged(1, secs(10)).await?;
+
+    cx.kubectl.run_line("delete secret demo-client-tls demo-ca").await?;
+    let said = cluster.says("Degraded", "demo-ca is missing too", secs(60)).await?;
+    ensure!(secret(cx, "demo-ca").await.is_err(), "the CA was replaced");
+    Plugin::new(cx)?.follow(&said, "annotate").await?;
+    until("the Secret", secs(180), async || secret(cx, "demo-client-tls").await).await?;
+    cluster.converged(1, secs(120)).await.map(drop)
+}
 
 async fn tls(cx: &Ctx) -> Result<()> {
     let (cluster, other) = (cx.cluster("demo").with_tls(), cx.cluster("other").with_tls());

@@ -11,7 +11,8 @@ use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::backups::{object, volume};
-use crate::scenarios::shared::steps::{apply_version, patch, sleep_and_wake};
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::{apply_version, has_event, patch, sleep_and_wake};
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{holds, secs, until};
 use crate::world::SYSTEM;
@@ -26,6 +27,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .within(600)
     .per_commit(&[Variant::Pinned]),
+    scenario!(
+        Hard,
+        "upgrade-skips-backup",
+        "the backup before an upgrade cannot finish, and the command in the status skips it",
+        skips_its_backup
+    ),
     scenario!(
         Hard,
         "half-way-to-3-6",
@@ -199,10 +206,21 @@ async fn backed_up(cx: &Ctx) -> Result<()> {
 
     ask_version(&alone, &after).await?;
     runs(&alone, &after).await?;
-    until("the warning", secs(20), async || {
-        let events = cx.kubectl.run_line("get events.events.k8s.io -o json").await?;
-        ensure!(events.contains("UpgradedWithoutBackup"), "there is none");
-        Ok(())
-    })
-    .await
+    has_event(cx, "UpgradedWithoutBackup").await
+}
+
+async fn skips_its_backup(cx: &Ctx) -> Result<()> {
+    let (cluster, versions) = (&cx.cluster("demo"), &cx.world.versions);
+    let (before, after) = (&versions.number("newest-3.5")?, &versions.number("newest-3.6")?);
+    apply_version(cluster, 1, Some(before)).await?;
+    cluster.converged(1, secs(180)).await?;
+    let template = json!({ "clusterName": cluster.name(), "store": { "claimName": "missing" } });
+    let schedule = json!({ "schedule": "0 0 1 1 *", "template": template });
+    cx.kubectl
+        .apply(&object("EtcdBackupSchedule", "stuck", schedule))
+        .await?;
+    ask_version(cluster, after).await?;
+    let said = cluster.says("Ready", "To skip the backup", secs(60)).await?;
+    Plugin::new(cx)?.follow(&said, "annotate").await?;
+    runs(cluster, after).await
 }

@@ -7,6 +7,7 @@ mod fleet;
 mod guard;
 mod killed_nodes;
 mod rotated_nodes;
+mod scale_down;
 mod subject;
 
 use crate::scenario::{Scenario, Variant, scenario};
@@ -28,6 +29,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .alone()
     .within(2100),
+    scenario!(
+        Hard,
+        "healed-and-scaled",
+        "one of four members loses its node, which the status names early; the scale-down to 3 finishes after the healing",
+        scale_down::during_healing
+    )
+    .alone()
+    .within(900),
     scenario!(
         Bench,
         "node-healed",
