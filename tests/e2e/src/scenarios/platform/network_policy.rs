@@ -9,29 +9,44 @@ use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::backups::secret;
 use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
-    "network-policy",
-    "an enforced NetworkPolicy: 1→3→5→3; outsiders reach no peer port; only chosen clients connect; denied egress is reported",
-    network_policy
-)
-.alone()
-.within(600)
-.needs(&[Tool::KubeRouter])];
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Hard,
+        "network-policy",
+        "an enforced NetworkPolicy: 1→3→5→3; outsiders reach no peer port; only chosen clients connect; it can be disabled",
+        network_policy
+    )
+    .alone()
+    .needs(&[Tool::KubeRouter]),
+    scenario!(
+        Hard,
+        "egress-denied",
+        "the agents of a new cluster cannot reach the API server, and the status names its host and port",
+        without_egress
+    )
+    .alone()
+    .needs(&[Tool::KubeRouter]),
+];
 
 /// Time for a node to act on a changed policy.
 const NOTICED: std::time::Duration = secs(20);
 
-async fn network_policy(cx: &Ctx) -> Result<()> {
+async fn enforce(cx: &Ctx) -> Result<()> {
     cx.step("NetworkPolicies are enforced from now on");
     Bed::find()?.call(&["policies", "up"]).await?;
     cx.at_end("policies down", async {
         Bed::find()?.call(&["policies", "down"]).await?;
         Ok(())
     });
+    Ok(())
+}
+
+async fn network_policy(cx: &Ctx) -> Result<()> {
+    enforce(cx).await?;
     let (demo, other) = (cx.cluster("demo").without_tls(), cx.cluster("other").without_tls());
     demo.create(1).await?;
     other.create(1).await?;
@@ -44,7 +59,6 @@ async fn network_policy(cx: &Ctx) -> Result<()> {
         demo.scale(size, By::Scale).await?;
     }
     with_tls(cx).await?;
-    without_egress(cx).await?;
     cx.step("clients from the pods of the other cluster alone");
     let from = json!([{ "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "other" } } }]);
     set(cx, json!({ "clientsFrom": from, "metricsFrom": from })).await?;
@@ -89,18 +103,30 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     reached(&secure, &[(2380, true), (2384, true), (2385, true)]).await
 }
 
-/// The agents of a new cluster cannot reach the API server, and so cannot report that.
 async fn without_egress(cx: &Ctx) -> Result<()> {
+    enforce(cx).await?;
     let closed = cx.cluster("closed").without_tls();
     let policy = json!({
         "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "no-egress" },
         "spec": { "podSelector": { "matchLabels": { "etcd.etcd.io/cluster": "closed" } }, "policyTypes": ["Egress"] },
     });
     cx.kubectl.apply(&policy).await?;
-    closed.apply(3).await?;
+    // A policy reaches a new pod with a delay, and leaves open connections alone. So the pod waits for a Secret first.
+    let gate = json!({
+        "name": "gate", "image": format!("gcr.io/etcd-development/etcd:{}", cx.version),
+        "command": ["etcd", "--version"], "envFrom": [{ "secretRef": { "name": "gate" } }],
+    });
+    let mut manifest = closed.manifest(1);
+    manifest["spec"]["podTemplate"] = json!({ "spec": { "initContainers": [gate] } });
+    cx.kubectl.apply(&manifest).await?;
+    until("an address", secs(60), async || closed.address(0).await).await?;
+    tokio::time::sleep(NOTICED / 4).await;
+    secret(cx, "gate", &json!({})).await?;
     cx.note(closed.says("Ready", "kubernetes.default.svc:443", secs(75)).await?);
     cx.kubectl.run_line("delete networkpolicy no-egress").await?;
-    closed.converged(3, secs(120)).await.map(drop)
+    closed.converged(1, secs(120)).await?;
+    // The agent's watches may still be backing off. It would then miss the namespace's deletion, and delay that.
+    closed.scale(0, By::Patch).await.map(drop)
 }
 
 async fn set(cx: &Ctx, network: Value) -> Result<()> {
