@@ -206,12 +206,11 @@ impl DesiredCluster {
             .iter()
             .filter_map(|seat| seat.version.as_ref()?.parse::<Version>().ok());
         let version = versions.max().filter(|_| self.versions.holds_growth)?;
-        let namespace = self.spec.namespace.iter().map(|name| format!(" -n {name}"));
         Some(format!(
             "The downgrade admits no new member yet, so revert it until all members vote: kubectl patch etcdcluster {}{} \
              --type merge -p '{{\"spec\":{{\"version\":\"{version}\"}}}}'",
             self.spec.names,
-            namespace.collect::<String>()
+            self.spec.namespace_flag()
         ))
     }
 

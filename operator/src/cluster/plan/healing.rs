@@ -241,14 +241,8 @@ impl Scene<'_> {
         format!(
             "kubectl muster replace {} {seat}{}",
             self.cluster.spec.names,
-            self.namespace()
+            self.cluster.spec.namespace_flag()
         )
-    }
-
-    /// The namespace flag of a command.
-    fn namespace(&self) -> String {
-        let namespace = self.cluster.spec.namespace.iter();
-        namespace.map(|namespace| format!(" -n {namespace}")).collect()
     }
 
     /// The operator's order for a seat, or what forbids one.

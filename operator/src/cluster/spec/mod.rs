@@ -264,6 +264,13 @@ impl ValidSpec {
         self.auth.is_some_and(|wanted| !settled(wanted))
     }
 
+    /// The namespace flag of a command in a message, after a space.
+    pub(crate) fn namespace_flag(&self) -> String {
+        self.namespace
+            .as_ref()
+            .map_or_else(String::new, |name| format!(" -n {name}"))
+    }
+
     /// Whether the data is deleted with the EtcdCluster.
     pub(crate) fn deletes_data_with_cluster(&self) -> bool {
         self.pvc.is_none() || self.when_deleted == Retention::Delete

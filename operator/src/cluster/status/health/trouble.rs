@@ -124,8 +124,7 @@ impl HealthInput<'_> {
 
     /// A command of the plugin for the cluster's namespace. kubectl accepts no flag before a plugin's name.
     fn muster(&self, arguments: &str) -> String {
-        let namespace = self.cluster.spec.namespace.iter().map(|name| format!(" -n {name}"));
-        format!("kubectl muster {arguments}{}", namespace.collect::<String>())
+        format!("kubectl muster {arguments}{}", self.cluster.spec.namespace_flag())
     }
 
     /// The message about a cluster that was copied from another namespace together with its volumes.
