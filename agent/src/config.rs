@@ -14,6 +14,9 @@ pub(crate) struct Config {
     /// Name of the cluster and of its StatefulSet.
     #[arg(long, env = "MUSTER_CLUSTER")]
     pub(crate) cluster: String,
+    /// Name of the StatefulSet's headless Service: NAME-peer, which is the default, or NAME-headless.
+    #[arg(long, env = "MUSTER_PEER_SERVICE")]
+    pub(crate) peer_service: Option<String>,
     /// Name of this pod.
     #[arg(long, env = "POD_NAME")]
     pub(crate) pod: String,
@@ -58,7 +61,7 @@ pub(crate) struct Config {
 impl Config {
     /// The names of the cluster's objects.
     pub(crate) fn names(&self) -> Names {
-        Names::new(&self.cluster)
+        Names::new(&self.cluster).with_peer_service(self.peer_service.as_deref())
     }
 
     /// Every address of this pod, the first one first.

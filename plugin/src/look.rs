@@ -35,6 +35,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
     let cluster = cluster(kubernetes, name).await?;
     let (pods, set) = tokio::try_join!(pods(kubernetes, &names), stateful_set(kubernetes, &names))?;
     let set = set.filter(|set| belongs(&set.metadata, &cluster));
+    let names = set.iter().fold(names, Names::as_in);
     let nodes: BTreeSet<_> = pods
         .values()
         .filter_map(|pod| pod.spec.as_ref()?.node_name.clone())

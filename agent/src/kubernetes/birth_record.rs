@@ -130,7 +130,7 @@ impl BirthStore {
                 joins: record.joins.clone().into_iter().filter(|_| !anew).collect(),
                 begun: false,
                 adopts: record.adopts && !anew,
-                ..record
+                ..record.with_peer_service(&self.api.config.names())
             })
         })
         .await
@@ -166,7 +166,7 @@ impl BirthStore {
                 recover: None,
                 predecessors,
                 begun: false,
-                ..record
+                ..record.with_peer_service(&self.api.config.names())
             })
         })
         .await
@@ -303,7 +303,7 @@ impl BirthStore {
                 abandoned: known.abandoned.filter(|id| *id != cluster_id),
                 recover: None,
                 begun: false,
-                ..known
+                ..known.with_peer_service(&names)
             };
             let object = ConfigMap {
                 metadata: ObjectMeta {
@@ -336,7 +336,7 @@ impl BirthStore {
                 }),
                 namespace,
                 transport,
-                ..record
+                ..record.with_peer_service(&self.api.config.names())
             }
             .with_own_token_key(own_token_key)),
             _ => Err(BirthFailure::Changed("it already names a cluster")),

@@ -14,6 +14,7 @@ pub(crate) type MockApi = Handle<Request<Body>, Response<Body>>;
 pub(crate) fn config() -> Config {
     Config {
         cluster: "c".into(),
+        peer_service: None,
         pod: "c-0".into(),
         namespace: "ns".into(),
         pod_uid: "p".into(),

@@ -10,7 +10,6 @@ use kube::ResourceExt;
 use muster_api::crd::healing::DOWN_SINCE;
 use muster_api::crd::status::{EtcdClusterStatus, SeatStatus};
 use muster_api::protocol::birth::{BirthRecord, Founding};
-use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement::REPLACE;
 use muster_api::protocol::workload;
 use muster_api::values::version::MinorVersion;
@@ -185,7 +184,7 @@ impl UnderWay {
             has_successor || published.seats.iter().any(reports_outage)
         });
         let unformed = record_shows(&|record| !matches!(record.effective().phase, Founding::Formed(_)));
-        let names = Names::new(observed.cluster.name_any());
+        let names = observed.names();
         let is_wanted = |seat: &&SeatStatus| names.seat_of_pod(&seat.name).is_some_and(|it| i64::from(it) < replicas);
         let versions = published.seats.iter().filter(is_wanted);
         let minors: BTreeSet<_> = versions

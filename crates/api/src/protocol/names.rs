@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use k8s_openapi::api::apps::v1::StatefulSet;
+
 use crate::digest;
 
 /// The API group of everything that Muster defines.
@@ -151,14 +153,37 @@ pub const MAX_NAME_LENGTH: usize = 52;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Names {
     cluster: String,
+    /// Whether the peer Service is `NAME-headless`, as in the etcd chart, instead of `NAME-peer`.
+    headless: bool,
 }
 
 impl Names {
-    /// Names for the cluster called `cluster`.
+    /// Names for the cluster called `cluster`, with the default peer Service.
     pub fn new(cluster: impl Into<String>) -> Self {
         Self {
             cluster: cluster.into(),
+            headless: false,
         }
+    }
+
+    /// These names, with the peer Service `NAME-headless`.
+    #[must_use]
+    pub fn headless(self) -> Self {
+        Self { headless: true, ..self }
+    }
+
+    /// These names, with the peer Service that a StatefulSet, a birth record or a pod names. Any name but `NAME-headless`
+    /// gives the default, so none of them can make Muster write or trust an arbitrary Service.
+    #[must_use]
+    pub fn with_peer_service(self, service: Option<&str>) -> Self {
+        let headless = service == Some(&self.clone().headless().peer_service());
+        Self { headless, ..self }
+    }
+
+    /// These names, with the peer Service of the cluster's StatefulSet.
+    #[must_use]
+    pub fn as_in(self, set: &StatefulSet) -> Self {
+        self.with_peer_service(set.spec.as_ref().and_then(|spec| spec.service_name.as_deref()))
     }
 
     /// The cluster's own name.
@@ -186,9 +211,14 @@ impl Names {
         format!("{}-members", self.cluster)
     }
 
-    /// The headless Service that gives each pod its name.
+    /// The headless Service that gives each pod its name. It is part of the peer URLs, and so of the data.
     pub fn peer_service(&self) -> String {
-        format!("{}-peer", self.cluster)
+        format!("{}-{}", self.cluster, if self.headless { "headless" } else { "peer" })
+    }
+
+    /// The peer Service, unless it is the default. The birth record and the agents' environment name only that.
+    pub fn other_peer_service(&self) -> Option<String> {
+        self.headless.then(|| self.peer_service())
     }
 
     /// The ConfigMap that holds the birth record.
@@ -390,6 +420,16 @@ mod tests {
             Some(2)
         );
         assert_eq!(names.seat_of_peer_url("http://db-2.db-peer:2380"), Some(2));
+    }
+
+    #[test]
+    fn only_the_recorded_peer_service_has_seats() {
+        let names = Names::new("db").with_peer_service(Some("db-headless"));
+        assert_eq!(names.seat_of_peer_url("http://db-2.db-headless:2380"), Some(2));
+        assert_eq!(names.seat_of_peer_url("http://db-2.db-peer:2380"), None);
+        for other in [None, Some("db-peer"), Some("other-headless"), Some("")] {
+            assert_eq!(names.clone().with_peer_service(other), Names::new("db"), "{other:?}");
+        }
     }
 
     #[test]

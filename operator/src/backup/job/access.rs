@@ -45,7 +45,8 @@ pub(crate) struct Access {
 
 impl Access {
     pub(crate) fn new(cluster: &EtcdCluster, set: &StatefulSet) -> Self {
-        let (names, namespace) = (Names::new(cluster.name_any()), cluster.namespace().unwrap_or_default());
+        let names = Names::new(cluster.name_any()).as_in(set);
+        let namespace = cluster.namespace().unwrap_or_default();
         let template = set.spec.as_ref().map(|spec| &spec.template);
         let reason = cluster.status.as_ref().and_then(|status| status.reason.as_deref());
         Self {

@@ -48,7 +48,7 @@ impl Target<'_> {
             (Dependent::Account, Some(&account.metadata)),
             (Dependent::Role, Some(&role.metadata)),
             (Dependent::Binding, Some(&binding.metadata)),
-            (Dependent::Peers, Some(&peers.metadata)),
+            (Dependent::of_peers(objects), Some(&peers.metadata)),
             (Dependent::Clients, Some(&clients.metadata)),
             (Dependent::Budget, Some(&budget.metadata)),
             (Dependent::Policy, policy.as_ref()),

@@ -9,6 +9,8 @@
 //! Editing an object changes its version, and a deleted object has none.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kube::ResourceExt;
+use muster_api::Names;
 use serde_json::json;
 use sha1::{Digest, Sha1};
 
@@ -25,6 +27,19 @@ pub(crate) enum Dependent {
     Budget,
     /// The NetworkPolicy, which the spec may disable.
     Policy,
+    /// The peer Service of a cluster that comes from the etcd chart, in place of `Peers`.
+    HeadlessPeers,
+}
+
+impl Dependent {
+    /// The kind of a cluster's peer Service.
+    pub(crate) fn of_peers(wanted: &Dependents) -> Self {
+        let (clients, peers) = (wanted.clients.name_any(), wanted.peers.name_any());
+        match Names::new(clients).headless().peer_service() == peers {
+            true => Self::HeadlessPeers,
+            false => Self::Peers,
+        }
+    }
 }
 
 #[cfg(test)]
@@ -42,7 +57,7 @@ impl Dependent {
 
 /// A version for each dependent that exists.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct DependentVersions([Option<u64>; 7]);
+pub(crate) struct DependentVersions([Option<u64>; 8]);
 
 impl DependentVersions {
     /// Records an object's version, or its absence. Returns whether that is a change.
@@ -72,10 +87,12 @@ impl DependentVersions {
             policy,
         } = wanted;
         let needed = Dependent::Policy as usize + usize::from(policy.is_some());
-        if self.0[..needed].contains(&None) {
+        let mut versions = self.0[..=Dependent::Policy as usize].to_vec();
+        versions[Dependent::Peers as usize] = self.0[Dependent::of_peers(wanted) as usize];
+        if versions[..needed].contains(&None) {
             return None;
         }
-        let all = json!([account, role, binding, peers, clients, budget, policy, self.0]);
+        let all = json!([account, role, binding, peers, clients, budget, policy, versions]);
         Some(format!("{:016x}", hash(&all.to_string())))
     }
 }

@@ -130,6 +130,8 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
         value("MUSTER_CLUSTER", cluster.spec.names.cluster()),
         value(ETCD_IMAGE, &cluster.spec.pods.image),
     ];
+    let peer_service = cluster.spec.names.other_peer_service();
+    env.extend(peer_service.map(|name| value("MUSTER_PEER_SERVICE", &name)));
     if !cluster.spec.pods.options.is_empty() {
         env.push(value(
             ETCD_OPTIONS,

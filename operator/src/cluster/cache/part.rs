@@ -201,8 +201,11 @@ impl DependentKind for RoleBinding {
 
 impl DependentKind for Service {
     fn places(names: &Names) -> Vec<(Dependent, String)> {
-        let clients = names.client_service().to_owned();
-        vec![(Dependent::Peers, names.peer_service()), (Dependent::Clients, clients)]
+        vec![
+            (Dependent::Peers, names.peer_service()),
+            (Dependent::HeadlessPeers, names.clone().headless().peer_service()),
+            (Dependent::Clients, names.client_service().to_owned()),
+        ]
     }
 }
 

@@ -4,7 +4,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Resource, ResourceExt};
 use muster_api::HexId;
-use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::tls::Tls;
 use muster_api::protocol::birth::BirthRecord;
@@ -33,6 +33,8 @@ pub(crate) struct ExistingData {
     /// The IDs of the etcd clusters that this one has replaced in a recovery.
     pub(super) predecessors: Vec<HexId>,
     pub(super) under_way: UnderWay,
+    /// The peer Service in the members' URLs, unless it is the default.
+    pub(super) peer_service: Option<String>,
 }
 
 /// A spec that is safe to apply to the existing data now.
@@ -68,6 +70,7 @@ impl ExistingData {
             under_way: UnderWay::of(observed, published).with(Operation::Migration, migration.in_progress),
             migration,
             predecessors: predecessors(set, record),
+            peer_service: observed.names().other_peer_service(),
         }
     }
 
@@ -90,7 +93,7 @@ impl ExistingData {
         if transport.is_none_or(|transport| self.reached.comes_before(transport)) {
             wanted.tls = self.reached.default_tls().map_err(Invalid::UnknownTransport)?;
         }
-        let mut spec = validate(cluster, &wanted)?;
+        let mut spec = self.validate(cluster, &wanted)?;
         let target = Target {
             version: spec.version,
             upstream: wanted.image.is_none() && wanted.repository.is_none(),
@@ -107,7 +110,7 @@ impl ExistingData {
             (wanted.image, wanted.repository) = (Some(present.image), None);
             (wanted.etcd_options, wanted.storage.quota) = (present.options, None);
             versions.next = Some(present.next);
-            spec = validate(cluster, &wanted)?;
+            spec = self.validate(cluster, &wanted)?;
         }
         self.migration.check(&spec, self.version.present_options())?;
         let hold = self.under_way.hold(Operation::Hibernation);
@@ -115,6 +118,13 @@ impl ExistingData {
             return Err(Invalid::HibernationDuringMigration);
         }
         Ok(ResolvedSpec { spec, versions })
+    }
+
+    /// Validates a spec, and adds the settings that come from the existing objects.
+    fn validate(&self, cluster: &EtcdCluster, wanted: &EtcdClusterSpec) -> Result<ValidSpec, Invalid> {
+        let mut spec = validate(cluster, wanted)?;
+        spec.names = spec.names.with_peer_service(self.peer_service.as_deref());
+        Ok(spec)
     }
 
     /// Whether the change to this version begins a minor upgrade that a backup has to precede.

@@ -7,7 +7,6 @@ use kube::ResourceExt;
 use muster_api::crd::migration::Migration;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::protocol::birth::key;
-use muster_api::protocol::names::Names;
 use muster_api::protocol::transport::Transport;
 use muster_api::values::flags::limits::QUOTA;
 
@@ -44,7 +43,7 @@ impl MigrationState {
         let in_progress = match record {
             Some(record) => joins(record).is_some(),
             None => {
-                let names = Names::new(observed.cluster.name_any());
+                let names = observed.names();
                 asked.is_some() && (published.cluster_id.is_none() || without_seat(&names, published) > 0)
             }
         };

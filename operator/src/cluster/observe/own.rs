@@ -2,14 +2,32 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
+use kube::ResourceExt;
+use muster_api::protocol::birth::key;
 use muster_api::protocol::birth::rollback::REQUEST;
-use muster_api::protocol::names::CLUSTER_LABEL;
+use muster_api::protocol::names::{CLUSTER_LABEL, Names};
 use muster_api::protocol::orders::rollback::RollbackStatus;
 
 use super::ObservedCluster;
 use crate::k8s::ownership::belongs_to;
 
 impl ObservedCluster {
+    /// The cluster's names, with the peer Service of its StatefulSet or, without one, of its birth record.
+    pub(crate) fn names(&self) -> Names {
+        match self.own_set() {
+            Some(set) => Names::new(self.cluster.name_any()).as_in(set),
+            None => self.recorded_names(),
+        }
+    }
+
+    /// The cluster's names, with the peer Service of its birth record.
+    pub(crate) fn recorded_names(&self) -> Names {
+        let recorded = self
+            .own_record()
+            .and_then(|it| it.data.as_ref()?.get(key::PEER_SERVICE));
+        Names::new(self.cluster.name_any()).with_peer_service(recorded.map(String::as_str))
+    }
+
     /// The birth record, if it is the cluster's.
     pub(crate) fn own_record(&self) -> Option<&ConfigMap> {
         let record = self.record.as_ref();

@@ -70,11 +70,14 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
     let scale = cluster.spec.revision_scale;
     let scale = scale.map(|scale| (key::REVISION_SCALE.to_owned(), scale.name().to_owned()));
     let create = |record: BirthRecord| {
-        RecordStep::create(BirthRecord {
-            restore: cluster.spec.snapshot.clone(),
-            unknown: home.into_iter().chain(scale).collect(),
-            ..record
-        })
+        RecordStep::create(
+            BirthRecord {
+                restore: cluster.spec.snapshot.clone(),
+                unknown: home.into_iter().chain(scale).collect(),
+                ..record
+            }
+            .with_peer_service(&cluster.spec.names),
+        )
     };
     let Some(record) = input.record else {
         return Ok(match input.cluster_id {

@@ -1,7 +1,6 @@
 //! Gathers the facts for the [gate](muster_api::gate), and words its holds for the status.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::crd::status::EtcdClusterStatus;
@@ -16,7 +15,7 @@ use crate::cluster::observe::{ObservedCluster, PodView, PvcView};
 
 /// The copies of the cluster's data. They do not depend on a valid spec.
 pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> Copies {
-    let (names, record) = (Names::new(observed.cluster.name_any()), observed.record.as_ref());
+    let (names, record) = (observed.names(), observed.record.as_ref());
     let pod = |pod: &PodView| PodFacts {
         uid: pod.uid.clone(),
         scheduled: pod.node.is_some(),

@@ -90,7 +90,7 @@ pub(crate) fn plan(
     let scene = Scene {
         observed,
         published: observed.published(),
-        names: Names::new(observed.cluster.name_any()),
+        names: observed.names(),
         record: data.and_then(|data| BirthRecord::from_data(data).ok()),
         job,
         text: text.unwrap_or_default(),

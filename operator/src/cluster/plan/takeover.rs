@@ -5,8 +5,8 @@
 //! the cluster. Its immutable fields must match the spec, which is checked before anything is written.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
+use muster_api::protocol::birth::key;
 
 use crate::cluster::observe::stateful_set::pvc_template;
 use crate::cluster::observe::{ObservedCluster, format_v1};
@@ -20,7 +20,7 @@ use crate::k8s::ownership::{self, Blocked};
 pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(), Blocked> {
     if let Some(set) = &observed.set {
         ownership::check("StatefulSet", &set.metadata, cluster.identity())?;
-        let problem = problem(set, observed.record.as_ref(), cluster, observed.legacy_selector);
+        let problem = problem(set, observed, cluster);
         return problem.map_or(Ok(()), |problem| {
             let name = set.name_any();
             Err(Blocked::Unfit { name, problem })
@@ -41,12 +41,8 @@ pub(crate) fn check(observed: &ObservedCluster, cluster: &ValidSpec) -> Result<(
 }
 
 /// Why the cluster cannot use the StatefulSet, and the remedy.
-fn problem(
-    set: &StatefulSet,
-    record: Option<&ConfigMap>,
-    cluster: &ValidSpec,
-    legacy_selector: bool,
-) -> Option<String> {
+fn problem(set: &StatefulSet, observed: &ObservedCluster, cluster: &ValidSpec) -> Option<String> {
+    let record = observed.record.as_ref();
     let (names, spec) = (&cluster.names, set.spec.as_ref()?);
     let selector = spec.selector.match_labels.clone().unwrap_or_default();
     let remedy = match pvc_template(spec) {
@@ -56,7 +52,7 @@ fn problem(
              different name"
         }
     };
-    if selector != format_v1::selector(names, legacy_selector) {
+    if selector != format_v1::selector(names, observed.legacy_selector) {
         return Some(format!(
             "its selector is immutable and differs from {}. {remedy}",
             names.selector_text()
@@ -65,10 +61,14 @@ fn problem(
     if ownership::controller(&set.metadata).is_some() {
         return None;
     }
-    if spec.service_name.as_deref() != Some(&names.peer_service()) {
+    let is_claimed = record.is_some_and(|it| it.data.iter().any(|data| data.contains_key(key::CLUSTER_ID)));
+    let service = match is_claimed {
+        true => observed.recorded_names().peer_service(),
+        false => names.peer_service(),
+    };
+    if spec.service_name.as_ref() != Some(&service) {
         return Some(format!(
-            "its serviceName is immutable and differs from {}. {remedy}",
-            names.peer_service()
+            "its serviceName is immutable and differs from {service}. {remedy}"
         ));
     }
     if !record.is_some_and(|record| ownership::is_labelled(&record.metadata, names.cluster())) {
@@ -189,6 +189,23 @@ mod tests {
             let said = refusal(&other, &cluster(|_| ()));
             assert!(said.contains("etcd.etcd.io/cluster=db"), "{said}");
         }
+    }
+
+    #[test]
+    fn the_peer_service_is_that_of_the_stateful_set_and_outlives_it_in_the_birth_record() {
+        let mut observed = left();
+        observed.set.as_mut().unwrap().spec.as_mut().unwrap().service_name = Some("db-headless".into());
+        let mut wanted = cluster(|_| ());
+        wanted.spec.names = observed.names();
+        assert_eq!(wanted.spec.names.peer_service(), "db-headless");
+        let said = refusal(&observed, &wanted);
+        assert!(said.contains("differs from db-peer"), "{said}");
+
+        let record = BirthRecord::formed("", HexId(7)).with_peer_service(&wanted.spec.names);
+        observed.record.as_mut().unwrap().data = Some(record.to_data());
+        assert_eq!(check(&observed, &wanted.spec), Ok(()));
+        observed.set = None;
+        assert_eq!(observed.names(), wanted.spec.names);
     }
 
     #[test]

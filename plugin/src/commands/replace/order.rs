@@ -49,7 +49,7 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
         Some(_) => pod.uid(),
         None => pvc.filter(is_marked).and_then(|pvc| pvc.uid()),
     };
-    Ok(order(&look.cluster, &look.pods, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
+    Ok(order(&look.cluster, &look.names, &look.pods, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
 }
 
 /// Whether the pod is not scheduled, is past the end of its grace period, or is on a node that does not respond.
@@ -66,11 +66,14 @@ fn lacks_node(pod: &Pod) -> bool {
 }
 
 /// Builds the order for a seat whose volume has this UID, or returns why an order would not be carried out.
-fn order(cluster: &ClusterObject, pods: &PodsBySeat, seat: u32, volume: Option<String>) -> Result<Order, &'static str> {
-    let (names, status) = (
-        Names::new(cluster.name_any()),
-        cluster.status.clone().unwrap_or_default(),
-    );
+fn order(
+    cluster: &ClusterObject,
+    names: &Names,
+    pods: &PodsBySeat,
+    seat: u32,
+    volume: Option<String>,
+) -> Result<Order, &'static str> {
+    let status = cluster.status.clone().unwrap_or_default();
     let mut conditions = status.conditions.iter();
     if cluster.spec.paused || conditions.any(|condition| condition.type_ == STALLED && holds(condition)) {
         return Err("the cluster is paused or stalled");
@@ -159,7 +162,13 @@ mod tests {
             });
             change(&mut cluster);
             let cluster = serde_json::from_value(cluster).unwrap();
-            order(&cluster, &PodsBySeat::new(), 1, volume.map(str::to_owned))
+            order(
+                &cluster,
+                &Names::new("db"),
+                &PodsBySeat::new(),
+                1,
+                volume.map(str::to_owned),
+            )
         };
         let order = ordered(Some("uid"), |_| ()).unwrap();
         assert_eq!((order.seat, order.member, &*order.pvc_uid), (1, HexId(0xaa), "uid"));

@@ -14,6 +14,7 @@ use crate::protocol::snapshot_source::SnapshotSource;
 use crate::protocol::transport::Transport;
 use crate::values::id::HexId;
 
+mod peer_service;
 mod revisions;
 pub mod rollback;
 #[cfg(test)]
@@ -45,6 +46,8 @@ pub mod key {
     /// `true` if members connect to each other over TLS, `both` if only some may. The scheme is part of the peer URLs,
     /// and so of the data.
     pub const TLS: &str = "tls";
+    /// The peer Service in the members' URLs; absent for the default.
+    pub const PEER_SERVICE: &str = "peerService";
 
     /// A human-readable name of the snapshot to bootstrap from; absent if the cluster starts empty.
     pub const SNAPSHOT: &str = "snapshot";
