@@ -14,6 +14,7 @@ use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
 use muster_api::values::flags::limits::QUOTA;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
@@ -43,6 +44,8 @@ pub(crate) struct SpecPart {
     pub(crate) network: Option<NetworkPart>,
     #[serde(default)]
     pub(crate) users: Vec<UserPart>,
+    #[serde(default, skip_serializing_if = "InheritedMetadata::is_empty")]
+    pub(crate) inherited_metadata: InheritedMetadata,
 }
 
 /// The part of an entry of `spec.users` that commands use.

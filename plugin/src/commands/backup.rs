@@ -8,9 +8,11 @@ use kube::api::{ListParams, ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::{BackupPhase, EtcdBackup};
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
 
 use crate::kubernetes::{ApiAccess, ask};
+use crate::objects::cluster;
 use crate::output::{print, tell};
 use crate::text::bytes;
 
@@ -39,7 +41,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
     let schedules: Api<EtcdBackupSchedule> = kubernetes.api();
     let all = ask("list the EtcdBackupSchedules", schedules.list(&ListParams::default())).await?;
     let schedule = choose(all.items, name, arguments.schedule.as_deref())?;
-    let backup = from_template(schedule);
+    // A user may be allowed to take backups without reading the EtcdCluster.
+    let of_cluster = cluster(kubernetes, name).await.map(|it| it.spec.inherited_metadata);
+    let backup = from_template(schedule, &of_cluster.unwrap_or_default());
     let backups: Api<EtcdBackup> = kubernetes.api();
     let made = ask("create the EtcdBackup", backups.create(&PostParams::default(), &backup)).await?;
     let backup = made.name_any();
@@ -75,14 +79,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
 
 /// A one-off EtcdBackup that the schedule's selector finds. It has no owner, and its Job gets no `--schedule`, so neither
 /// deleting the schedule nor its retention policy removes it.
-fn from_template(schedule: EtcdBackupSchedule) -> EtcdBackup {
+fn from_template(schedule: EtcdBackupSchedule, of_cluster: &InheritedMetadata) -> EtcdBackup {
     let name = schedule.name_any();
-    let mut backup = EtcdBackup::new("", schedule.spec.template);
-    backup.metadata = ObjectMeta {
+    let mut backup = EtcdBackup::new("", schedule.spec.backup(of_cluster));
+    backup.metadata = backup.spec.inherited_metadata.added_to(ObjectMeta {
         generate_name: Some(format!("{name}-now-")),
         labels: Some([(BACKUP_SCHEDULE.into(), name), (BACKUP_MANUAL.into(), "true".into())].into()),
         ..ObjectMeta::default()
-    };
+    });
     backup
 }
 
@@ -125,9 +129,11 @@ mod tests {
 
     #[test]
     fn a_backup_has_the_label_of_its_schedule_and_is_marked_as_manual() {
-        let labels = json!({ "etcd.etcd.io/backup-schedule": "nightly", "etcd.etcd.io/backup-manual": "true" });
+        let labels =
+            json!({ "etcd.etcd.io/backup-schedule": "nightly", "etcd.etcd.io/backup-manual": "true", "team": "a" });
+        let of_cluster = serde_json::from_value(json!({ "labels": { "team": "a" } })).unwrap();
         assert_eq!(
-            json!(from_template(schedule("nightly", "db")).metadata),
+            json!(from_template(schedule("nightly", "db"), &of_cluster).metadata),
             json!({ "generateName": "nightly-now-", "labels": labels })
         );
     }

@@ -17,6 +17,7 @@ use crate::crd::compaction::EarlyCompaction;
 use crate::crd::defragmentation::Defragmentation;
 use crate::crd::deprecated::{Scheduling, one_placement, one_retention};
 use crate::crd::healing::Healing;
+use crate::crd::inherited::InheritedMetadata;
 use crate::crd::network::Network;
 use crate::crd::rules;
 use crate::crd::sizes::MAX_SIZE;
@@ -145,6 +146,12 @@ pub struct EtcdClusterSpec {
     #[schemars(length(max = 64), inner(length(max = 512)))]
     #[x_kube(validation = rules::option_form(), validation = rules::option_owner())]
     pub etcd_options: Vec<String>,
+
+    /// Labels and annotations for every object that Muster creates for this cluster,
+    /// including pods, PVCs, Secrets and Jobs. The metadata fields for single objects
+    /// take precedence. Changing this replaces the pods.
+    #[serde(default, skip_serializing_if = "InheritedMetadata::is_empty")]
+    pub inherited_metadata: InheritedMetadata,
 
     /// Customizes the etcd pods, in the format of a Kubernetes pod template:
     /// scheduling, security context, volumes, containers and more.
@@ -456,6 +463,7 @@ impl EtcdClusterSpec {
             resources: None,
             agent: None,
             etcd_options: Vec::new(),
+            inherited_metadata: InheritedMetadata::default(),
             pod_template: None,
             service: None,
             service_account: None,

@@ -13,6 +13,7 @@ pub mod defragmentation;
 pub mod deprecated;
 pub mod endpoints;
 pub mod healing;
+pub mod inherited;
 pub mod migration;
 pub mod network;
 pub(crate) mod rules;

@@ -35,7 +35,7 @@ pub(crate) fn build(
     (interval, window): (Duration, Duration),
     schedules: &[EtcdBackupSchedule],
 ) -> Deployment {
-    let (name, spec) = (schedule.name_any(), &schedule.spec.template);
+    let (name, spec) = (schedule.name_any(), &schedule.spec.backup(&setting.access.inherited));
     let mut arguments = setting.source(spec);
     let own = [
         ["--schedule".to_owned(), name.clone()],
@@ -49,7 +49,7 @@ pub(crate) fn build(
         task: "archive",
         arguments,
         store: &spec.store,
-        settings: spec.job.clone().unwrap_or_default(),
+        settings: spec.job_settings(),
         load: Load::Archive,
     };
     let mut template = setting.pod(work, "Always");
@@ -63,7 +63,7 @@ pub(crate) fn build(
             name: Some(archiver_name(&name)),
             namespace: schedule.namespace(),
             owner_references: schedule.controller_owner_ref(&()).map(|owner| vec![owner]),
-            ..metadata(spec.job.as_ref(), own_labels)
+            ..metadata(Some(&spec.job_settings()), own_labels)
         },
         spec: Some(DeploymentSpec {
             replicas: Some(1),

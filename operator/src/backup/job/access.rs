@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::LocalObjectReference;
 use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::birth::rollback::Request;
 use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::protocol::workload::replicas;
@@ -41,6 +42,8 @@ pub(crate) struct Access {
     pub(crate) etcd_image: String,
     /// The cluster's image pull Secrets.
     pub(crate) pull_secrets: Vec<LocalObjectReference>,
+    /// The cluster's `spec.inheritedMetadata`.
+    pub(crate) inherited: InheritedMetadata,
 }
 
 impl Access {
@@ -65,6 +68,7 @@ impl Access {
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),
+            inherited: cluster.spec.inherited_metadata.clone(),
             names,
             namespace,
         }

@@ -57,7 +57,7 @@ pub(crate) struct JobSettings<'a> {
 impl JobSettings<'_> {
     /// The Job of one backup.
     pub(crate) fn backup(&self, name: &str, owner: OwnerReference, spec: &EtcdBackupSpec) -> Job {
-        self.job(name, owner, spec.job.as_ref(), self.save(spec, None))
+        self.job(name, owner, Some(&spec.job_settings()), self.save(spec, None))
     }
 
     /// The spec of a backup Job. `schedule` is the name and the retention policy of its schedule, if any.
@@ -75,7 +75,7 @@ impl JobSettings<'_> {
             task: "save",
             arguments,
             store: &spec.store,
-            settings: spec.job.clone().unwrap_or_default(),
+            settings: spec.job_settings(),
             load: if spec.verify { Load::Verify } else { Load::Stream },
         };
         JobSpec {
@@ -122,7 +122,10 @@ impl JobSettings<'_> {
                 name: Some(name.to_owned()),
                 namespace: Some(self.access.namespace.clone()),
                 owner_references: Some(vec![owner]),
-                ..metadata(settings, labels(&self.access.names, None))
+                ..self
+                    .access
+                    .inherited
+                    .added_to(metadata(settings, labels(&self.access.names, None)))
             },
             spec: Some(spec),
             status: None,
@@ -160,7 +163,7 @@ impl JobSettings<'_> {
             volume_mounts: Some(mounts),
             ..Container::default()
         };
-        let mut metadata = pod_metadata(&self.access.names, &work);
+        let mut metadata = self.access.inherited.added_to(pod_metadata(&self.access.names, &work));
         let mut spec = PodSpec {
             init_containers: install.map(|container| vec![container]),
             containers: vec![container],

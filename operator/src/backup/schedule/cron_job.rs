@@ -16,12 +16,13 @@ const FAILED: i32 = 1;
 /// Builds the CronJob. Each of its Jobs carries the spec of its EtcdBackup in an annotation.
 pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>) -> CronJob {
     let (name, spec) = (schedule.name_any(), &schedule.spec);
-    let shared = metadata(spec.template.job.as_ref(), labels(&setting.access.names, Some(&name)));
-    let template = serde_json::json!(spec.template).to_string();
+    let backup = spec.backup(&setting.access.inherited);
+    let shared = metadata(Some(&backup.job_settings()), labels(&setting.access.names, Some(&name)));
+    let template = serde_json::json!(backup).to_string();
     let mut of_jobs = shared.clone();
     let annotations = of_jobs.annotations.get_or_insert_default();
     annotations.insert(BACKUP_SPEC.to_owned(), template);
-    let job = setting.save(&spec.template, Some((&name, spec.retention.as_ref())));
+    let job = setting.save(&backup, Some((&name, spec.retention.as_ref())));
     CronJob {
         metadata: ObjectMeta {
             namespace: schedule.namespace(),

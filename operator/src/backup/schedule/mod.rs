@@ -11,7 +11,9 @@ use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::job::access::Reachability;
@@ -169,15 +171,18 @@ fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
     {
         job.remove("resources");
     }
-    let labels = job.labels.clone().unwrap_or_default().into_iter();
-    let labels: serde_json::Map<String, Value> = labels
-        .filter(|(label, _)| [BACKUP_SCHEDULE, CLUSTER_LABEL].contains(&label.as_str()))
-        .map(|(label, name)| (label, name.into()))
-        .collect();
+    let mut labels = job.labels.clone().unwrap_or_default();
+    labels.retain(|label, _| [BACKUP_SCHEDULE, CLUSTER_LABEL].contains(&label.as_str()));
+    let inherited = spec.get("inheritedMetadata").map(InheritedMetadata::deserialize);
+    let metadata = inherited.and_then(Result::ok).unwrap_or_default().added_to(ObjectMeta {
+        name: job.name.clone(),
+        namespace: job.namespace.clone(),
+        labels: Some(labels),
+        ..ObjectMeta::default()
+    });
     let backup = json!({
         "apiVersion": EtcdBackup::api_version(&()), "kind": EtcdBackup::kind(&()),
-        "metadata": { "name": job.name, "namespace": job.namespace, "labels": labels },
-        "spec": spec,
+        "metadata": metadata, "spec": spec,
     });
     serde_json::from_value(backup).ok()
 }

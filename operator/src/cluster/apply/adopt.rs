@@ -86,6 +86,7 @@ mod tests {
         let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
         let client = Client::new(service, "ns");
         let target = Target {
+            inherited: &Default::default(),
             client: &client,
             namespace: "ns",
             cluster: ClusterIdentity { name: "db", uid: "u" },

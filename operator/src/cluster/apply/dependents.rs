@@ -124,6 +124,7 @@ mod tests {
                 .patch("etcdclusters/db", &json!({ "metadata": metadata }));
         }
         let target = Target {
+            inherited: &Default::default(),
             client: &server.client(),
             namespace: "ns",
             cluster: ClusterIdentity {

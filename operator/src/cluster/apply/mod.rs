@@ -14,6 +14,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::gate::SizePermit;
 use muster_api::protocol::birth::key;
 use muster_api::protocol::names::OPERATOR_MANAGER;
@@ -90,6 +91,7 @@ pub(crate) struct Target<'a> {
     pub(crate) client: &'a Client,
     pub(crate) namespace: &'a str,
     pub(crate) cluster: ClusterIdentity<'a>,
+    pub(crate) inherited: &'a InheritedMetadata,
 }
 
 impl<'a> Target<'a> {
@@ -97,6 +99,7 @@ impl<'a> Target<'a> {
         let metadata = &cluster.metadata;
         Self {
             client,
+            inherited: &cluster.spec.inherited_metadata,
             namespace: metadata.namespace.as_deref().unwrap_or_default(),
             cluster: ClusterIdentity {
                 name: metadata.name.as_deref().unwrap_or_default(),
@@ -226,12 +229,18 @@ impl Target<'_> {
                     .await?;
                 Ok(())
             }
-            RecordWrite::Claim { read, wanted, notes } => {
+            RecordWrite::Claim {
+                read,
+                inherited,
+                wanted,
+                notes,
+            } => {
                 let owners = wanted.owner_references();
                 let mut patch = json!({
                     "metadata": { "resourceVersion": read, "ownerReferences": owners, "labels": wanted.labels() },
                     "data": { key::OWNER: self.cluster.uid },
                 });
+                self.inherited.replace(&inherited, &mut patch["metadata"]);
                 for (key, value) in notes {
                     patch["data"][key] = value.into();
                 }

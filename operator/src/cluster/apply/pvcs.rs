@@ -110,6 +110,9 @@ fn patch(update: &PvcUpdate) -> Value {
     if let Some(pod) = &update.last_pod {
         metadata["annotations"][CLAIM_POD] = json!(pod);
     }
+    if let Some((before, after)) = &update.inherited {
+        after.replace(before, &mut metadata);
+    }
     json!({ "metadata": metadata })
 }
 

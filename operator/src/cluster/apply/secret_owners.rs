@@ -6,6 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::Patch;
 use kube::{Api, ResourceExt};
 use muster_api::Names;
+use muster_api::crd::inherited::InheritedMetadata;
 use serde_json::json;
 
 use super::Target;
@@ -20,7 +21,7 @@ impl Target<'_> {
     }
 
     /// Adds the EtcdCluster's owner reference to a Secret, or removes it if `owner` is `None`. Other owners are kept.
-    /// Returns the updated Secret.
+    /// Also updates what the Secret inherits. Returns the updated Secret.
     ///
     /// # Errors
     /// The Secret has changed since it was read, or the request failed.
@@ -33,7 +34,8 @@ impl Target<'_> {
             .owner_references()
             .iter()
             .partition(|found| found.uid == self.cluster.uid);
-        if own.is_empty() == owner.is_none() {
+        let inherited = InheritedMetadata::of(&secret.metadata);
+        if own.is_empty() == owner.is_none() && inherited == *self.inherited {
             return Ok(secret);
         }
         if owner.is_some() {
@@ -41,7 +43,9 @@ impl Target<'_> {
         }
         owners.extend(owner);
         let name = secret.name_any();
-        let patch = json!({ "metadata": { "resourceVersion": secret.resource_version(), "ownerReferences": owners } });
+        let mut metadata = json!({ "resourceVersion": secret.resource_version(), "ownerReferences": owners });
+        self.inherited.replace(&inherited, &mut metadata);
+        let patch = json!({ "metadata": metadata });
         let patched = self.secrets().patch(&name, &merging(), &Patch::Merge(patch)).await;
         let patched = patched.map_err(ReconcileError::writing(format!("set the owner of Secret {name}")))?;
         Ok(patched.into_inner())

@@ -19,6 +19,7 @@ async fn sent_after_applying(wanted: Value, live: Value) -> Option<Value> {
     let (service, mut server) = tower_test::mock::pair::<Request<Body>, Response<Body>>();
     let client = Client::new(service, "ns");
     let target = Target {
+        inherited: &Default::default(),
         client: &client,
         namespace: "ns",
         cluster: ClusterIdentity { name: "db", uid: "u" },

@@ -162,7 +162,8 @@ impl UserRound<'_> {
         let valid: BTreeMap<_, _> = self.valid().map(|it| (it.user.name.as_str(), it)).collect();
         state.checks.retain(|name, _| valid.contains_key(name.as_str()));
         let owner = self.spec.data_owner().map(|owner| &owner.uid);
-        let shared = digest(&(trust.map(UserTrust::digest), self.endpoints(), owner, self.maker()));
+        let metadata = (owner, &self.spec.inherited);
+        let shared = digest(&(trust.map(UserTrust::digest), self.endpoints(), metadata, self.maker()));
         let inputs = valid.iter().map(|(name, it)| (*name, digest(&(&shared, it.user))));
         let inputs: BTreeMap<_, _> = inputs.collect();
         let mut work = Vec::new();

@@ -48,6 +48,9 @@ pub(crate) fn of_subject(
         "privateKey": { "algorithm": "ECDSA", "size": 256, "rotationPolicy": "Always" },
         "revisionHistoryLimit": 1,
     });
+    if !cluster.inherited.is_empty() {
+        spec["secretTemplate"] = json!(cluster.inherited);
+    }
     if let Some(name) = subject.common_name {
         spec["commonName"] = name.into();
     }

@@ -71,8 +71,12 @@ pub(crate) fn stateful_set(cluster: &DesiredCluster, plan: &SizePlan, template: 
     stateful_set::build(cluster, plan, template)
 }
 
-/// The metadata of one of the cluster's objects: its name, namespace, labels and owner reference.
+/// The metadata of one of the cluster's objects: its name, namespace, labels, owner reference, and what it inherits.
 pub(crate) fn metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
+    cluster.inherited.recorded_in(own_metadata(cluster, name))
+}
+
+fn own_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     ObjectMeta {
         name: Some(name.to_owned()),
         namespace: cluster.namespace.clone(),
@@ -92,14 +96,24 @@ pub(crate) fn data_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
 
 /// The metadata of an object, with the user's labels and annotations. Muster's own labels take precedence.
 fn metadata_with(cluster: &DesiredCluster, name: &str, additions: &AddedMetadata) -> ObjectMeta {
-    let own = metadata(&cluster.spec, name);
+    let own = own_metadata(&cluster.spec, name);
     let mut labels = additions.labels.clone();
     labels.extend(own.labels.unwrap_or_default());
-    ObjectMeta {
+    cluster.spec.inherited.added_to(ObjectMeta {
         labels: Some(labels),
-        annotations: (!additions.annotations.is_empty()).then(|| additions.annotations.clone()),
+        annotations: Some(additions.annotations.clone()),
         ..own
-    }
+    })
+}
+
+/// The metadata of a PVC or of their template, without the labels that the StatefulSet adds.
+fn pvc_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
+    cluster.inherited_by_pvcs().recorded_in(ObjectMeta {
+        name: Some(name.to_owned()),
+        labels: Some(cluster.pvc_metadata.labels.clone()),
+        annotations: Some(cluster.pvc_metadata.annotations.clone()),
+        ..ObjectMeta::default()
+    })
 }
 
 fn selector(cluster: &DesiredCluster) -> LabelSelector {

@@ -6,6 +6,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::gate::SizePermit;
 use muster_api::protocol::birth::{BirthRecord, key, transport_text};
 use muster_api::protocol::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
@@ -43,6 +44,8 @@ pub(crate) enum RecordWrite {
     Claim {
         /// The resource version that was read.
         read: Option<String>,
+        /// What the record has inherited so far.
+        inherited: InheritedMetadata,
         /// The record with its new owner reference and labels.
         wanted: ConfigMap,
         notes: Notes,
@@ -118,6 +121,11 @@ fn record_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Pla
         }
         RecordStep::Claim => RecordWrite::Claim {
             read,
+            inherited: observed
+                .record
+                .as_ref()
+                .map(|it| InheritedMetadata::of(&it.metadata))
+                .unwrap_or_default(),
             wanted: birth_record::empty(cluster),
             notes,
         },

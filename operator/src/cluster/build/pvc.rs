@@ -1,9 +1,10 @@
-//! The PVCs of new seats, if the StatefulSet's PVC template is smaller than the spec requests. They are built from that
-//! template with the new size, and the StatefulSet controller uses a PVC that already exists.
+//! The PVCs of new seats, if the StatefulSet's immutable PVC template is smaller than the spec requests, or has other inherited
+//! metadata. They are built from that template and the spec, and the StatefulSet controller uses a PVC that already exists.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use muster_api::crd::inherited::{INHERITED, InheritedMetadata};
 use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::replicas;
 use muster_api::quantity;
@@ -30,7 +31,10 @@ pub(super) fn of_new_seats(
         .iter()
         .flat_map(|spec| spec.volume_claim_templates.iter().flatten());
     let mut templates = templates.filter(|template| template.metadata.name.as_deref() == Some(CLAIM_TEMPLATE));
-    let Some(template) = templates.next().filter(|_| smaller) else {
+    let is_outdated = |template: &&PersistentVolumeClaim| {
+        smaller || InheritedMetadata::of(&template.metadata) != cluster.spec.inherited_by_pvcs()
+    };
+    let Some(template) = templates.next().filter(is_outdated) else {
         return Vec::new();
     };
     let is_missing = |seat: &u32| observed.pvcs.iter().all(|pvc| pvc.seat != *seat);
@@ -39,18 +43,22 @@ pub(super) fn of_new_seats(
 }
 
 fn of_seat(cluster: &DesiredCluster, template: &PersistentVolumeClaim, seat: u32, size: &str) -> PersistentVolumeClaim {
+    let former = InheritedMetadata::of(&template.metadata);
     let mut labels = template.metadata.labels.clone().unwrap_or_default();
+    labels.retain(|key, _| !former.labels.contains_key(key));
     labels.extend(cluster.spec.names.selector());
+    let mut annotations = template.metadata.annotations.clone().unwrap_or_default();
+    annotations.retain(|key, _| key != INHERITED && !former.annotations.contains_key(key));
     let mut spec = template.spec.clone().unwrap_or_default();
     let requests = spec.resources.get_or_insert_default().requests.get_or_insert_default();
     requests.insert("storage".to_owned(), Quantity(size.to_owned()));
     PersistentVolumeClaim {
-        metadata: ObjectMeta {
+        metadata: cluster.spec.inherited_by_pvcs().recorded_in(ObjectMeta {
             name: Some(cluster.spec.names.claim(seat)),
             labels: Some(labels),
-            annotations: template.metadata.annotations.clone(),
+            annotations: Some(annotations),
             ..ObjectMeta::default()
-        },
+        }),
         spec: Some(spec),
         status: None,
     }
@@ -89,13 +97,16 @@ mod tests {
 
     /// The PVCs that are created when a cluster with 1 GiB volumes grows from 3 to 5 seats.
     fn made(size: &str, pvcs: Vec<PvcView>) -> Vec<PersistentVolumeClaim> {
-        let before = cluster("1Gi");
+        made_for(&cluster("1Gi"), &cluster(size), pvcs)
+    }
+
+    fn made_for(before: &DesiredCluster, now: &DesiredCluster, pvcs: Vec<PvcView>) -> Vec<PersistentVolumeClaim> {
         let observed = ObservedCluster {
             cluster: EtcdCluster::new("db", EtcdClusterSpec::of_size(5)),
             set: Some(build::stateful_set(
-                &before,
+                before,
                 &plan(3),
-                build::template(&before, "agent:1"),
+                build::template(before, "agent:1"),
             )),
             record: None,
             pods: Vec::new(),
@@ -104,7 +115,24 @@ mod tests {
             obstacles: BTreeMap::new(),
             legacy_selector: false,
         };
-        of_new_seats(&cluster(size), &observed, &plan(5))
+        of_new_seats(now, &observed, &plan(5))
+    }
+
+    #[test]
+    fn new_seats_inherit_what_the_spec_has_now_and_storage_metadata_wins() {
+        let inheriting = |labels| {
+            let mut cluster = cluster("1Gi");
+            cluster.spec.inherited = serde_json::from_value(serde_json::json!({ "labels": labels })).unwrap();
+            cluster
+        };
+        let before = inheriting(serde_json::json!({ "old": "1" }));
+        assert_eq!(made_for(&before, &before, Vec::new()), []);
+        let now = inheriting(serde_json::json!({ "new": "1", "team": "other" }));
+        let labels = serde_json::json!({ "new": "1", "team": "shop", "etcd.etcd.io/cluster": "db" });
+        assert_eq!(
+            serde_json::json!(made_for(&before, &now, Vec::new())[0].metadata.labels),
+            labels
+        );
     }
 
     #[test]

@@ -7,9 +7,9 @@ use k8s_openapi::api::apps::v1::{
 };
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
-use muster_api::crd::template::AddedMetadata;
+use muster_api::crd::inherited::INHERITED;
 use muster_api::protocol::declared_users;
 use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
@@ -17,11 +17,11 @@ use muster_api::protocol::workload::{
     DOWNGRADE, EARLY_COMPACTION, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, SLOW_DISK_POLICY, VERSION,
 };
 
-use super::{metadata, selector};
+use super::{metadata, pvc_metadata, selector};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::plan::size::SizePlan;
-use crate::cluster::spec::PvcPlan;
+use crate::cluster::spec::{PvcPlan, ValidSpec};
 
 /// Whether `live` already matches `wanted`, including the owner reference. The pod template is compared by the
 /// fingerprint of its inputs, and separately by [`crate::k8s::template_digest`]. The fields that are not compared are
@@ -37,7 +37,7 @@ pub(crate) fn same(live: &StatefulSet, wanted: &StatefulSet) -> bool {
     let owned = |owner: &OwnerReference| live.owner_references().iter().any(|found| found.uid == owner.uid);
     spec(live) == spec(wanted)
         && same_strategy(live, wanted)
-        && ANNOTATIONS.iter().all(annotation)
+        && ANNOTATIONS.iter().chain(&[INHERITED]).all(annotation)
         && wanted.labels().iter().all(label)
         && wanted.owner_references().iter().all(owned)
 }
@@ -81,7 +81,7 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
         let policy = cluster.spec.slow_disk_policy.text();
         annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));
-        metadata.annotations = Some(annotations);
+        metadata.annotations.get_or_insert_default().extend(annotations);
     }
     StatefulSet {
         metadata,
@@ -101,7 +101,7 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
                 .spec
                 .pvc
                 .as_ref()
-                .map(|pvc| vec![pvc_template(pvc, &cluster.spec.pvc_metadata)]),
+                .map(|pvc| vec![pvc_template(pvc, &cluster.spec)]),
             template: template.pod,
             ..StatefulSetSpec::default()
         }),
@@ -135,15 +135,9 @@ fn retention() -> StatefulSetPersistentVolumeClaimRetentionPolicy {
     }
 }
 
-fn pvc_template(pvc: &PvcPlan, additions: &AddedMetadata) -> PersistentVolumeClaim {
-    let some = |map: &BTreeMap<String, String>| (!map.is_empty()).then(|| map.clone());
+fn pvc_template(pvc: &PvcPlan, cluster: &ValidSpec) -> PersistentVolumeClaim {
     PersistentVolumeClaim {
-        metadata: ObjectMeta {
-            name: Some(CLAIM_TEMPLATE.into()),
-            labels: some(&additions.labels),
-            annotations: some(&additions.annotations),
-            ..ObjectMeta::default()
-        },
+        metadata: pvc_metadata(cluster, CLAIM_TEMPLATE),
         spec: Some(PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".into()]),
             storage_class_name: pvc.class.clone(),

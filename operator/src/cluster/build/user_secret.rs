@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
+use muster_api::crd::inherited::{INHERITED, InheritedMetadata};
 use muster_api::crd::users::{SECRET_RECORD, SecretRecord, UserSecret, entry};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -54,8 +55,17 @@ pub(crate) fn patch(found: &Secret, wanted: &Secret, uid: &str) -> Option<Value>
     let none = BTreeMap::new();
     let [before, after] = [found, wanted].map(|secret| secret.data.as_ref().unwrap_or(&none));
     let data = changes(before, after, &keys);
-    let labels = changes(found.labels(), wanted.labels(), &record.labels);
-    let annotations = changes(found.annotations(), wanted.annotations(), &record.annotations);
+    let inherited = InheritedMetadata::of(&found.metadata);
+    let labels: Vec<_> = record
+        .labels
+        .iter()
+        .cloned()
+        .chain(inherited.labels.into_keys())
+        .collect();
+    let labels = changes(found.labels(), wanted.labels(), &labels);
+    let annotations = inherited.annotations.into_keys().chain([INHERITED.to_owned()]);
+    let annotations: Vec<_> = annotations.chain(record.annotations.clone()).collect();
+    let annotations = changes(found.annotations(), wanted.annotations(), &annotations);
     let (own, mut owners): (Vec<_>, Vec<_>) = found.owner_references().iter().partition(|owner| owner.uid == uid);
     let same_owner = own.is_empty() == wanted.owner_references().is_empty();
     if same_owner && data.is_empty() && labels.is_empty() && annotations.is_empty() {

@@ -7,6 +7,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::api::{ListParams, PartialObjectMeta};
 use kube::{Api, Client, Resource};
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, Names};
 use muster_api::quantity;
@@ -49,6 +50,8 @@ pub(crate) struct PvcView {
     pub(crate) noted_size: Option<f64>,
     /// The last pod that was scheduled with the PVC, from the operator's annotation.
     pub(crate) last_pod: Option<Box<LastPod>>,
+    /// What the PVC has inherited, if anything.
+    pub(crate) inherited: Option<Box<InheritedMetadata>>,
     /// Read only if the volume may be too small.
     pub(crate) volume: Option<Box<VolumeView>>,
 }
@@ -93,6 +96,7 @@ impl PvcView {
             used_by: annotation(CLAIM_CLUSTER).and_then(|text| text.parse().ok()),
             noted_size: annotation(CLAIM_SIZE).and_then(|text| quantity(text)),
             last_pod: annotation(CLAIM_POD).and_then(|text| LastPod::parse(text)),
+            inherited: Some(Box::new(InheritedMetadata::of(metadata))).filter(|it| !it.is_empty()),
             volume: None,
             name,
         })

@@ -3,6 +3,7 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::protocol::birth::{BirthRecord, key};
 use muster_api::protocol::names::CLUSTER_LABEL;
@@ -19,7 +20,7 @@ pub(crate) enum RecordStep {
     Keep,
     Create(Box<BirthRecord>),
     /// Update the record's ownership. It outlived an earlier EtcdCluster of this name, lacks the cluster label (format
-    /// version 1), or has an owner reference that no longer matches `storage.whenDeleted`.
+    /// version 1) or the inherited metadata, or has an owner reference that no longer matches `storage.whenDeleted`.
     Claim,
     /// The record is missing, and only the agents know what it contained.
     Missing,
@@ -118,9 +119,10 @@ pub(crate) fn plan(cluster: &DesiredCluster, input: RecordInput<'_>) -> Result<R
         .and_then(|data| data.get(key::OWNER))
         .map_or("", String::as_str);
     let deletes_data_with_cluster = record.owner_references().iter().any(|found| found.uid == owner);
-    let has_label = record.labels().contains_key(CLUSTER_LABEL);
+    let inherits = InheritedMetadata::of(&record.metadata) == cluster.spec.inherited;
+    let has_labels = record.labels().contains_key(CLUSTER_LABEL) && inherits;
     Ok(
-        if has_label && recorded == owner && deletes_data_with_cluster == cluster.spec.deletes_data_with_cluster() {
+        if has_labels && recorded == owner && deletes_data_with_cluster == cluster.spec.deletes_data_with_cluster() {
             RecordStep::Keep
         } else {
             RecordStep::Claim

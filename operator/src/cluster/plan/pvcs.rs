@@ -12,6 +12,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::crd::cluster::Retention;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::quantity;
 use muster_api::values::id::HexId;
@@ -37,6 +38,8 @@ pub(crate) struct PvcUpdate {
     pub(crate) last_pod: Option<String>,
     /// The value of the cluster label to add to a PVC of format version 1.
     pub(crate) label: Option<String>,
+    /// What the PVC has inherited and what it is to inherit, if they differ.
+    pub(crate) inherited: Option<(InheritedMetadata, InheritedMetadata)>,
 }
 
 /// Plans the changes to the PVCs' metadata.
@@ -88,7 +91,10 @@ impl Marks<'_> {
         let label = pvc.legacy.then(|| self.cluster.spec.names.to_string());
         let last_pod = self.new_pod(pvc).filter(|_| used && self.cluster_id.is_some());
         let changed = label.is_some() || owners != pvc.owners || mark.is_some() || size.is_some() || last_pod.is_some();
-        changed.then(|| PvcUpdate {
+        let before = pvc.inherited.as_deref().cloned().unwrap_or_default();
+        let inherited = Some((before, self.cluster.spec.inherited_by_pvcs())).filter(|(had, has)| ours && had != has);
+        (changed || inherited.is_some()).then(|| PvcUpdate {
+            inherited,
             name: pvc.name.clone(),
             resource_version: pvc.resource_version.clone(),
             owners,

@@ -40,6 +40,7 @@ impl RetainPlan {
                         size: None,
                         last_pod: None,
                         label: None,
+                        inherited: None,
                     })
                 })
                 .collect(),

@@ -11,6 +11,7 @@ use muster_api::crd::cluster::{
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::crd::healing::HealingSettings;
+use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::migration::Migration;
 use muster_api::crd::network::Network;
 use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
@@ -71,6 +72,8 @@ pub(crate) struct ValidSpec {
     pub(crate) agent_update: AgentUpdate,
     /// The PVC of each seat; `None` with ephemeral storage.
     pub(crate) pvc: Option<PvcPlan>,
+    /// The labels and annotations of all objects.
+    pub(crate) inherited: InheritedMetadata,
     /// Additional labels and annotations of the PVCs.
     pub(crate) pvc_metadata: AddedMetadata,
     /// Additions to the client Service.
@@ -172,8 +175,6 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
     if let Some(restore) = &bootstrap.restore {
         restore.target().map_err(Invalid::Until)?;
     }
-    let template = spec.pod_template.clone().unwrap_or_default();
-    let agent = spec.agent.clone().unwrap_or_default();
     let budget = spec.pod_disruption_budget.as_ref();
     let transport = spec.tls.as_ref().map(Tls::transport).unwrap_or_default();
     Ok(ValidSpec {
@@ -188,22 +189,10 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         scale_policy: spec.stateful_set_scale_policy,
         size,
         version,
-        pods: PodOptions {
-            image: image(spec, version)?,
-            image_pull_secrets: spec.image_pull_secrets.clone(),
-            options: quantities::etcd_options(spec)?,
-            resources: spec.resources.clone(),
-            agent_resources: agent.resources,
-            agent_log: agent.log_level,
-            domain: spec.cluster_domain.clone(),
-            settings: spec.pod_settings(),
-            metadata: template.metadata,
-            ephemeral: spec.storage.ephemeral.clone(),
-            spread: template.spread,
-            http_port: http_port::check(spec)?,
-        },
-        agent_update: agent.update,
+        pods: pod_options(spec, version)?,
+        agent_update: spec.agent.as_ref().map(|agent| agent.update).unwrap_or_default(),
         pvc: pvc(&spec.storage)?,
+        inherited: spec.inherited_metadata.clone(),
         pvc_metadata: spec.storage.metadata.clone().unwrap_or_default(),
         service: spec.service.clone().unwrap_or_default(),
         account_metadata: spec.service_account.clone().unwrap_or_default().metadata,
@@ -220,6 +209,27 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,
         suspect_quantities: quantities::check(cluster, spec)?,
+    })
+}
+
+fn pod_options(spec: &EtcdClusterSpec, version: Version) -> Result<PodOptions, Invalid> {
+    let mut template = spec.pod_template.clone().unwrap_or_default();
+    let AddedMetadata { labels, annotations } = &mut template.metadata;
+    spec.inherited_metadata.fill(labels, annotations);
+    let agent = spec.agent.clone().unwrap_or_default();
+    Ok(PodOptions {
+        image: image(spec, version)?,
+        image_pull_secrets: spec.image_pull_secrets.clone(),
+        options: quantities::etcd_options(spec)?,
+        resources: spec.resources.clone(),
+        agent_resources: agent.resources,
+        agent_log: agent.log_level,
+        domain: spec.cluster_domain.clone(),
+        settings: spec.pod_settings(),
+        metadata: template.metadata,
+        ephemeral: spec.storage.ephemeral.clone(),
+        spread: template.spread,
+        http_port: http_port::check(spec)?,
     })
 }
 
@@ -247,15 +257,24 @@ fn defragmentation(spec: &EtcdClusterSpec) -> Result<Defragmentation, Invalid> {
 }
 
 impl ValidSpec {
-    /// The digest of everything that determines the certificates and the owner of their Secrets.
+    /// The digest of everything that determines the certificates and the metadata of their Secrets.
     pub(crate) fn certificate_request(&self, tls: &TlsPlan) -> String {
-        digest(&(
+        let certificates = digest(&(
             tls,
             &self.pods.domain,
             &self.namespace,
             self.deletes_data_with_cluster(),
             crate::pki::REVISION,
-        ))
+        ));
+        match self.inherited.is_empty() {
+            true => certificates,
+            false => digest(&(certificates, &self.inherited)),
+        }
+    }
+
+    /// What the PVCs inherit.
+    pub(crate) fn inherited_by_pvcs(&self) -> InheritedMetadata {
+        self.inherited.without(&self.pvc_metadata)
     }
 
     /// Whether the agents have yet to enable or disable etcd's authentication as the spec asks.

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::job::{BackupJob, JobMetadata, JobVariable};
 use self::store::BackupStore;
+use crate::crd::inherited::InheritedMetadata;
 use crate::protocol::backup_result::SavedSnapshot;
 use crate::protocol::names::BACKUP_RESULT;
 use crate::values::id::HexId;
@@ -72,6 +73,24 @@ pub struct EtcdBackupSpec {
     /// Settings of the backup Job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<BackupJob>,
+
+    /// Labels and annotations for the Job and its pod, in addition to those that the
+    /// EtcdCluster passes on. job.metadata takes precedence.
+    #[serde(default, skip_serializing_if = "InheritedMetadata::is_empty")]
+    pub inherited_metadata: InheritedMetadata,
+}
+
+impl EtcdBackupSpec {
+    /// The settings of the Job, with the inherited metadata.
+    #[must_use]
+    pub fn job_settings(&self) -> BackupJob {
+        let mut job = self.job.clone().unwrap_or_default();
+        if !self.inherited_metadata.is_empty() {
+            let JobMetadata { labels, annotations } = job.metadata.get_or_insert_default();
+            self.inherited_metadata.fill(labels, annotations);
+        }
+        job
+    }
 }
 
 /// The observed state of a backup.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::continuous::Continuous;
 use super::store::BackupRetention;
 use super::{EtcdBackupSpec, rules, timing};
+use crate::crd::inherited::InheritedMetadata;
 use crate::crd::window::{MaintenanceWindow, WindowError};
 
 /// Recurring backups of an etcd cluster.
@@ -68,11 +69,26 @@ pub struct EtcdBackupScheduleSpec {
     /// settings of the template apply. See docs/guides/continuous-backup.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continuous: Option<Continuous>,
+    /// Labels and annotations for the CronJob, the archiver, the EtcdBackups, and their
+    /// Jobs and pods, in addition to those that the EtcdCluster passes on. The template
+    /// takes precedence.
+    #[serde(default, skip_serializing_if = "InheritedMetadata::is_empty")]
+    pub inherited_metadata: InheritedMetadata,
     /// Spec of the EtcdBackups that the schedule creates.
     pub template: EtcdBackupSpec,
 }
 
 impl EtcdBackupScheduleSpec {
+    /// The spec of one backup: the template, with what it inherits from the schedule and from the `cluster`.
+    #[must_use]
+    pub fn backup(&self, cluster: &InheritedMetadata) -> EtcdBackupSpec {
+        let inherited = cluster.and(&self.inherited_metadata);
+        EtcdBackupSpec {
+            inherited_metadata: inherited.and(&self.template.inherited_metadata),
+            ..self.template.clone()
+        }
+    }
+
     /// True if the schedule names only dates that no year has, such as the 30th of February.
     #[must_use]
     pub fn never_fires(&self) -> bool {

@@ -57,7 +57,7 @@ impl Scene<'_> {
             ));
         }
         let (spec, data) = self.data(order, sources)?;
-        let (mut store, settings) = (spec.store.clone(), spec.job.clone().unwrap_or_default());
+        let (mut store, settings) = (spec.store.clone(), spec.job_settings());
         store.secret_name = order.secret.clone().or(store.secret_name);
         let lifetime = settings.active_deadline_seconds.unwrap_or(0).max(LIFETIME);
         let expires = ordered.checked_add(SignedDuration::from_secs(lifetime));
@@ -78,7 +78,7 @@ impl Scene<'_> {
     }
 
     /// The spec with the store and the Job's settings, and what to read from that store.
-    fn data<'s>(&self, order: &Order, sources: &'s Sources) -> Result<(&'s EtcdBackupSpec, RollbackData), String> {
+    fn data(&self, order: &Order, sources: &Sources) -> Result<(EtcdBackupSpec, RollbackData), String> {
         let cluster = self.names.cluster();
         let lineage = self.record.as_ref().map_or(Lineage(vec![order.cluster]), Lineage::of);
         match &order.source {
@@ -86,7 +86,7 @@ impl Scene<'_> {
                 let schedule = continuous_schedule(cluster, &sources.schedules)?;
                 let (target, timeline) = (*target, timeline.clone());
                 Ok((
-                    &schedule.spec.template,
+                    schedule.spec.backup(&Default::default()),
                     RollbackData::Point {
                         target,
                         timeline,
@@ -98,7 +98,7 @@ impl Scene<'_> {
                 let snapshot = snapshot_of(cluster, name, sources.backup.as_ref())?;
                 match &sources.backup {
                     Some(backup) if lineage.has(snapshot.cluster_id) => {
-                        Ok((&backup.spec, RollbackData::Key(snapshot.key)))
+                        Ok((backup.spec.clone(), RollbackData::Key(snapshot.key)))
                     }
                     _ => Err(format!(
                         "EtcdBackup {name} is of cluster ID {}, an earlier cluster of this name whose data this one \

@@ -9,6 +9,7 @@ mod foreign_objects;
 mod gitops;
 mod helm;
 mod http_port;
+mod inherited_metadata;
 mod invalid_input;
 mod manual;
 mod network_policy;
@@ -32,6 +33,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     value_formats::SCENARIOS,
     manual::SCENARIOS,
     spec_additions::SCENARIOS,
+    inherited_metadata::SCENARIOS,
     pod_start_errors::SCENARIOS,
     etcd_start_errors::SCENARIOS,
     foreign_objects::SCENARIOS,
