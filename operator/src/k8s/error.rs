@@ -24,10 +24,8 @@ pub(crate) enum ReconcileError {
     /// The pods cannot start until their external certificates have been issued.
     #[error("the pods are waiting for their certificates: {0}")]
     Uncertified(String),
-    /// The Secret for the password of etcd's root user contains no password.
-    #[error(
-        "Secret {0} has no text under the key password: set a password, or delete the Secret to have one generated"
-    )]
+    /// There is no usable password for etcd's root user. Holds the cause and the remedy.
+    #[error("{0}")]
     NoPassword(String),
     #[error(transparent)]
     Unreadable(#[from] Box<Unreadable>),

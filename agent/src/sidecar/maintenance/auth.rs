@@ -93,7 +93,7 @@ struct AuthState {
 enum AuthError {
     #[error(
         "The root password is not mounted in the pod yet. The kubelet mounts it within 2 min if Secret {0} has the \
-         key password."
+         key password, or the entry in spec.auth.rootPasswordFrom exists."
     )]
     NoSecret(String),
     #[error(

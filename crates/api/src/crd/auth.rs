@@ -5,16 +5,23 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::crd::users::SecretEntry;
 use crate::protocol::declared_users::UsersReport;
 
 /// Client authentication with etcd users and roles.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct Auth {
     /// Enables etcd authentication. A client's user name is the common name of its
     /// certificate. The certificate in the Secret NAME-client-tls authenticates as
     /// root, which has full access, and the root password is in the Secret
     /// NAME-etcd-root. Declare other users in spec.users.
     pub enabled: bool,
+    /// An entry of a Secret in this namespace that has the root password, in place of
+    /// NAME-etcd-root. Muster only reads it, and follows its changes. Setting or changing
+    /// this field replaces the pods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub root_password_from: Option<SecretEntry>,
 }
 
 /// State of etcd authentication, as reported by the leader's agent.

@@ -45,7 +45,7 @@ pub mod entry {
 
 /// An etcd user and its Secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
-#[x_kube(validation = secret_name_fits())]
+#[x_kube(validation = secret_name_fits(), validation = password_for_password_users())]
 #[serde(rename_all = "camelCase")]
 pub struct User {
     /// Name of the user in etcd. root and names that start with muster- or muster: are
@@ -54,10 +54,15 @@ pub struct User {
     #[x_kube(validation = unreserved_name())]
     pub name: String,
     /// How the user authenticates: with the common name of its Certificate, or with a
-    /// Password, which etcd's JSON gateway requires. Default: Certificate.
+    /// Password, which etcd's JSON gateway requires. Default: Password with
+    /// passwordFrom, otherwise Certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Authentication")]
     pub authentication: Option<Authentication>,
+    /// An entry of a Secret in this namespace that has the user's password. Muster only
+    /// reads it, and follows its changes. Default: a generated password.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_from: Option<SecretEntry>,
     /// The keys that the user may access. Requires spec.auth.enabled. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
@@ -71,6 +76,17 @@ pub struct User {
     #[schemars(length(max = 32))]
     #[x_kube(validation = duration_form("certificateDuration", "365d, 2160h or 1h30m"))]
     pub certificate_duration: Option<String>,
+}
+
+/// One entry of a Secret.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SecretEntry {
+    /// Name of the Secret.
+    #[schemars(length(min = 1, max = 253), regex(pattern = SECRET_NAME))]
+    pub name: String,
+    /// Key of the entry.
+    #[schemars(length(min = 1, max = 253), regex(pattern = "^[-._a-zA-Z0-9]+$"))]
+    pub key: String,
 }
 
 /// How a user authenticates.
@@ -236,6 +252,13 @@ fn secret_name_fits() -> Rule {
     rule(
         format!("(has(self.secret) && has(self.secret.name)) || self.name.matches('{SECRET_NAME}')"),
         "this user name cannot be part of a Secret's name: set secret.name, or use only lowercase letters, digits and inner hyphens",
+    )
+}
+
+fn password_for_password_users() -> Rule {
+    rule(
+        "!has(self.passwordFrom) || !has(self.authentication) || self.authentication == 'Password'",
+        "passwordFrom needs a user with a password: set authentication to Password, or remove passwordFrom",
     )
 }
 

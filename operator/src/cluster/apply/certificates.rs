@@ -153,18 +153,26 @@ impl Target<'_> {
     /// The existing Secret has no password or is about to be deleted, or a request failed.
     pub(crate) async fn root_password(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
         let secrets = self.secrets();
-        let name = cluster.names.root_password();
+        let name = build::root_password::source(cluster).name;
         let found = secrets
             .get_opt(&name)
             .map_err(ReconcileError::reading("Secret"))
             .await?;
-        if let Some(secret) = found.map(Lenient::into_inner) {
+        let found = found.map(Lenient::into_inner);
+        if let Some(source) = &cluster.pods.root_password {
+            let provided = build::root_password::provided(found.as_ref(), source, "spec.auth.rootPasswordFrom");
+            return provided.map(drop).map_err(ReconcileError::NoPassword);
+        }
+        if let Some(secret) = found {
             let ours = match ownership::check("Secret", &secret.metadata, self.cluster) {
                 Err(Blocked::Foreign { .. }) => false,
                 checked => checked.map(|()| true)?,
             };
             if !build::root_password::is_in(&secret) {
-                return Err(ReconcileError::NoPassword(name));
+                return Err(ReconcileError::NoPassword(format!(
+                    "Secret {name} has no text under the key password: set a password, or delete the Secret to have one \
+                     generated"
+                )));
             }
             if ours {
                 self.set_owner(secret, cluster.data_owner()).await?;

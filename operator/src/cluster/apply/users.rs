@@ -4,7 +4,7 @@
 //!   read the list and the CAs ─▶ the users' Secrets that are due ─▶ discard those of removed users ─▶ write the list
 //! ```
 //!
-//! A user's own Secret decides the password. An invalid user keeps the credentials that it had. No failure here stops the
+//! A user's own Secret decides the password, unless `passwordFrom` names another. An invalid user keeps the credentials that it had. No failure here stops the
 //! reconciliation: it is reported in `status.users`, and retried.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -19,6 +19,7 @@ use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
 use muster_api::crd::tls::Tls;
+use muster_api::crd::users::SecretEntry;
 use muster_api::protocol::names::{MAX_NAME_LENGTH, Names};
 use muster_api::protocol::transport::Transport;
 use muster_api::quantity;
@@ -137,6 +138,9 @@ pub(crate) struct PodOptions {
     /// The port for etcd's HTTP API, if that is not the client port.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) http_port: Option<u16>,
+    /// The source of the root password, if that is not the cluster's own Secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) root_password: Option<SecretEntry>,
 }
 
 /// The size and StorageClass of each seat's PVC.
@@ -230,6 +234,7 @@ fn pod_options(spec: &EtcdClusterSpec, version: Version) -> Result<PodOptions, I
         ephemeral: spec.storage.ephemeral.clone(),
         spread: template.spread,
         http_port: http_port::check(spec)?,
+        root_password: spec.auth.as_ref().and_then(|auth| auth.root_password_from.clone()),
     })
 }
 

@@ -113,7 +113,10 @@ fn what_can_never_work_is_refused() {
         Invalid::Tls(TlsError::Duration("1m".into()))
     );
     // A cluster that was created without TLS does not say so in its spec.
-    let auth = Some(Auth { enabled: true });
+    let auth = Some(Auth {
+        enabled: true,
+        root_password_from: None,
+    });
     assert_eq!(check(|spec| spec.auth = auth).unwrap_err(), Invalid::Auth);
 }
 

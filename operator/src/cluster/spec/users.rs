@@ -8,7 +8,7 @@ use muster_api::Reason;
 use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::tls::{Tls, TlsMode};
 use muster_api::crd::users::{
-    Authentication, MAX_NAME_BYTES, Permission, RESERVED_PREFIXES, User, UserSecret, entry, issued_name,
+    Authentication, MAX_NAME_BYTES, Permission, RESERVED_PREFIXES, SecretEntry, User, UserSecret, entry, issued_name,
 };
 use muster_api::protocol::declared_users::{self, Grant};
 use muster_api::protocol::names::{Certificate, GROUP, Names};
@@ -36,6 +36,8 @@ pub(crate) struct CheckedUser {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct UserPlan {
     pub(crate) has_password: bool,
+    /// The source of the password, if that is not the user's own Secret.
+    pub(crate) password_from: Option<SecretEntry>,
     pub(crate) additions: UserSecret,
     /// The validity period of the certificate.
     pub(crate) life: Duration,
@@ -140,7 +142,8 @@ fn plan(user: &User, spec: &EtcdClusterSpec, names: &Names) -> Result<UserPlan, 
         ..Tls::default()
     };
     Ok(UserPlan {
-        has_password: user.authentication == Some(Authentication::Password),
+        has_password: user.authentication == Some(Authentication::Password) || user.password_from.is_some(),
+        password_from: user.password_from.clone(),
         additions,
         life: lasting
             .duration()

@@ -12,8 +12,9 @@ use serde_json::Value;
 use super::ledger::Ledger;
 use super::{UserRound, Valid};
 use crate::cluster::apply::Target;
-use crate::cluster::build::root_password;
+use crate::cluster::build::root_password::{self, LONGEST as LONGEST_PASSWORD};
 use crate::cluster::build::user_secret::{self, Entries};
+use crate::cluster::spec::users::UserPlan;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
@@ -21,9 +22,6 @@ use crate::k8s::patch::{as_operator, merging};
 use crate::pki::Data;
 use crate::pki::settings::CertificateMaker;
 use crate::pki::users::{Renewal, UserTrust};
-
-/// bcrypt, with which etcd hashes passwords, takes no more bytes.
-const LONGEST_PASSWORD: usize = 72;
 
 /// The state of a user's Secret after an update.
 pub(super) struct Synced {
@@ -70,9 +68,20 @@ impl UserRound<'_> {
             due,
             problem: problem.map(|problem| (reason, format!("The Secret is not up to date: {problem}."))),
         };
-        if found.is_none() && pair.is_none() && synced.problem.is_some() {
+        let provided = self.provided_password(plan).await?;
+        if let Some(Err(problem)) = &provided {
+            let message = format!("The password is not up to date: {problem}.");
+            (synced.due, synced.problem) = (Some(self.now), Some((Reason::UserSecretFailed, message)));
+        }
+        let lacks_password = matches!(provided, Some(Err(_))) && !entries.contains_key(entry::PASSWORD);
+        if lacks_password || found.is_none() && pair.is_none() && synced.problem.is_some() {
             return Ok(synced);
         }
+        entries.extend(
+            provided
+                .and_then(Result::ok)
+                .map(|password| (entry::PASSWORD, password.into())),
+        );
         if let Some((certificate, key)) = pair {
             entries.extend([(entry::CERTIFICATE, certificate.into()), (entry::KEY, key.into())]);
         }
@@ -102,6 +111,15 @@ impl UserRound<'_> {
         let wanted = user_secret::build(self.spec, user, &plan.additions, entries);
         self.target.put_secret(found.as_ref(), wanted).await?;
         Ok(synced)
+    }
+
+    /// The password at the user's `passwordFrom`, or why there is none; `None` without that field.
+    async fn provided_password(&self, plan: &UserPlan) -> Result<Option<Result<String, String>>, ReconcileError> {
+        let Some(source) = &plan.password_from else {
+            return Ok(None);
+        };
+        let found = self.target.secret(&source.name).await?;
+        Ok(Some(root_password::provided(found.as_ref(), source, "passwordFrom")))
     }
 
     /// What to do with the certificate, and the reason to report if there is a problem.

@@ -188,6 +188,30 @@ fn writes(requests: &[(Method, String)]) -> Vec<&str> {
 }
 
 #[tokio::test]
+async fn a_password_follows_its_source_which_is_only_read() {
+    let source = json!({ "name": "vault", "key": "etcd" });
+    let mut world = World::new(json!([{ "name": "shop", "passwordFrom": source }])).await;
+    assert!(world.problem("shop").contains("Secret vault does not exist"));
+    assert!(world.stored("db-user-shop").is_null() && world.listed().is_empty());
+
+    for password in ["first", "second"] {
+        let entry = ByteString(format!("{password}\n").into_bytes());
+        world.edit(
+            "vault",
+            json!({ "metadata": { "name": "vault" }, "data": { "etcd": entry } }),
+        );
+        assert!(!writes(&world.after(60).await).contains(&"vault"));
+        assert_eq!(world.data("db-user-shop")["password"], password);
+        assert_eq!(world.listed()["shop"].as_deref(), Some(password));
+    }
+
+    world.edit("vault", json!({ "data": { "etcd": null } }));
+    world.after(60).await;
+    assert!(world.problem("shop").contains("no text under the key etcd"));
+    assert_eq!(world.listed()["shop"].as_deref(), Some("second"));
+}
+
+#[tokio::test]
 async fn each_user_gets_a_secret_that_stays_the_same_and_follows_scaling() {
     let mut world = World::new(json!([shop(), { "name": "null" }])).await;
     let (before, plain) = (world.data("db-user-shop"), world.data("db-user-null"));

@@ -66,12 +66,13 @@ fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
     let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
     // The old members of a migration have no key, and all members must use the same kind of token.
     sources.extend((!cluster.migrating).then(|| token_key::projection(&cluster.spec.names)));
-    // Optional, because the Secret may be created while the pod runs. Only the operator creates it.
+    // Optional, because the Secret may be created while the pod runs.
+    let password = root_password::source(&cluster.spec);
     sources.extend(cluster.spec.owner.is_some().then(|| VolumeProjection {
         secret: Some(SecretProjection {
-            name: cluster.spec.names.root_password(),
+            name: password.name,
             items: Some(vec![KeyToPath {
-                key: root_password::KEY.into(),
+                key: password.key,
                 path: ROOT_PASSWORD.into(),
                 mode: None,
             }]),

@@ -3,6 +3,7 @@
 mod applications;
 mod authentication;
 mod login_token;
+mod provided_passwords;
 mod users;
 
 use crate::scenario::Scenario;
@@ -13,4 +14,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     applications::api_servers::SCENARIOS,
     applications::patroni::SCENARIOS,
     authentication::SCENARIOS,
+    provided_passwords::SCENARIOS,
 ];
