@@ -46,6 +46,8 @@ pub const EVEN_SIZE: &str = "EvenSize";
 pub const QUOTA_EXCEEDS_VOLUME: &str = "QuotaExceedsVolume";
 /// Warning: a quantity in the spec is probably not what was meant.
 pub const SUSPECT_QUANTITY: &str = "SuspectQuantity";
+/// Warning: the server certificate may lack an address of the client Service's load balancer.
+pub const ADDRESS_UNCOVERED: &str = "AddressUncovered";
 /// Warning: some agents cannot report, so the status of their seats is stale.
 pub const SEATS_SILENT: &str = "SeatsSilent";
 /// Warning: several members run on the same node.
@@ -89,6 +91,7 @@ pub const TYPES: &[&str] = &[
     PLAIN_TEXT,
     QUOTA_EXCEEDS_VOLUME,
     SUSPECT_QUANTITY,
+    ADDRESS_UNCOVERED,
     EVEN_SIZE,
     SEATS_SILENT,
     SHARED_NODE,

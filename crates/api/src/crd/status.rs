@@ -42,7 +42,7 @@ pub struct EtcdClusterStatus {
     pub reason: Option<String>,
     /// Conditions of the cluster: Ready, Available, Reconciling, Degraded and
     /// QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
-    /// AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
+    /// AddressUncovered, AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
     /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
     /// SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
     /// VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and

@@ -51,6 +51,10 @@ pub const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 /// After a restart, the operator uses it to detect changes made in the meantime.
 pub const DEPENDENTS: &str = "etcd.etcd.io/dependents";
 
+/// Annotation: the addresses and host names, separated by commas, of the client Service's load balancer. It is written
+/// together with [`DEPENDENTS`].
+pub const LOAD_BALANCER: &str = "etcd.etcd.io/load-balancer";
+
 /// Annotation: the state of the cluster's certificates, and the time of the operator's next check.
 pub const CERTIFICATES: &str = "etcd.etcd.io/certificates";
 

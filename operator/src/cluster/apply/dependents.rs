@@ -4,12 +4,15 @@
 //! EtcdCluster as an owner again, the garbage collector would delete what the user wanted to keep. So each object is
 //! written only in the version that was read, and an orphan is adopted only if the EtcdCluster still exists after that read.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::core::v1::Service;
 use kube::api::{ObjectMeta, PartialObjectMeta};
 use kube::core::Status;
 use kube::{Api, Resource, ResourceExt};
+use muster_api::protocol::workload::{DEPENDENTS, LOAD_BALANCER};
 use serde::de::DeserializeOwned;
 
 use super::Target;
@@ -19,9 +22,27 @@ use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::{decode, ownership};
 
+/// Annotations of the StatefulSet. An empty value needs no annotation.
+pub(super) type Marks = BTreeMap<String, String>;
+
+/// The addresses and host names of a Service's load balancer, in a stable order.
+fn addresses(service: &Service) -> String {
+    let points = service
+        .status
+        .as_ref()
+        .and_then(|it| it.load_balancer.as_ref()?.ingress.as_ref());
+    let all = points
+        .into_iter()
+        .flatten()
+        .flat_map(|it| it.ip.iter().chain(&it.hostname));
+    let all: BTreeSet<&str> = all.map(String::as_str).collect();
+    Vec::from_iter(all).join(",")
+}
+
 impl Target<'_> {
-    /// Applies the dependents and returns their fingerprint. Applies none if any of them belongs to something else.
-    pub(super) async fn apply_dependents(&self, objects: &Dependents) -> Result<Option<String>, ReconcileError> {
+    /// Applies the dependents and returns what the StatefulSet is to record of them. Applies none if any of them belongs to
+    /// something else.
+    pub(super) async fn apply_dependents(&self, objects: &Dependents) -> Result<Marks, ReconcileError> {
         let (account, role, binding, peers, clients, budget, policy) = futures::try_join!(
             self.checked(&objects.account),
             self.checked(&objects.role),
@@ -55,7 +76,10 @@ impl Target<'_> {
         ] {
             versions.note(which, metadata);
         }
-        Ok(versions.fingerprint(objects))
+        // The addresses are those of the version in the fingerprint, so a later change leads here again.
+        let mut marks = Marks::from([(LOAD_BALANCER.to_owned(), addresses(&clients))]);
+        marks.extend(versions.fingerprint(objects).map(|it| (DEPENDENTS.to_owned(), it)));
+        Ok(marks)
     }
 
     /// Returns the object to apply, with the existing one's resource version as a precondition.

@@ -18,11 +18,12 @@ use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::gate::SizePermit;
 use muster_api::protocol::birth::key;
 use muster_api::protocol::names::OPERATOR_MANAGER;
-use muster_api::protocol::workload::{DEPENDENTS, POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
+use muster_api::protocol::workload::{POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use self::dependents::Marks;
 use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
@@ -109,11 +110,16 @@ impl<'a> Target<'a> {
     }
 }
 
-/// Annotates the StatefulSet with the fingerprint of the dependents, if they were just applied.
-fn marked(mut set: Box<StatefulSet>, fingerprint: Option<String>) -> Box<StatefulSet> {
-    if let Some(new) = fingerprint {
-        set.annotations_mut().insert(DEPENDENTS.to_owned(), new);
-    }
+/// The marks that the StatefulSet does not have yet.
+fn missing(set: &StatefulSet, mut marks: Marks) -> Marks {
+    marks.retain(|key, value| set.annotations().get(key).map_or("", String::as_str) != value);
+    marks
+}
+
+/// Annotates the StatefulSet with the marks of the dependents that were just applied.
+fn marked(mut set: Box<StatefulSet>, marks: Marks) -> Box<StatefulSet> {
+    let marks = missing(&set, marks);
+    set.annotations_mut().extend(marks);
     set
 }
 
@@ -123,17 +129,16 @@ impl Target<'_> {
     /// # Errors
     /// An existing object belongs to something else, or a request failed.
     pub(crate) async fn apply(&self, prepared: Prepared) -> Result<Applied, ReconcileError> {
-        let fingerprint = match &prepared.dependents {
+        let marks = match &prepared.dependents {
             Some(objects) => self.apply_dependents(objects).await?,
-            None => None,
+            None => Marks::new(),
         };
         self.write_record(prepared.record).await?;
         self.create_pvcs(prepared.pvcs).await?;
         match prepared.set {
             SetWrite::Keep(set) => Ok(Applied {
-                set: match fingerprint.filter(|new| set.annotations().get(DEPENDENTS) != Some(new)) {
-                    Some(new) => {
-                        let annotations = json!({ DEPENDENTS: new });
+                set: match Some(missing(&set, marks)).filter(|marks| !marks.is_empty()) {
+                    Some(annotations) => {
                         let version = set.resource_version();
                         let patch = json!({ "metadata": { "resourceVersion": version, "annotations": annotations } });
                         self.annotate_set(&set, patch).await?
@@ -144,14 +149,14 @@ impl Target<'_> {
             }),
             SetWrite::Apply(wanted) => {
                 let read = wanted.resource_version();
-                let set = self.apply_set(marked(wanted, fingerprint), prepared.size).await?;
+                let set = self.apply_set(marked(wanted, marks), prepared.size).await?;
                 let written = set.resource_version() != read;
                 Ok(Applied { set, written })
             }
             SetWrite::PutBack { owners, mut wanted } => {
                 wanted.metadata.resource_version = self.take_over(&wanted, owners).await?;
                 Ok(Applied {
-                    set: self.apply_set(marked(wanted, fingerprint), prepared.size).await?,
+                    set: self.apply_set(marked(wanted, marks), prepared.size).await?,
                     written: true,
                 })
             }

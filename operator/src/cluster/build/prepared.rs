@@ -9,7 +9,9 @@ use kube::ResourceExt;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::gate::SizePermit;
 use muster_api::protocol::birth::{BirthRecord, key, transport_text};
-use muster_api::protocol::workload::{CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, POD_TEMPLATE, SHRINK, SHRINK_GENERATION};
+use muster_api::protocol::workload::{
+    CONFIRM_MEMBERS, DEPENDENTS, DIFFERING, LOAD_BALANCER, POD_TEMPLATE, SHRINK, SHRINK_GENERATION,
+};
 
 use super::{Dependents, birth_record, disruption_budget, pvc, stateful_set};
 use crate::cluster::build::fingerprint::DependentVersions;
@@ -174,12 +176,12 @@ fn set_write(cluster: &DesiredCluster, observed: &ObservedCluster, plan: &Plan) 
     }
 }
 
-/// Adds the annotations that depend on the live StatefulSet: the fingerprint of the dependents, the generation for
+/// Adds the annotations that depend on the live StatefulSet: what is known of the dependents, the generation for
 /// which a shrink is valid, and the request for a fresh member list.
 fn annotate(wanted: &mut StatefulSet, live: &StatefulSet, plan: &Plan) {
     let annotations = wanted.annotations_mut();
-    if let Some(fingerprint) = live.annotations().get(DEPENDENTS) {
-        annotations.insert(DEPENDENTS.to_owned(), fingerprint.clone());
+    for key in [DEPENDENTS, LOAD_BALANCER] {
+        annotations.extend(live.annotations().get(key).map(|value| (key.to_owned(), value.clone())));
     }
     let generation = live.metadata.generation.map(|generation| generation.to_string());
     if let Some(generation) = generation.filter(|_| annotations.contains_key(SHRINK)) {

@@ -8,7 +8,7 @@ use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::tls::Tls;
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::workload::PREDECESSORS;
+use muster_api::protocol::workload::{LOAD_BALANCER, PREDECESSORS};
 use muster_api::values::flags::{self, Target};
 use muster_api::values::version::Version;
 
@@ -35,6 +35,8 @@ pub(crate) struct ExistingData {
     pub(super) under_way: UnderWay,
     /// The peer Service in the members' URLs, unless it is the default.
     pub(super) peer_service: Option<String>,
+    /// The addresses at which a load balancer sends clients to the members.
+    pub(super) load_balancer: Vec<String>,
 }
 
 /// A spec that is safe to apply to the existing data now.
@@ -70,6 +72,7 @@ impl ExistingData {
             under_way: UnderWay::of(observed, published).with(Operation::Migration, migration.in_progress),
             migration,
             predecessors: predecessors(set, record),
+            load_balancer: listed(set, LOAD_BALANCER).map(str::to_owned).collect(),
             peer_service: observed.names().other_peer_service(),
         }
     }
@@ -124,6 +127,7 @@ impl ExistingData {
     fn validate(&self, cluster: &EtcdCluster, wanted: &EtcdClusterSpec) -> Result<ValidSpec, Invalid> {
         let mut spec = validate(cluster, wanted)?;
         spec.names = spec.names.with_peer_service(self.peer_service.as_deref());
+        spec.cover(&self.load_balancer);
         Ok(spec)
     }
 
@@ -145,15 +149,14 @@ pub(crate) fn running_version(observed: &ObservedCluster, published: &EtcdCluste
 fn predecessors(set: Option<&StatefulSet>, record: Option<&ConfigMap>) -> Vec<HexId> {
     match record.and_then(|record| record.data.as_ref()) {
         Some(data) => BirthRecord::from_data(data).map_or_else(|_| Vec::new(), |record| record.predecessors),
-        None => {
-            let noted = set.and_then(|set| set.annotations().get(PREDECESSORS));
-            noted
-                .iter()
-                .flat_map(|ids| ids.split(','))
-                .flat_map(str::parse)
-                .collect()
-        }
+        None => listed(set, PREDECESSORS).flat_map(str::parse).collect(),
     }
+}
+
+/// The entries of a StatefulSet's annotation, which are separated by commas.
+fn listed<'a>(set: Option<&'a StatefulSet>, annotation: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    let noted = set.and_then(|set| set.annotations().get(annotation));
+    noted.into_iter().flat_map(|list| list.split_terminator(','))
 }
 
 /// Whether there are signs of etcd data in PVCs or in orphaned pods. PVCs that go with an earlier EtcdCluster do not

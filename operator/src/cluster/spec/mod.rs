@@ -39,6 +39,7 @@ mod dns_name;
 mod http_port;
 mod init_containers;
 pub(crate) mod invalid;
+mod load_balancer;
 mod network;
 mod quantities;
 #[cfg(test)]
@@ -102,6 +103,8 @@ pub(crate) struct ValidSpec {
     pub(crate) when_scaled: Retention,
     /// The messages about quantities that work, but probably not as meant.
     pub(crate) suspect_quantities: Vec<String>,
+    /// The addresses of the load balancer that `tls` lacks.
+    pub(crate) uncovered_addresses: Vec<String>,
 }
 
 /// The parts of the spec that go into a pod.
@@ -213,6 +216,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         when_deleted: spec.storage.when_deleted(),
         when_scaled: spec.storage.when_scaled,
         suspect_quantities: quantities::check(cluster, spec)?,
+        uncovered_addresses: Vec::new(),
     })
 }
 

@@ -7,11 +7,13 @@ use muster_api::reasons::Reason;
 
 use crate::cluster::plan::size::{SizePlan, SizeStep};
 use crate::k8s::conditions::{
+    ADDRESS_UNCOVERED, HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING,
+};
+use crate::k8s::conditions::{
     AGENTS_OUTDATED, CA_ROTATION, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, IMAGE_INCOMPLETE,
     NOT_RESTORED, PAUSED, QUORUM_LOST, READY, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::events::{event, named_event};
 
 /// The conditions that cause an Event when they become true.
@@ -30,6 +32,7 @@ const NOTED: &[(&str, EventType)] = &[
     (NOT_RESTORED, EventType::Warning),
     (QUOTA_EXCEEDS_VOLUME, EventType::Warning),
     (SUSPECT_QUANTITY, EventType::Warning),
+    (ADDRESS_UNCOVERED, EventType::Warning),
     (EVEN_SIZE, EventType::Warning),
     (SHARED_NODE, EventType::Warning),
     (SHARED_TRUST, EventType::Warning),

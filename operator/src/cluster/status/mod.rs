@@ -20,12 +20,14 @@ use crate::cluster::plan::copies;
 use crate::cluster::plan::origin::endpoints;
 use crate::cluster::spec::Invalid;
 use crate::k8s::conditions::{
+    ADDRESS_UNCOVERED, HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING,
+};
+use crate::k8s::conditions::{
     AGENTS_OUTDATED, AVAILABLE, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
     EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, PROGRESSING, Phase,
     QUORUM_LOST, READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
     VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
-use crate::k8s::conditions::{HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING};
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership::Blocked;
@@ -169,6 +171,7 @@ const KEPT: &[&str] = &[
     PLAIN_TEXT,
     QUOTA_EXCEEDS_VOLUME,
     SUSPECT_QUANTITY,
+    ADDRESS_UNCOVERED,
     EVEN_SIZE,
     SEATS_SILENT,
     SHARED_NODE,
@@ -278,6 +281,10 @@ fn warnings(
             .and_then(|state| shared_trust::gateway(state, input.status).or_else(|| shared_trust::finding(state))),
         sizes::quota(&valid.spec),
         sizes::suspect(&valid.spec),
+        valid
+            .spec
+            .uncovered()
+            .map(|message| Finding::new(ADDRESS_UNCOVERED, true, Reason::AddressUncovered, message)),
         plain_text(&observed.cluster, valid),
         not_restored.map(|message| Finding::new(NOT_RESTORED, true, Reason::NotRestored, message)),
     ];
