@@ -5,6 +5,7 @@ use clap::{Parser, Subcommand};
 use crate::config::Config;
 use crate::logs::LogFormat;
 use crate::sidecar::install;
+use crate::upgrade_check::UpgradeCheck;
 
 /// The sidecar that runs in every etcd pod of a Muster cluster.
 #[derive(Debug, Parser)]
@@ -35,6 +36,8 @@ pub(crate) enum Command {
         #[arg(default_value = install::TARGET)]
         target: std::path::PathBuf,
     },
+    /// Exit with 1 unless the cluster can take a Helm upgrade or rollback. The etcd chart runs this as a hook.
+    CheckUpgrade(Box<UpgradeCheck>),
 }
 
 #[cfg(test)]

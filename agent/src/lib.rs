@@ -13,6 +13,8 @@
 //! - `launcher`: process 1 of etcd's container;
 //! - `hook`: the preStop hook of etcd's container.
 //!
+//! `upgrade_check` is the etcd chart's Helm hook, which runs in a pod of its own.
+//!
 //! `socket` is between them, and `volume` is what all containers see. `flags` has etcd's start flags, `etcd` and
 //! `kubernetes` are the edges, and `muster_membership` decides. `muster-launcher` is copied into each pod, so it is to be
 //! small: the linker leaves out what the launcher and the hook do not use.
@@ -39,6 +41,7 @@ mod runtime;
 mod secure_get;
 mod sidecar;
 mod socket;
+mod upgrade_check;
 pub mod volume;
 
 use std::process::ExitCode;
@@ -67,6 +70,10 @@ async fn play(command: Command) -> anyhow::Result<ExitCode> {
         Command::ServeWorker(config) => {
             use_ring()?;
             sidecar::run::run(*config).await?;
+        }
+        Command::CheckUpgrade(check) => {
+            use_ring()?;
+            return check.run().await;
         }
         Command::Install { target } => sidecar::install::install(&target)?,
     }

@@ -95,6 +95,11 @@ pub const DIFFERING: &str = "etcd.etcd.io/differing";
 /// Annotation: the time at which the operator last missed a pod; see `plan/missing_pods.rs` there.
 pub const PODS_MISSED: &str = "etcd.etcd.io/pods-missed";
 
+/// Annotation: the digest of the pod template, on a StatefulSet of the etcd chart.
+pub const CHART_TEMPLATE: &str = "etcd.etcd.io/chart-template";
+/// Annotation: the digest of the PVC template, on a StatefulSet of the etcd chart.
+pub const CHART_STORAGE: &str = "etcd.etcd.io/chart-storage";
+
 /// Every annotation that the operator applies together with the StatefulSet.
 pub const ANNOTATIONS: &[&str] = &[
     APPLIED_REPLICAS,

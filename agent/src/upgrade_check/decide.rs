@@ -1,0 +1,297 @@
+//! Decides whether a cluster of the etcd chart can take a change. Pure.
+
+use std::collections::BTreeMap;
+
+use clap::Args;
+use muster_api::gate::{Act, Copies, Facts, Holders, PodFacts, PvcFacts};
+use muster_api::protocol::birth::{BirthRecord, Founding, key};
+use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
+use muster_api::values::flags::{self, Target, allowed};
+use muster_api::values::version::{MinorVersion, Version};
+use muster_api::{EtcdClusterStatus, Names};
+
+/// The release that Helm is about to apply.
+#[derive(Debug, Clone, Args)]
+pub(super) struct Change {
+    /// The new number of members.
+    #[arg(long)]
+    pub(super) replicas: u32,
+    /// Digest of the new pod template.
+    #[arg(long)]
+    pub(super) template: String,
+    /// Digest of the new PVC template.
+    #[arg(long)]
+    pub(super) storage: String,
+    /// The data is in the pods.
+    #[arg(long)]
+    pub(super) ephemeral: bool,
+    /// The new pods use TLS.
+    #[arg(long)]
+    pub(super) tls: bool,
+    /// The new etcd version.
+    #[arg(long)]
+    pub(super) etcd_version: Version,
+    /// The image is the etcd project's own.
+    #[arg(long)]
+    pub(super) upstream: bool,
+    /// A flag of the new etcd.
+    #[arg(long = "etcd-option", allow_hyphen_values = true)]
+    pub(super) options: Vec<String>,
+}
+
+/// The objects with the cluster's names.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Found {
+    pub(super) set: Option<FoundSet>,
+    /// Whether the StatefulSet or a pod lacks the cluster's label.
+    pub(super) is_foreign: bool,
+    pub(super) record: Option<BirthRecord>,
+    pub(super) pods: BTreeMap<u32, FoundPod>,
+    pub(super) pvcs: BTreeMap<u32, PvcFacts>,
+}
+
+/// The StatefulSet.
+#[derive(Debug, Clone, Default)]
+pub(super) struct FoundSet {
+    pub(super) replicas: u32,
+    /// Whether an EtcdCluster owns it.
+    pub(super) is_operated: bool,
+    /// The digests that the last release wrote.
+    pub(super) template: Option<String>,
+    pub(super) storage: Option<String>,
+    /// The revision that all pods last had, and that of the template.
+    pub(super) current_revision: Option<String>,
+    pub(super) update_revision: Option<String>,
+}
+
+/// A seat's pod.
+#[derive(Debug, Clone, Default)]
+pub(super) struct FoundPod {
+    pub(super) facts: PodFacts,
+    pub(super) revision: Option<String>,
+    /// `None` if its agent does not respond.
+    pub(super) report: Option<StatusReport>,
+}
+
+/// Why the change must not be made, as a clause.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Refusal {
+    /// It may become possible within moments.
+    Unhealthy(String),
+    /// It costs the quorum or data, which an administrator may accept.
+    Risky(String),
+    /// It cannot work.
+    Impossible(String),
+}
+
+/// # Errors
+/// The first reason against the change.
+pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
+    found.fits(names, change).map_err(Refusal::Impossible)?;
+    found.takes_version(change)?;
+    let replicas = found.replicas();
+    let is_formed = (found.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)));
+    let serves = found.pods.values().any(|pod| pod.facts.ready);
+    // A cluster that is hibernated, or has never started, has nothing to lose.
+    if replicas == 0 || !(is_formed || serves) {
+        return Ok(());
+    }
+    if change.replicas == 0 {
+        let cost = match change.ephemeral {
+            true => "deletes the data, because persistence is disabled",
+            false => "stops all members",
+        };
+        return Err(Refusal::Risky(format!("replicaCount 0 {cost}")));
+    }
+    let rolls = found.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template);
+    let replaced = if rolls && change.replicas == replicas && found.is_stalled(names) {
+        // Kubernetes continues with the next pod only when this one is ready.
+        replicas - 1..replicas
+    } else {
+        found.is_healthy(names).map_err(Refusal::Unhealthy)?;
+        0..if rolls { replicas } else { 0 }
+    };
+    if rolls && change.replicas < replicas {
+        return Err(Refusal::Risky(format!(
+            "going from {replicas} members to {} while pods are replaced could cost the quorum: change replicaCount in \
+             an upgrade of its own",
+            change.replicas
+        )));
+    }
+    let resize = Act::Resize {
+        replicas: change.replicas,
+        wanted: change.replicas,
+    };
+    found.permits(names, change, replaced.map(Act::EndPod).chain([resize]))
+}
+
+impl Found {
+    /// The present replicas. Pods can outlive their StatefulSet.
+    fn replicas(&self) -> u32 {
+        let of_pods = || self.pods.keys().max().map_or(0, |highest| highest + 1);
+        self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
+    }
+
+    /// Checks what does not depend on the cluster's health.
+    fn fits(&self, names: &Names, change: &Change) -> Result<(), String> {
+        if self.set.as_ref().is_some_and(|set| set.is_operated) {
+            return Err(format!(
+                "the operator runs {names} now: edit its EtcdCluster, and remove the chart from the release"
+            ));
+        }
+        if self.is_foreign {
+            return Err(format!(
+                "StatefulSet {names} or its pods belong to another chart. To keep their data, follow \
+                 docs/guides/migration-from-helm.md"
+            ));
+        }
+        if let Some(record) = self.record.as_ref().filter(|it| it.effective().cluster_id().is_some()) {
+            if record.transport.has_tls() != change.tls {
+                return Err(
+                    "the members would not reach each other after a switch to or from TLS: keep tls.mode, or \
+                            hand the cluster to the operator, which switches online"
+                        .into(),
+                );
+            }
+            if record.unknown.get(key::PEER_SERVICE) != Some(&names.peer_service()) {
+                return Err(format!(
+                    "the data of {names} has member URLs without the Service {}: run it with an EtcdCluster or with the \
+                     manifest that created it",
+                    names.peer_service()
+                ));
+            }
+        }
+        if (self.set.as_ref()).is_some_and(|set| set.storage.as_ref() != Some(&change.storage)) {
+            return Err(
+                "persistence cannot change, because a StatefulSet's PVC template is immutable: revert it, or see \
+                        \"Grow the volumes\" in docs/guides/etcd-chart.md"
+                    .into(),
+            );
+        }
+        let (version, upstream) = (change.etcd_version, change.upstream);
+        version.supported().map_err(|error| error.to_string())?;
+        let in_values = |error: &dyn ToString| {
+            error
+                .to_string()
+                .replace("spec.etcdOptions", "extraEnvVars or etcdOptions")
+        };
+        allowed::check_for(version, &change.options).map_err(|error| in_values(&error))?;
+        flags::check(Target { version, upstream }, &change.options, &[]).map_err(|error| in_values(&error))
+    }
+
+    /// Checks that every running member can go to the new version.
+    fn takes_version(&self, change: &Change) -> Result<(), Refusal> {
+        let wanted = change.etcd_version;
+        let reports = || self.pods.values().filter_map(|pod| pod.report.as_ref());
+        let versions = reports().filter_map(|report| report.version.parse::<Version>().ok());
+        // The data has the oldest member's version, so a partial upgrade can still be rolled back.
+        let Some(oldest) = versions.min() else { return Ok(()) };
+        wanted.follows(oldest).map_err(|error| {
+            Refusal::Risky(match wanted.minor_version() < oldest.minor_version() {
+                true => format!("etcd {wanted} cannot read the data of {oldest}: only the operator can downgrade"),
+                false => error.to_string(),
+            })
+        })?;
+        let has_old_log = |report: &&StatusReport| report.log_version.as_deref() == Some("3.5");
+        match reports().find(has_old_log) {
+            Some(report) if wanted.minor_version() > MinorVersion(3, 6) => Err(Refusal::Risky(format!(
+                "etcd {wanted} would crash on the etcd 3.5 log entries of {}: wait a few minutes for its agent to clear them",
+                report.pod
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that exactly the present replicas are ready voters, and that no rollout is under way.
+    fn is_healthy(&self, names: &Names) -> Result<(), String> {
+        let replicas = self.replicas();
+        (0..replicas).try_for_each(|seat| self.serves(names, seat))?;
+        let wanted = self.set.as_ref().and_then(|set| set.update_revision.as_ref());
+        for (seat, pod) in &self.pods {
+            if *seat >= replicas {
+                return Err(format!("{} is still leaving", names.pod(*seat)));
+            }
+            if wanted.is_some() && pod.revision.as_ref() != wanted {
+                return Err(format!("a rollout has yet to replace {}", names.pod(*seat)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that a seat's pod is a ready voter among as many voters as there are replicas.
+    fn serves(&self, names: &Names, seat: u32) -> Result<(), String> {
+        let Some(FoundPod { facts, report, .. }) = self.pods.get(&seat) else {
+            return Err(format!("{} does not exist", names.pod(seat)));
+        };
+        let problem = match report {
+            _ if facts.terminating => "is terminating".to_owned(),
+            None if facts.ready => "has an agent that does not respond on port 2382".to_owned(),
+            None => "is not ready".to_owned(),
+            Some(report) if !facts.ready || report.phase != SeatPhase::Voter || report.quorum != Quorum::Ok => {
+                format!("is not a ready voter ({})", report.why)
+            }
+            Some(report) if report.voters != self.replicas() => {
+                format!(
+                    "sees {} voters, but there are {} replicas",
+                    report.voters,
+                    self.replicas()
+                )
+            }
+            Some(_) => return Ok(()),
+        };
+        Err(format!("{} {problem}", names.pod(seat)))
+    }
+
+    /// Whether a rollout has stopped at its first pod, and the others are unharmed. The next rollout replaces that pod first,
+    /// which is how a bad setting is corrected.
+    fn is_stalled(&self, names: &Names) -> bool {
+        let Some(set) = self
+            .set
+            .as_ref()
+            .filter(|set| set.current_revision != set.update_revision)
+        else {
+            return false;
+        };
+        let first = set.replicas - 1;
+        let is_old = |seat| {
+            self.pods
+                .get(&seat)
+                .is_some_and(|pod| pod.revision != set.update_revision)
+        };
+        // One of two members has no quorum, and so is not ready.
+        let is_unharmed = |seat| is_old(seat) && (set.replicas == 2 || self.serves(names, seat).is_ok());
+        !is_old(first) && self.serves(names, first).is_err() && (0..first).all(is_unharmed)
+    }
+
+    /// Asks the gate about each act.
+    fn permits(&self, names: &Names, change: &Change, mut acts: impl Iterator<Item = Act>) -> Result<(), Refusal> {
+        let facts = |(seat, pod): (&u32, &FoundPod)| {
+            let has_leader = pod.report.as_ref().is_some_and(|report| report.quorum == Quorum::Ok);
+            (
+                *seat,
+                PodFacts {
+                    has_leader,
+                    ..pod.facts.clone()
+                },
+            )
+        };
+        let copies = Copies::new(&Facts {
+            names,
+            status: &EtcdClusterStatus::default(),
+            ephemeral: change.ephemeral,
+            replicas: self.replicas(),
+            holders: Holders::Any,
+            superseded: false,
+            pods: self.pods.iter().map(facts).collect(),
+            pvcs: self.pvcs.clone(),
+        });
+        let Some(hold) = acts.find_map(|act| copies.permit(act).err()) else {
+            return Ok(());
+        };
+        let source = match change.ephemeral {
+            true => "persistence is disabled, so a pod's data ends with it",
+            false => "a PVC is being deleted, so its data ends with its pod",
+        };
+        Err(Refusal::Risky(format!("{source}, and {}", copies.cause(&hold))))
+    }
+}

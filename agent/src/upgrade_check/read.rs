@@ -1,0 +1,104 @@
+//! Reads a cluster's objects by name, and asks each pod's agent for its report.
+//!
+//! The objects stay untyped: the code to decode a pod would be in every agent.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use kube::api::{ApiResource, DynamicObject};
+use kube::{Api, Client, Resource, ResourceExt};
+use muster_api::Names;
+use muster_api::crd::cluster::is_etcd_cluster;
+use muster_api::crd::sizes::MAX_SIZE;
+use muster_api::gate::{PodFacts, PvcFacts};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::names::{AGENT_PORT, CLUSTER_LABEL};
+use muster_api::protocol::status_report::StatusReport;
+use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE};
+
+use super::decide::{Found, FoundPod, FoundSet};
+use crate::http_get::http_get;
+
+const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// # Errors
+/// A request to the API server failed, or the birth record is damaged.
+pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Found> {
+    let is_foreign = |object: &DynamicObject| object.labels().get(CLUSTER_LABEL) != Some(&names.to_string());
+    let set = get::<StatefulSet>(client, names.stateful_set()).await?;
+    let records: Api<ConfigMap> = Api::default_namespaced(client.clone());
+    let record = records.get_opt(&names.birth_record()).await?;
+    let record = record.map(|record| BirthRecord::from_data(&record.data.unwrap_or_default()));
+    let mut found = Found {
+        is_foreign: set.as_ref().is_some_and(is_foreign),
+        set: set.as_ref().map(of_set),
+        record: record.transpose()?,
+        ..Found::default()
+    };
+    let seats = (0..MAX_SIZE.cast_unsigned()).map(async |seat| {
+        let pvc = get::<PersistentVolumeClaim>(client, &names.claim(seat)).await?;
+        let pod = match get::<Pod>(client, &names.pod(seat)).await? {
+            Some(pod) => Some((is_foreign(&pod), of_pod(&pod).await)),
+            None => None,
+        };
+        anyhow::Ok((seat, pod, pvc))
+    });
+    for (seat, pod, pvc) in try_join_all(seats).await? {
+        found.is_foreign |= pod.as_ref().is_some_and(|(is_foreign, _)| *is_foreign);
+        found.pods.extend(pod.map(|(_, pod)| (seat, pod)));
+        found.pvcs.extend(pvc.map(|pvc| (seat, of_pvc(&pvc))));
+    }
+    Ok(found)
+}
+
+async fn get<K: Resource<DynamicType = ()>>(client: &Client, name: &str) -> kube::Result<Option<DynamicObject>> {
+    let api: Api<DynamicObject> = Api::default_namespaced_with(client.clone(), &ApiResource::erase::<K>(&()));
+    api.get_opt(name).await
+}
+
+fn of_set(set: &DynamicObject) -> FoundSet {
+    let revision = |field: &str| set.data["status"][field].as_str().map(str::to_owned);
+    let replicas = set.data["spec"]["replicas"].as_u64().and_then(|it| it.try_into().ok());
+    FoundSet {
+        replicas: replicas.unwrap_or(1),
+        is_operated: set.owner_references().iter().any(is_etcd_cluster),
+        template: set.annotations().get(CHART_TEMPLATE).cloned(),
+        storage: set.annotations().get(CHART_STORAGE).cloned(),
+        current_revision: revision("currentRevision"),
+        update_revision: revision("updateRevision"),
+    }
+}
+
+async fn of_pod(pod: &DynamicObject) -> FoundPod {
+    let mut conditions = pod.data["status"]["conditions"].as_array().into_iter().flatten();
+    FoundPod {
+        facts: PodFacts {
+            uid: pod.uid().unwrap_or_default(),
+            scheduled: pod.data["spec"]["nodeName"].is_string(),
+            ready: conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True"),
+            terminating: pod.metadata.deletion_timestamp.is_some(),
+            has_leader: false,
+        },
+        revision: pod.labels().get("controller-revision-hash").cloned(),
+        report: report(pod).await,
+    }
+}
+
+async fn report(pod: &DynamicObject) -> Option<StatusReport> {
+    let address = SocketAddr::new(pod.data["status"]["podIP"].as_str()?.parse().ok()?, AGENT_PORT);
+    let response = http_get(address, "/status", REPORT_TIMEOUT).await.ok()?;
+    let report: StatusReport = serde_json::from_slice(response.body()).ok()?;
+    // Another pod may have the address by now.
+    (Some(&report.pod_uid) == pod.metadata.uid.as_ref()).then_some(report)
+}
+
+fn of_pvc(pvc: &DynamicObject) -> PvcFacts {
+    PvcFacts {
+        uid: pvc.uid().unwrap_or_default(),
+        bound: pvc.data["spec"]["volumeName"].is_string(),
+        terminating: pvc.metadata.deletion_timestamp.is_some(),
+    }
+}

@@ -1,0 +1,205 @@
+//! Tests of which changes the hook refuses.
+
+use muster_api::gate::{PodFacts, PvcFacts};
+use muster_api::protocol::birth::BirthRecord;
+use muster_api::{HexId, Names};
+use serde_json::json;
+
+use super::decide::*;
+
+/// A healthy cluster, and a release that changes nothing.
+struct Case {
+    found: Found,
+    change: Change,
+}
+
+fn names() -> Names {
+    Names::new("db").headless()
+}
+
+fn healthy(replicas: u32) -> Case {
+    let old = || Some("old".to_owned());
+    let pod = |seat: u32| {
+        let report = json!({
+            "cluster": "db", "seat": seat, "pod": names().pod(seat), "podUID": "u", "volume": "v", "hasData": true,
+            "phase": "Voter", "quorum": "Ok", "voters": replicas, "version": "3.6.16", "logVersion": "3.6",
+        });
+        let facts = PodFacts {
+            scheduled: true,
+            ready: true,
+            ..PodFacts::default()
+        };
+        FoundPod {
+            facts,
+            revision: old(),
+            report: serde_json::from_value(report).ok(),
+        }
+    };
+    let pvc = PvcFacts {
+        bound: true,
+        ..PvcFacts::default()
+    };
+    Case {
+        found: Found {
+            set: Some(FoundSet {
+                replicas,
+                is_operated: false,
+                template: old(),
+                storage: old(),
+                current_revision: old(),
+                update_revision: old(),
+            }),
+            is_foreign: false,
+            record: Some(BirthRecord::formed("", HexId(7)).with_peer_service(&names())),
+            pods: (0..replicas).map(|seat| (seat, pod(seat))).collect(),
+            pvcs: (0..replicas).map(|seat| (seat, pvc.clone())).collect(),
+        },
+        change: Change {
+            replicas,
+            template: "old".into(),
+            storage: "old".into(),
+            ephemeral: false,
+            tls: false,
+            etcd_version: "3.6.16".parse().unwrap(),
+            upstream: true,
+            options: Vec::new(),
+        },
+    }
+}
+
+impl Case {
+    fn with(mut self, edit: impl FnOnce(&mut Found, &mut Change)) -> Self {
+        edit(&mut self.found, &mut self.change);
+        self
+    }
+
+    fn rolling(self) -> Self {
+        self.with(|_, change| change.template = "new".into())
+    }
+
+    fn to(self, replicas: u32) -> Self {
+        self.with(|_, change| change.replicas = replicas)
+    }
+
+    fn ephemeral(self) -> Self {
+        self.with(|_, change| change.ephemeral = true)
+    }
+
+    fn down(self, seat: u32) -> Self {
+        self.with(|found, _| {
+            let pod = found.pods.get_mut(&seat).unwrap();
+            (pod.facts.ready, pod.report) = (false, None);
+        })
+    }
+
+    /// A rollout has replaced this pod.
+    fn replaced(self, seat: u32) -> Self {
+        self.with(|found, _| {
+            found.set.as_mut().unwrap().update_revision = Some("bad".into());
+            found.pods.get_mut(&seat).unwrap().revision = Some("bad".into());
+        })
+    }
+
+    fn etcd(self, version: &str) -> Self {
+        self.rolling()
+            .with(|_, change| change.etcd_version = version.parse().unwrap())
+    }
+
+    #[track_caller]
+    fn passes(self) {
+        assert_eq!(decide(&names(), &self.found, &self.change), Ok(()));
+    }
+
+    #[track_caller]
+    fn is_refused(self, words: &str) {
+        let verdict = format!("{:?}", decide(&names(), &self.found, &self.change));
+        assert!(verdict.contains(words), "{verdict}");
+    }
+}
+
+#[test]
+fn a_healthy_cluster_scales_and_rolls() {
+    for (from, to) in [(3, 3), (3, 5), (5, 3), (3, 1), (1, 3), (0, 3)] {
+        healthy(from).to(to).passes();
+    }
+    healthy(1).rolling().passes();
+    healthy(3).rolling().to(5).passes();
+    healthy(3).etcd("3.7.3").passes();
+}
+
+#[test]
+fn an_unhealthy_cluster_takes_no_change() {
+    healthy(3).down(0).is_refused("Unhealthy(\"db-0 is not ready");
+    healthy(3).down(2).rolling().is_refused("db-2 is not ready");
+    healthy(5).down(1).to(3).is_refused("db-1 is not ready");
+    healthy(3).replaced(2).is_refused("has yet to replace db-0");
+    let scaled = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().replicas = 3;
+    healthy(5).with(scaled).to(3).is_refused("sees 5 voters");
+    healthy(3)
+        .down(1)
+        .with(|found, _| found.set = None)
+        .is_refused("db-1 is not ready");
+}
+
+#[test]
+fn a_rollout_that_stalled_at_its_first_pod_can_be_corrected() {
+    healthy(3).replaced(2).down(2).rolling().passes();
+    healthy(3).ephemeral().replaced(2).down(2).rolling().passes();
+    healthy(1).replaced(0).down(0).rolling().passes();
+    healthy(2).replaced(1).down(1).down(0).rolling().passes();
+    healthy(3).replaced(2).down(2).down(0).rolling().is_refused("Unhealthy");
+    healthy(3)
+        .replaced(2)
+        .replaced(1)
+        .down(1)
+        .rolling()
+        .is_refused("Unhealthy");
+    healthy(3).replaced(2).down(2).rolling().to(1).is_refused("Unhealthy");
+}
+
+#[test]
+fn a_cluster_that_never_started_can_be_corrected() {
+    let unclaimed = |found: &mut Found, _: &mut Change| found.record = Some(BirthRecord::unclaimed("", false));
+    healthy(1).down(0).with(unclaimed).rolling().passes();
+    healthy(3).down(0).with(unclaimed).rolling().is_refused("Unhealthy");
+}
+
+#[test]
+fn a_step_down_keeps_the_quorum() {
+    healthy(3).to(0).is_refused("stops all members");
+    healthy(5).to(3).rolling().is_refused("an upgrade of its own");
+    let deleted = |found: &mut Found, _: &mut Change| found.pvcs.get_mut(&0).unwrap().terminating = true;
+    healthy(3)
+        .with(deleted)
+        .to(1)
+        .is_refused("db-0, whose storage is being deleted");
+    healthy(1).with(deleted).rolling().is_refused("last copy");
+}
+
+#[test]
+fn ephemeral_data_outlives_a_change() {
+    healthy(3).ephemeral().rolling().passes();
+    healthy(5).ephemeral().to(3).passes();
+    healthy(1).ephemeral().rolling().is_refused("last copy");
+    healthy(2).ephemeral().rolling().is_refused("only 1 of the 2");
+    healthy(3).ephemeral().to(1).is_refused("only 1 of the 2");
+    healthy(3).ephemeral().to(0).is_refused("deletes the data");
+}
+
+#[test]
+fn what_cannot_work_is_refused() {
+    let with = |edit: fn(&mut Found, &mut Change)| healthy(3).with(edit);
+    with(|found, _| found.set.as_mut().unwrap().is_operated = true).is_refused("the operator runs db");
+    with(|found, _| found.is_foreign = true).is_refused("another chart");
+    with(|found, _| found.record = Some(BirthRecord::formed("", HexId(7))))
+        .is_refused("without the Service db-headless");
+    with(|_, change| change.tls = true).is_refused("keep tls.mode");
+    with(|_, change| change.storage = "new".into()).is_refused("persistence cannot change");
+    with(|_, change| change.options = vec!["--quota-backend-bytes=4Gi".into()])
+        .is_refused("in extraEnvVars or etcdOptions");
+    healthy(3).etcd("3.5.35").is_refused("only the operator can downgrade");
+    let old_log = |found: &mut Found, _: &mut Change| {
+        found.pods.get_mut(&1).unwrap().report.as_mut().unwrap().log_version = Some("3.5".into());
+    };
+    healthy(3).with(old_log).etcd("3.7.3").is_refused("log entries of db-1");
+}
