@@ -185,8 +185,8 @@ unit: ## run all unit tests, the golden scenarios and the short searches of the 
 	cd tests/churn-check && go test ./...
 	$(call say,unit: the load of bench-clients)
 	cd tests/client-load && go vet ./... && go test ./...
-	$(call say,unit: the Helm chart)
-	cd tests/chart && go test -count=1 ./...
+	$(call say,unit: the Helm charts)
+	helm=$$(hack/helm.sh); cd tests/chart && go vet ./... && MUSTER_HELM=$$helm go test -count=1 ./...
 	$(call say,unit: the health checks for Argo CD and Flux)
 	cd tests/gitops && go vet ./... && go test -count=1 ./...
 	@$(MAKE) monitoring-tests
@@ -198,7 +198,7 @@ monitoring-tests: ## test the alerts of deploy/monitoring with promtool
 
 # An API server validates the objects only if the test cluster is running.
 .PHONY: chart
-chart: ## lint and render the chart with Helm; a running test cluster also validates the objects
+chart: ## lint and render the operator's chart with Helm; a running test cluster also validates the objects
 	$(call say,chart: Helm itself)
 	@helm=$$(hack/helm.sh); \
 		if $(testbed) status >/dev/null 2>&1; then bed=$(abspath $(testbed)); fi; \
@@ -311,6 +311,7 @@ skew: ## test the upgrade from each released commit, and mix its operator and ag
 bench: export CARGO_PROFILE_RELEASE_LTO = fat
 bench: ## measure each step of scaling, compared with the same pods without Muster
 	$(call say,bench)
+	@hack/helm.sh >/dev/null
 	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: bench-docs bench-readme

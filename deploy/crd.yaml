@@ -123,6 +123,29 @@ spec:
                       root, which has full access, and the root password is in the Secret
                       NAME-etcd-root. Declare other users in spec.users.
                     type: boolean
+                  rootPasswordFrom:
+                    description: |-
+                      An entry of a Secret in this namespace that has the root password, in place of
+                      NAME-etcd-root. Muster only reads it, and follows its changes. Setting or changing
+                      this field replaces the pods.
+                    nullable: true
+                    properties:
+                      key:
+                        description: Key of the entry.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        type: string
+                      name:
+                        description: Name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                    required:
+                    - key
+                    - name
+                    type: object
                 required:
                 - enabled
                 type: object
@@ -1278,6 +1301,75 @@ spec:
                 x-kubernetes-validations:
                 - message: "each entry in spec.imagePullSecrets must name a Secret, for example {name: SECRET}"
                   rule: self.all(secret, size(secret.name) > 0)
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for every object that Muster creates for this cluster,
+                  including pods, PVCs, Secrets and Jobs. The metadata fields for single objects
+                  take precedence. Changing this replaces the pods.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               network:
                 description: |-
                   The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
@@ -5409,7 +5501,8 @@ spec:
                     authentication:
                       description: |-
                         How the user authenticates: with the common name of its Certificate, or with a
-                        Password, which etcd's JSON gateway requires. Default: Certificate.
+                        Password, which etcd's JSON gateway requires. Default: Password with
+                        passwordFrom, otherwise Certificate.
                       enum:
                       - Certificate
                       - Password
@@ -5437,6 +5530,28 @@ spec:
                       x-kubernetes-validations:
                       - message: "root and user names that start with muster- or muster: are reserved: choose another name"
                         rule: self != 'root' && !self.startsWith('muster-') && !self.startsWith('muster:')
+                    passwordFrom:
+                      description: |-
+                        An entry of a Secret in this namespace that has the user's password. Muster only
+                        reads it, and follows its changes. Default: a generated password.
+                      nullable: true
+                      properties:
+                        key:
+                          description: Key of the entry.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[-._a-zA-Z0-9]+$
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
                     permissions:
                       description: "The keys that the user may access. Requires spec.auth.enabled. Default: none."
                       items:
@@ -5522,6 +5637,8 @@ spec:
                     rule: >-
                       (has(self.secret) && has(self.secret.name)) ||
                       self.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                  - message: "passwordFrom needs a user with a password: set authentication to Password, or remove passwordFrom"
+                    rule: "!has(self.passwordFrom) || !has(self.authentication) || self.authentication == 'Password'"
                 maxItems: 500
                 type: array
                 x-kubernetes-list-map-keys:
@@ -5627,7 +5744,7 @@ spec:
                 description: |-
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded and
                   QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
-                  AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
+                  AddressUncovered, AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
@@ -6766,6 +6883,74 @@ spec:
                 maxLength: 52
                 minLength: 1
                 type: string
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for the Job and its pod, in addition to those that the
+                  EtcdCluster passes on. job.metadata takes precedence.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               job:
                 description: Settings of the backup Job.
                 nullable: true
@@ -7891,6 +8076,75 @@ spec:
                         7d
                       rule: "self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$') && (self.contains('d') ? self.matches('[1-9]') : duration(self) >= duration('1m'))"
                 type: object
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for the CronJob, the archiver, the EtcdBackups, and their
+                  Jobs and pods, in addition to those that the EtcdCluster passes on. The template
+                  takes precedence.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               retention:
                 description: |-
                   Which of this schedule's snapshots to keep. A snapshot is kept if any of the
@@ -7963,6 +8217,74 @@ spec:
                     maxLength: 52
                     minLength: 1
                     type: string
+                  inheritedMetadata:
+                    description: |-
+                      Labels and annotations for the Job and its pod, in addition to those that the
+                      EtcdCluster passes on. job.metadata takes precedence.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          Annotations to add. Those of Muster, and by which GitOps tools track their
+                          objects, are rejected.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: >-
+                            each key in inheritedMetadata must be a valid name of a label or annotation,
+                            for example team or example.com/team
+                          rule: >-
+                            self.all(key,
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/name",
+                            "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                            "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                            "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                            key.startsWith(prefix)))
+                        - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/instance",
+                            "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                            "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                            "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                            "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                            "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                      labels:
+                        additionalProperties:
+                          maxLength: 63
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          type: string
+                        description: |-
+                          Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                          tools track their objects are rejected.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: >-
+                            each key in inheritedMetadata must be a valid name of a label or annotation,
+                            for example team or example.com/team
+                          rule: >-
+                            self.all(key,
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/name",
+                            "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                            "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                            "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                            key.startsWith(prefix)))
+                        - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/instance",
+                            "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                            "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                            "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                            "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                            "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                    type: object
                   job:
                     description: Settings of the backup Job.
                     nullable: true

@@ -133,6 +133,29 @@ spec:
                       root, which has full access, and the root password is in the Secret
                       NAME-etcd-root. Declare other users in spec.users.
                     type: boolean
+                  rootPasswordFrom:
+                    description: |-
+                      An entry of a Secret in this namespace that has the root password, in place of
+                      NAME-etcd-root. Muster only reads it, and follows its changes. Setting or changing
+                      this field replaces the pods.
+                    nullable: true
+                    properties:
+                      key:
+                        description: Key of the entry.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        type: string
+                      name:
+                        description: Name of the Secret.
+                        maxLength: 253
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                    required:
+                    - key
+                    - name
+                    type: object
                 required:
                 - enabled
                 type: object
@@ -1288,6 +1311,75 @@ spec:
                 x-kubernetes-validations:
                 - message: "each entry in spec.imagePullSecrets must name a Secret, for example {name: SECRET}"
                   rule: self.all(secret, size(secret.name) > 0)
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for every object that Muster creates for this cluster,
+                  including pods, PVCs, Secrets and Jobs. The metadata fields for single objects
+                  take precedence. Changing this replaces the pods.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               network:
                 description: |-
                   The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
@@ -5419,7 +5511,8 @@ spec:
                     authentication:
                       description: |-
                         How the user authenticates: with the common name of its Certificate, or with a
-                        Password, which etcd's JSON gateway requires. Default: Certificate.
+                        Password, which etcd's JSON gateway requires. Default: Password with
+                        passwordFrom, otherwise Certificate.
                       enum:
                       - Certificate
                       - Password
@@ -5447,6 +5540,28 @@ spec:
                       x-kubernetes-validations:
                       - message: "root and user names that start with muster- or muster: are reserved: choose another name"
                         rule: self != 'root' && !self.startsWith('muster-') && !self.startsWith('muster:')
+                    passwordFrom:
+                      description: |-
+                        An entry of a Secret in this namespace that has the user's password. Muster only
+                        reads it, and follows its changes. Default: a generated password.
+                      nullable: true
+                      properties:
+                        key:
+                          description: Key of the entry.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[-._a-zA-Z0-9]+$
+                          type: string
+                        name:
+                          description: Name of the Secret.
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                      required:
+                      - key
+                      - name
+                      type: object
                     permissions:
                       description: "The keys that the user may access. Requires spec.auth.enabled. Default: none."
                       items:
@@ -5532,6 +5647,8 @@ spec:
                     rule: >-
                       (has(self.secret) && has(self.secret.name)) ||
                       self.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                  - message: "passwordFrom needs a user with a password: set authentication to Password, or remove passwordFrom"
+                    rule: "!has(self.passwordFrom) || !has(self.authentication) || self.authentication == 'Password'"
                 maxItems: 500
                 type: array
                 x-kubernetes-list-map-keys:
@@ -5637,7 +5754,7 @@ spec:
                 description: |-
                   Conditions of the cluster: Ready, Available, Reconciling, Degraded and
                   QuorumLost. These are added when they apply: Stalled, Paused, BackedUp, Archiving,
-                  AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
+                  AddressUncovered, AgentsOutdated, CARotation, CertificatesExpiring, ClockSkew, DatabaseNearlyFull,
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
@@ -6776,6 +6893,74 @@ spec:
                 maxLength: 52
                 minLength: 1
                 type: string
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for the Job and its pod, in addition to those that the
+                  EtcdCluster passes on. job.metadata takes precedence.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               job:
                 description: Settings of the backup Job.
                 nullable: true
@@ -7901,6 +8086,75 @@ spec:
                         7d
                       rule: "self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$') && (self.contains('d') ? self.matches('[1-9]') : duration(self) >= duration('1m'))"
                 type: object
+              inheritedMetadata:
+                description: |-
+                  Labels and annotations for the CronJob, the archiver, the EtcdBackups, and their
+                  Jobs and pods, in addition to those that the EtcdCluster passes on. The template
+                  takes precedence.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      Annotations to add. Those of Muster, and by which GitOps tools track their
+                      objects, are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                      type: string
+                    description: |-
+                      Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                      tools track their objects are rejected.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        each key in inheritedMetadata must be a valid name of a label or annotation,
+                        for example team or example.com/team
+                      rule: >-
+                        self.all(key,
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/name",
+                        "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                        "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                        "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                        key.startsWith(prefix)))
+                    - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                      rule: >-
+                        self.all(key, !(key in ["app.kubernetes.io/instance",
+                        "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                        "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                        "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                        "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                        "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                type: object
               retention:
                 description: |-
                   Which of this schedule's snapshots to keep. A snapshot is kept if any of the
@@ -7973,6 +8227,74 @@ spec:
                     maxLength: 52
                     minLength: 1
                     type: string
+                  inheritedMetadata:
+                    description: |-
+                      Labels and annotations for the Job and its pod, in addition to those that the
+                      EtcdCluster passes on. job.metadata takes precedence.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          Annotations to add. Those of Muster, and by which GitOps tools track their
+                          objects, are rejected.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: >-
+                            each key in inheritedMetadata must be a valid name of a label or annotation,
+                            for example team or example.com/team
+                          rule: >-
+                            self.all(key,
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/name",
+                            "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                            "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                            "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                            key.startsWith(prefix)))
+                        - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/instance",
+                            "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                            "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                            "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                            "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                            "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                      labels:
+                        additionalProperties:
+                          maxLength: 63
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                          type: string
+                        description: |-
+                          Labels to add. Those of Muster, of Kubernetes' selectors, and by which GitOps
+                          tools track their objects are rejected.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: >-
+                            each key in inheritedMetadata must be a valid name of a label or annotation,
+                            for example team or example.com/team
+                          rule: >-
+                            self.all(key,
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                        - message: "inheritedMetadata contains a key that Muster or Kubernetes sets: remove etcd.etcd.io/*, app.kubernetes.io/name, app.kubernetes.io/managed-by, app.kubernetes.io/component, apps.kubernetes.io/*, batch.kubernetes.io/*, statefulset.kubernetes.io/*, controller-revision-hash, controller-uid, job-name, pod-template-hash"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/name",
+                            "app.kubernetes.io/managed-by", "app.kubernetes.io/component", "controller-revision-hash", "controller-uid",
+                            "job-name", "pod-template-hash"]) && !["etcd.etcd.io/", "apps.kubernetes.io/",
+                            "batch.kubernetes.io/", "statefulset.kubernetes.io/"].exists(prefix,
+                            key.startsWith(prefix)))
+                        - message: "inheritedMetadata contains a key by which a GitOps tool would prune PVCs and Secrets: remove app.kubernetes.io/instance, applyset.kubernetes.io/*, argocd.argoproj.io/instance, argocd.argoproj.io/tracking-id, config.k8s.io/owning-inventory, helm.toolkit.fluxcd.io/*, kapp.k14s.io/*, kubectl.kubernetes.io/last-applied-configuration, kustomize.toolkit.fluxcd.io/name, kustomize.toolkit.fluxcd.io/namespace, meta.helm.sh/*, objectset.rio.cattle.io/*"
+                          rule: >-
+                            self.all(key, !(key in ["app.kubernetes.io/instance",
+                            "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id", "config.k8s.io/owning-inventory",
+                            "kubectl.kubernetes.io/last-applied-configuration", "kustomize.toolkit.fluxcd.io/name",
+                            "kustomize.toolkit.fluxcd.io/namespace"]) && !["applyset.kubernetes.io/",
+                            "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
+                            "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
+                    type: object
                   job:
                     description: Settings of the backup Job.
                     nullable: true
@@ -9080,38 +9402,40 @@ spec:
       has(oldObject.spec.image) && (!has(object.spec.image) || object.spec.image ==
       oldObject.spec.image) && has(object.spec.imagePullSecrets) ==
       has(oldObject.spec.imagePullSecrets) && (!has(object.spec.imagePullSecrets) || object.spec.imagePullSecrets ==
-      oldObject.spec.imagePullSecrets) && has(object.spec.network) ==
-      has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
-      oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused) &&
-      (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
-      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
-      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
-      oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
-      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
-      oldObject.spec.podTemplate) && has(object.spec.repository) == has(oldObject.spec.repository)
-      && (!has(object.spec.repository) || object.spec.repository ==
-      oldObject.spec.repository) && has(object.spec.resources) == has(oldObject.spec.resources) &&
-      (!has(object.spec.resources) || object.spec.resources == oldObject.spec.resources) &&
-      has(object.spec.revisionScale) == has(oldObject.spec.revisionScale) &&
-      (!has(object.spec.revisionScale) || object.spec.revisionScale == oldObject.spec.revisionScale)
-      && has(object.spec.scheduling) == has(oldObject.spec.scheduling) &&
-      (!has(object.spec.scheduling) || object.spec.scheduling == oldObject.spec.scheduling) &&
-      has(object.spec.service) == has(oldObject.spec.service) && (!has(object.spec.service)
-      || object.spec.service == oldObject.spec.service) &&
-      has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) && (!has(object.spec.serviceAccount)
-      || object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
-      has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy) &&
-      (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy == oldObject.spec.slowDiskPolicy) &&
-      has(object.spec.statefulSetScalePolicy) ==
+      oldObject.spec.imagePullSecrets) && has(object.spec.inheritedMetadata) ==
+      has(oldObject.spec.inheritedMetadata) && (!has(object.spec.inheritedMetadata) ||
+      object.spec.inheritedMetadata == oldObject.spec.inheritedMetadata) &&
+      has(object.spec.network) == has(oldObject.spec.network) && (!has(object.spec.network) ||
+      object.spec.network == oldObject.spec.network) && has(object.spec.paused) ==
+      has(oldObject.spec.paused) && (!has(object.spec.paused) || object.spec.paused ==
+      oldObject.spec.paused) && has(object.spec.podDisruptionBudget) ==
+      has(oldObject.spec.podDisruptionBudget) && (!has(object.spec.podDisruptionBudget) ||
+      object.spec.podDisruptionBudget == oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) ||
+      object.spec.podTemplate == oldObject.spec.podTemplate) && has(object.spec.repository) ==
+      has(oldObject.spec.repository) && (!has(object.spec.repository) ||
+      object.spec.repository == oldObject.spec.repository) && has(object.spec.resources) ==
+      has(oldObject.spec.resources) && (!has(object.spec.resources) || object.spec.resources ==
+      oldObject.spec.resources) && has(object.spec.revisionScale) ==
+      has(oldObject.spec.revisionScale) && (!has(object.spec.revisionScale) || object.spec.revisionScale ==
+      oldObject.spec.revisionScale) && has(object.spec.scheduling) ==
+      has(oldObject.spec.scheduling) && (!has(object.spec.scheduling) || object.spec.scheduling ==
+      oldObject.spec.scheduling) && has(object.spec.service) == has(oldObject.spec.service) &&
+      (!has(object.spec.service) || object.spec.service == oldObject.spec.service) &&
+      has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) &&
+      (!has(object.spec.serviceAccount) || object.spec.serviceAccount ==
+      oldObject.spec.serviceAccount) && has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy)
+      && (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy ==
+      oldObject.spec.slowDiskPolicy) && has(object.spec.statefulSetScalePolicy) ==
       has(oldObject.spec.statefulSetScalePolicy) && (!has(object.spec.statefulSetScalePolicy) ||
-      object.spec.statefulSetScalePolicy == oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) ==
-      has(oldObject.spec.storage) && (!has(object.spec.storage) || object.spec.storage ==
-      oldObject.spec.storage) && has(object.spec.tls) == has(oldObject.spec.tls) &&
-      (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) &&
-      has(object.spec.users) == has(oldObject.spec.users) && (!has(object.spec.users) ||
-      object.spec.users == oldObject.spec.users) && has(object.spec.version) ==
-      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
-      oldObject.spec.version)
+      object.spec.statefulSetScalePolicy == oldObject.spec.statefulSetScalePolicy) &&
+      has(object.spec.storage) == has(oldObject.spec.storage) && (!has(object.spec.storage)
+      || object.spec.storage == oldObject.spec.storage) && has(object.spec.tls) ==
+      has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls ==
+      oldObject.spec.tls) && has(object.spec.users) == has(oldObject.spec.users) &&
+      (!has(object.spec.users) || object.spec.users == oldObject.spec.users) &&
+      has(object.spec.version) == has(oldObject.spec.version) && (!has(object.spec.version) ||
+      object.spec.version == oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
   - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
     message: >-

@@ -48,6 +48,24 @@ go_program() {
 	echo "$cached/$name"
 }
 
+# packaged_program NAME CONDA_PACKAGE VERSION GO_PACKAGE: prints the path of conda-forge's build of a program. Without micromamba,
+# Go builds it, which takes minutes.
+packaged_program() {
+	local prefix=$CACHE/bin/$2-$3
+	if [[ ! -f $prefix/installed ]] && command -v micromamba >/dev/null; then
+		mkdir -p "$CACHE/locks"
+		(
+			flock 8
+			[[ ! -f $prefix/installed ]] || exit 0
+			say "installing $1 $3 from conda-forge"
+			rm -rf "$prefix"
+			micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$2=$3" >&2 &&
+				touch "$prefix/installed"
+		) 8>"$CACHE/locks/$2-$3" || say "micromamba could not install $1"
+	fi
+	if [[ -f $prefix/installed ]]; then echo "$prefix/bin/$1"; else go_program "$1" "v$3" "$4"; fi
+}
+
 k() { "$TESTBED" kubectl "$@"; }
 
 # operator_manifests FOLDER KUBECTL: prints kubectl's options for the operator, and for its admission policies unless the cluster

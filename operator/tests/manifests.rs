@@ -36,12 +36,16 @@ fn the_definition_and_the_namespace_are_in_manifests_of_their_own() {
 
 /// The images of the chart have the tag of its `appVersion`.
 #[test]
-fn the_chart_installs_this_release() {
-    let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/chart/Chart.yaml");
-    let chart = std::fs::read_to_string(chart).unwrap();
-    let version = env!("CARGO_PKG_VERSION");
-    for line in [format!("version: {version}"), format!("appVersion: {version}")] {
-        assert!(chart.lines().any(|have| have == line), "{line}");
+fn the_charts_install_this_release() {
+    let (deploy, version) = (
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy"),
+        env!("CARGO_PKG_VERSION"),
+    );
+    for folder in ["chart", "etcd-chart"] {
+        let chart = std::fs::read_to_string(deploy.join(folder).join("Chart.yaml")).unwrap();
+        for line in [format!("version: {version}"), format!("appVersion: {version}")] {
+            assert!(chart.lines().any(|have| have == line), "{folder}: {line}");
+        }
     }
 }
 

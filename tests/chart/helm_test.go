@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// helm runs Helm itself. `make chart` builds it and names it in MUSTER_HELM.
+// helm runs Helm itself. `make unit` and `make chart` name it in MUSTER_HELM.
 func helm(t *testing.T, arguments ...string) (string, error) {
 	t.Helper()
 	program := os.Getenv("MUSTER_HELM")

@@ -1,5 +1,5 @@
-// Package chart tests the Helm chart. Helm takes minutes to build (`make chart`), so most tests render the templates with
-// the libraries that Helm uses: text/template, Sprig and sigs.k8s.io/yaml. helm_test.go compares the result with Helm's.
+// Package chart tests the Helm charts. Most tests of the operator's chart render its templates with the libraries that Helm
+// uses: text/template, Sprig and sigs.k8s.io/yaml. helm_test.go compares the result with Helm's, and etcd_test.go uses Helm alone.
 package chart
 
 import (

@@ -3,6 +3,7 @@ package chart
 import (
 	"encoding/json"
 	"maps"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -16,12 +17,13 @@ type documented struct {
 }
 
 // inSchema returns the values in values.schema.json by their dotted paths.
-func inSchema(t *testing.T) map[string]documented {
+func inSchema(t *testing.T, folder string) map[string]documented {
 	t.Helper()
 	found := map[string]documented{}
 	var walk func(prefix string, schema tree)
 	walk = func(prefix string, schema tree) {
-		if prefix != "global." && schema["additionalProperties"] != false {
+		// A parent chart keeps its own values beside those of the etcd chart.
+		if folder == chart && prefix != "global." && schema["additionalProperties"] != false {
 			t.Errorf("values.schema.json allows unknown values: %s*", prefix)
 		}
 		for name, field := range schema["properties"].(tree) {
@@ -33,19 +35,19 @@ func inSchema(t *testing.T) map[string]documented {
 			}
 		}
 	}
-	walk("", parse(t, read(t, chart+"/values.schema.json")))
+	walk("", parse(t, read(t, folder+"/values.schema.json")))
 	return found
 }
 
 // inValues returns the values in values.yaml. A value is a key with a comment above it. Other keys only group values.
-func inValues(t *testing.T) map[string]documented {
+func inValues(t *testing.T, folder string) map[string]documented {
 	t.Helper()
-	defaults := values(t, nil)
+	defaults := parse(t, read(t, folder+"/values.yaml"))
 	found := map[string]documented{}
 	key := regexp.MustCompile(`^((?:  )*)(\w+):(.*)`)
 	var path, comment []string
 	var last string
-	for line := range strings.Lines(read(t, chart+"/values.yaml")) {
+	for line := range strings.Lines(read(t, folder+"/values.yaml")) {
 		if text, ok := strings.CutPrefix(strings.TrimSpace(line), "# "); ok {
 			comment = append(comment, text)
 			continue
@@ -65,11 +67,11 @@ func inValues(t *testing.T) map[string]documented {
 }
 
 // inReadme returns the values in the README's tables.
-func inReadme(t *testing.T) map[string]documented {
+func inReadme(t *testing.T, folder string) map[string]documented {
 	t.Helper()
 	found := map[string]documented{}
 	row := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| `([^`]+)` \\| (.*) \\|$")
-	for _, cells := range row.FindAllStringSubmatch(read(t, chart+"/README.md"), -1) {
+	for _, cells := range row.FindAllStringSubmatch(read(t, folder+"/README.md"), -1) {
 		value := documented{Description: cells[3]}
 		if err := json.Unmarshal([]byte(cells[2]), &value.Default); err != nil {
 			t.Errorf("README.md: the default of %s is not JSON: %v", cells[1], err)
@@ -80,8 +82,14 @@ func inReadme(t *testing.T) map[string]documented {
 }
 
 func TestValuesSchemaAndReadmeAgree(t *testing.T) {
-	expected := inValues(t)
-	for file, found := range map[string]map[string]documented{"values.schema.json": inSchema(t), "README.md": inReadme(t)} {
+	for _, folder := range []string{chart, etcdChart} {
+		t.Run(filepath.Base(folder), func(t *testing.T) { agree(t, folder) })
+	}
+}
+
+func agree(t *testing.T, folder string) {
+	expected := inValues(t, folder)
+	for file, found := range map[string]map[string]documented{"values.schema.json": inSchema(t, folder), "README.md": inReadme(t, folder)} {
 		for name, value := range expected {
 			if other, ok := found[name]; !ok {
 				t.Errorf("%s is in values.yaml, but not in %s", name, file)
@@ -100,7 +108,7 @@ func TestValuesSchemaAndReadmeAgree(t *testing.T) {
 // The opposite, a template that reads a value which values.yaml lacks, fails in render.
 func TestEveryValueChangesTheObjects(t *testing.T) {
 	enabled := tree{"crds.install": false, "replicas": 2.0, "networkPolicy.enabled": true, "monitoring.podMonitors": true}
-	for name := range inValues(t) {
+	for name := range inValues(t, chart) {
 		changes := maps.Clone(enabled)
 		changes["crds.install"] = name == "crds.keep"
 		before, _ := render(t, older, changes)

@@ -111,7 +111,7 @@ impl Case {
     }
 
     #[track_caller]
-    fn is_refused(self, words: &str) {
+    fn expect_refusal(self, words: &str) {
         let verdict = format!("{:?}", decide(&names(), &self.found, &self.change));
         assert!(verdict.contains(words), "{verdict}");
     }
@@ -129,16 +129,16 @@ fn a_healthy_cluster_scales_and_rolls() {
 
 #[test]
 fn an_unhealthy_cluster_takes_no_change() {
-    healthy(3).down(0).is_refused("Unhealthy(\"db-0 is not ready");
-    healthy(3).down(2).rolling().is_refused("db-2 is not ready");
-    healthy(5).down(1).to(3).is_refused("db-1 is not ready");
-    healthy(3).replaced(2).is_refused("has yet to replace db-0");
+    healthy(3).down(0).expect_refusal("Unhealthy(\"db-0 is not ready");
+    healthy(3).down(2).rolling().expect_refusal("db-2 is not ready");
+    healthy(5).down(1).to(3).expect_refusal("db-1 is not ready");
+    healthy(3).replaced(2).expect_refusal("has yet to replace db-0");
     let scaled = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().replicas = 3;
-    healthy(5).with(scaled).to(3).is_refused("sees 5 voters");
+    healthy(5).with(scaled).to(3).expect_refusal("sees 5 voters");
     healthy(3)
         .down(1)
         .with(|found, _| found.set = None)
-        .is_refused("db-1 is not ready");
+        .expect_refusal("db-1 is not ready");
 }
 
 #[test]
@@ -147,59 +147,74 @@ fn a_rollout_that_stalled_at_its_first_pod_can_be_corrected() {
     healthy(3).ephemeral().replaced(2).down(2).rolling().passes();
     healthy(1).replaced(0).down(0).rolling().passes();
     healthy(2).replaced(1).down(1).down(0).rolling().passes();
-    healthy(3).replaced(2).down(2).down(0).rolling().is_refused("Unhealthy");
+    healthy(3)
+        .replaced(2)
+        .down(2)
+        .down(0)
+        .rolling()
+        .expect_refusal("Unhealthy");
     healthy(3)
         .replaced(2)
         .replaced(1)
         .down(1)
         .rolling()
-        .is_refused("Unhealthy");
-    healthy(3).replaced(2).down(2).rolling().to(1).is_refused("Unhealthy");
+        .expect_refusal("Unhealthy");
+    healthy(3)
+        .replaced(2)
+        .down(2)
+        .rolling()
+        .to(1)
+        .expect_refusal("Unhealthy");
 }
 
 #[test]
 fn a_cluster_that_never_started_can_be_corrected() {
     let unclaimed = |found: &mut Found, _: &mut Change| found.record = Some(BirthRecord::unclaimed("", false));
     healthy(1).down(0).with(unclaimed).rolling().passes();
-    healthy(3).down(0).with(unclaimed).rolling().is_refused("Unhealthy");
+    healthy(3).down(0).with(unclaimed).rolling().expect_refusal("Unhealthy");
 }
 
 #[test]
 fn a_step_down_keeps_the_quorum() {
-    healthy(3).to(0).is_refused("stops all members");
-    healthy(5).to(3).rolling().is_refused("an upgrade of its own");
+    healthy(3).to(0).expect_refusal("stops all members");
+    healthy(5).to(3).rolling().expect_refusal("an upgrade of its own");
     let deleted = |found: &mut Found, _: &mut Change| found.pvcs.get_mut(&0).unwrap().terminating = true;
     healthy(3)
         .with(deleted)
         .to(1)
-        .is_refused("db-0, whose storage is being deleted");
-    healthy(1).with(deleted).rolling().is_refused("last copy");
+        .expect_refusal("db-0, whose storage is being deleted");
+    healthy(1).with(deleted).rolling().expect_refusal("last copy");
 }
 
 #[test]
 fn ephemeral_data_outlives_a_change() {
     healthy(3).ephemeral().rolling().passes();
     healthy(5).ephemeral().to(3).passes();
-    healthy(1).ephemeral().rolling().is_refused("last copy");
-    healthy(2).ephemeral().rolling().is_refused("only 1 of the 2");
-    healthy(3).ephemeral().to(1).is_refused("only 1 of the 2");
-    healthy(3).ephemeral().to(0).is_refused("deletes the data");
+    healthy(1).ephemeral().rolling().expect_refusal("last copy");
+    healthy(2).ephemeral().rolling().expect_refusal("only 1 of the 2");
+    healthy(3).ephemeral().to(1).expect_refusal("only 1 of the 2");
+    healthy(3).ephemeral().to(0).expect_refusal("deletes the data");
 }
 
 #[test]
-fn what_cannot_work_is_refused() {
+fn what_cannot_work_expect_refusal() {
     let with = |edit: fn(&mut Found, &mut Change)| healthy(3).with(edit);
-    with(|found, _| found.set.as_mut().unwrap().is_operated = true).is_refused("the operator runs db");
-    with(|found, _| found.is_foreign = true).is_refused("another chart");
+    with(|found, _| found.set.as_mut().unwrap().is_operated = true).expect_refusal("the operator runs db");
+    with(|found, _| found.is_foreign = true).expect_refusal("another chart");
     with(|found, _| found.record = Some(BirthRecord::formed("", HexId(7))))
-        .is_refused("without the Service db-headless");
-    with(|_, change| change.tls = true).is_refused("keep tls.mode");
-    with(|_, change| change.storage = "new".into()).is_refused("persistence cannot change");
+        .expect_refusal("without the Service db-headless");
+    with(|_, change| change.tls = true).expect_refusal("keep tls.mode");
+    with(|_, change| change.storage = "new".into()).expect_refusal("persistence cannot change");
     with(|_, change| change.options = vec!["--quota-backend-bytes=4Gi".into()])
-        .is_refused("in extraEnvVars or etcdOptions");
-    healthy(3).etcd("3.5.35").is_refused("only the operator can downgrade");
+        .expect_refusal("in extraEnvVars or etcdOptions");
+    healthy(3)
+        .etcd("3.5.35")
+        .expect_refusal("only the operator can downgrade");
     let old_log = |found: &mut Found, _: &mut Change| {
         found.pods.get_mut(&1).unwrap().report.as_mut().unwrap().log_version = Some("3.5".into());
     };
-    healthy(3).with(old_log).etcd("3.7.3").is_refused("log entries of db-1");
+    healthy(3)
+        .with(old_log)
+        .etcd("3.7.3")
+        .expect_refusal("log entries of db-1");
 }

@@ -13,6 +13,7 @@ mod api_reference;
 mod certificates;
 mod chart;
 pub(crate) mod crd;
+mod etcd_chart;
 mod install;
 mod monitoring;
 mod no_operator;
@@ -125,6 +126,8 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
     ];
     let chart = chart::files(&alerts)?.into_iter();
     files.extend(chart.map(|(path, text)| manifest(&format!("chart/{path}"), text)));
+    let chart = etcd_chart::files()?.into_iter();
+    files.extend(chart.map(|(path, text)| manifest(&format!("etcd-chart/{path}"), text)));
     Ok(files)
 }
 

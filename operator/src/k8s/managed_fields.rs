@@ -11,11 +11,21 @@ use serde_json::{Map, Value};
 
 const SPEC: &str = "f:spec";
 
-/// The entries with all spec fields moved to the operator's `Apply` entry. `None` if no other entry owns a spec field,
-/// or if the operator has no `Apply` entry.
+/// The entries with all spec fields moved to the operator's `Apply` entry, which is added if it is missing. `None` if no
+/// other entry owns a spec field.
 pub(crate) fn taken_over(entries: &[ManagedFieldsEntry]) -> Option<Vec<ManagedFieldsEntry>> {
     let (mut own, others): (Vec<_>, Vec<_>) = entries.iter().cloned().partition(is_applied);
     let (others, taken) = without_spec(others);
+    if own.is_empty() {
+        own.push(ManagedFieldsEntry {
+            api_version: Some("apps/v1".into()),
+            fields_type: Some("FieldsV1".into()),
+            fields_v1: Some(FieldsV1(Value::Object(Map::new()))),
+            manager: Some(OPERATOR_MANAGER.into()),
+            operation: Some("Apply".into()),
+            ..ManagedFieldsEntry::default()
+        });
+    }
     let fields = &mut own.first_mut()?.fields_v1.as_mut()?.0;
     if taken.is_empty() {
         return None;
@@ -114,6 +124,11 @@ mod tests {
         let expected = [entry(OPERATOR_MANAGER, "Apply", both), status()];
         assert_eq!(taken_over(&entries).unwrap(), expected);
         assert_eq!(taken_over(&[ours, status()]), None);
+
+        let [taken] = &taken_over(&[entry("helm", "Apply", env("theirs"))]).unwrap()[..] else {
+            panic!("Helm still owns fields");
+        };
+        assert!(is_applied(taken) && taken.fields_v1 == Some(FieldsV1(env("theirs"))));
     }
 
     #[test]

@@ -23,6 +23,7 @@ mod cli;
 mod cluster;
 mod ctx;
 mod evidence;
+mod helm;
 mod injector;
 mod judge;
 mod kubectl;

@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::Api;
 use kube::api::PostParams;
@@ -45,6 +45,24 @@ pub(crate) async fn create(cluster: &Cluster<'_>, size: u32, options: &[&str]) -
 pub(crate) fn objects(cluster: &Cluster<'_>, size: u32, options: &[&str]) -> Vec<Value> {
     let services = services(cluster.name()).into_iter();
     services.chain([stateful_set(cluster, size, options)]).collect()
+}
+
+/// The objects of a chart such as Bitnami's. Only the pods have the label by which the harness finds them.
+pub(crate) fn of_chart(cluster: &Cluster<'_>) -> Result<Vec<Value>> {
+    let name = cluster.name();
+    let text = serde_json::to_string(&objects(cluster, 3, &[]))?;
+    let text = text
+        .replace(&format!("{name}-peer"), &format!("{name}-headless"))
+        .replace("65532", "1001");
+    let mut objects: Vec<Value> = serde_json::from_str(&text.replace("/var/lib/etcd", "/bitnami/etcd"))?;
+    let mut labels = json!({
+        "app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": name, "app.kubernetes.io/component": "etcd",
+    });
+    let spec = &mut objects.last_mut().context("no StatefulSet")?["spec"];
+    spec["selector"]["matchLabels"] = labels.clone();
+    labels[CLUSTER_LABEL] = json!(cluster.name());
+    spec["template"]["metadata"]["labels"] = labels;
+    Ok(objects)
 }
 
 /// Removes what such a cluster has besides its StatefulSet.

@@ -132,6 +132,7 @@ mod tests {
             size: None,
             last_pod: None,
             label: None,
+            inherited: None,
         };
         let expected = json!({ "metadata": { "resourceVersion": "5", "ownerReferences": [] } });
         assert_eq!(patch(&bare), expected);

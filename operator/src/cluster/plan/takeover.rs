@@ -7,11 +7,15 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt;
 use muster_api::protocol::birth::key;
+use muster_api::protocol::workload::CHART_TEMPLATE;
 
 use crate::cluster::observe::stateful_set::pvc_template;
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::spec::{PvcPlan, ValidSpec};
 use crate::k8s::ownership::{self, Blocked};
+
+/// The annotation with which Helm leaves an object in place.
+const HELM_POLICY: &str = "helm.sh/resource-policy";
 
 /// Checks the StatefulSet or, without one, that no PVC of an earlier cluster is about to be deleted.
 ///
@@ -60,6 +64,17 @@ fn problem(set: &StatefulSet, observed: &ObservedCluster, cluster: &ValidSpec) -
     }
     if ownership::controller(&set.metadata).is_some() {
         return None;
+    }
+    let is_kept = set
+        .annotations()
+        .get(HELM_POLICY)
+        .is_some_and(|policy| policy == "keep");
+    if set.annotations().contains_key(CHART_TEMPLATE) && !is_kept {
+        return Some(
+            "it belongs to a release of the etcd chart, whose removal would delete it. Delete this EtcdCluster, which \
+             owns nothing yet, and upgrade the release with handOver=true"
+                .to_owned(),
+        );
     }
     let is_claimed = record.is_some_and(|it| it.data.iter().any(|data| data.contains_key(key::CLUSTER_ID)));
     let service = match is_claimed {
@@ -206,6 +221,17 @@ mod tests {
         assert_eq!(check(&observed, &wanted.spec), Ok(()));
         observed.set = None;
         assert_eq!(observed.names(), wanted.spec.names);
+    }
+
+    #[test]
+    fn the_etcd_chart_has_to_hand_its_stateful_set_over() {
+        let mut observed = left();
+        let annotations = observed.set.as_mut().unwrap().annotations_mut();
+        annotations.insert(CHART_TEMPLATE.into(), "digest".into());
+        assert!(refusal(&observed, &cluster(|_| ())).contains("handOver=true"));
+        let annotations = observed.set.as_mut().unwrap().annotations_mut();
+        annotations.insert(HELM_POLICY.into(), "keep".into());
+        assert_eq!(check(&observed, &cluster(|_| ()).spec), Ok(()));
     }
 
     #[test]

@@ -121,6 +121,7 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
             let mut times = steps::walk(&cx.cluster(&format!("walk-{round}")), &[3, 5, 3, 1, 5]).await?;
             times.extend(steps::walk(&cx.cluster(&format!("five-{round}")), &[5]).await?);
             times.extend(steps::create_3(&cx.cluster(&format!("three-{round}"))).await?);
+            times.push(steps::chart(cx, &format!("chart-{round}")).await?);
             for (step, seconds) in times {
                 record(Subject::Muster, &step, seconds);
             }

@@ -8,7 +8,7 @@ use muster_test_support::meter::Cost;
 use serde_json::{Value, json};
 
 use super::rest::Rest;
-use super::steps::{REPLACE, REPLACE_WATCHED};
+use super::steps::{CHART, REPLACE, REPLACE_WATCHED};
 
 /// The subject of a measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -29,9 +29,10 @@ impl fmt::Display for Subject {
 }
 
 /// The steps, in the order of the table, each with the floor it is held against.
-const STEPS: [(&str, Option<&str>); 14] = [
+const STEPS: [(&str, Option<&str>); 15] = [
     ("create 1", Some("create 1")),
     ("create 3", Some("create 3")),
+    (CHART, Some("create 3")),
     ("1→3", Some("create 3")),
     ("3→5", Some("create 3")),
     ("3→5, right after", Some("create 3")),

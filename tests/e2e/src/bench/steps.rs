@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
+use crate::helm::Helm;
 use crate::judge;
 use crate::plain;
 use crate::wait::{secs, until, until_every};
@@ -20,6 +21,9 @@ use crate::world::etcd_cluster_resource;
 
 /// The judge's polling interval, which is the resolution of the measurements.
 const LOOK: Duration = Duration::from_millis(25);
+
+/// The step in which Helm installs the etcd chart.
+pub(super) const CHART: &str = "create 3, with the etcd chart";
 
 /// The step in which a pod is deleted.
 pub(super) const REPLACE: &str = "another pod";
@@ -64,6 +68,22 @@ pub(super) async fn create_3(cluster: &Cluster<'_>) -> Result<Vec<(String, f64)>
     times.extend(replacements(cluster).await?);
     remove(cluster).await?;
     Ok(times)
+}
+
+/// The seconds from the start of `helm install` of the etcd chart until its three members are ready.
+pub(super) async fn chart(cx: &Ctx, name: &str) -> Result<(String, f64)> {
+    let (cluster, helm) = (
+        cx.cluster(name).without_tls(),
+        Helm::new(cx, name, "deploy/etcd-chart").await?,
+    );
+    let values = format!("fullnameOverride={name},image.tag={},persistence.size=1Gi", cx.version);
+    let start = Instant::now();
+    helm.send("install", &["--set", &values]).await?;
+    wait(&cluster, 3).await?;
+    let seconds = start.elapsed().as_secs_f64();
+    helm.run("uninstall", &[]).await?;
+    remove(&cluster).await?;
+    Ok((CHART.to_owned(), seconds))
 }
 
 /// The same with pods without Muster, in seconds.

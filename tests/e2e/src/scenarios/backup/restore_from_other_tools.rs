@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::process::Command;
 
-use crate::cluster::{CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::plain;
 use crate::scenario::{Scenario, scenario};
@@ -83,24 +82,9 @@ async fn foreign(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// The objects of a chart such as Bitnami's. Only the pods have the label by which the harness finds them.
-fn chart(cluster: &Cluster<'_>) -> Result<Vec<Value>> {
-    let text = serde_json::to_string(&plain::objects(cluster, 3, &[]))?;
-    let text = text.replace("demo-peer", "demo-headless").replace("65532", "1001");
-    let mut objects: Vec<Value> = serde_json::from_str(&text.replace("/var/lib/etcd", "/bitnami/etcd"))?;
-    let mut labels = json!({
-        "app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "demo", "app.kubernetes.io/component": "etcd",
-    });
-    let spec = &mut objects.last_mut().context("no StatefulSet")?["spec"];
-    spec["selector"]["matchLabels"] = labels.clone();
-    labels[CLUSTER_LABEL] = json!(cluster.name());
-    spec["template"]["metadata"]["labels"] = labels;
-    Ok(objects)
-}
-
 async fn helm_volumes(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo").without_tls();
-    for object in chart(&demo)? {
+    for object in plain::of_chart(&demo)? {
         cx.kubectl.apply(&object).await?;
     }
     demo.converged(3, secs(120)).await?;

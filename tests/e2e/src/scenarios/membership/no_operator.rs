@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::manifests::apply;
 use crate::wait::secs;
 use crate::writer::Writer;
@@ -15,8 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "deploy/no-operator.yaml, and its StatefulSet scaled 1→3→1",
     no_operator
 )
-.every_version()
-.per_commit(&[Variant::Pinned])];
+.every_version()];
 
 async fn no_operator(cx: &Ctx) -> Result<()> {
     let cluster = apply(cx, "no-operator.yaml").await?.without_tls();

@@ -1,12 +1,10 @@
-//! The Helm chart, as Helm itself installs, upgrades and uninstalls it.
-
-use std::path::PathBuf;
+//! The operator's chart, as Helm itself installs, upgrades and uninstalls it.
 
 use anyhow::{Context as _, Result, ensure};
-use tokio::process::Command;
 
 use crate::cluster::By;
 use crate::ctx::Ctx;
+use crate::helm::Helm;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::wait::secs;
 use crate::writer::Writer;
@@ -21,55 +19,15 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 .within(900)
 .needs(&[Tool::Helm])];
 
-/// Helm with the chart and the namespace of a scenario.
-#[derive(Clone)]
-struct Helm {
-    program: PathBuf,
-    chart: PathBuf,
-    namespace: String,
-}
-
-impl Helm {
-    async fn new(cx: &Ctx) -> Result<Self> {
-        let root = cx.world.bed.root();
-        let found = Command::new(root.join("hack/helm.sh")).output().await?;
-        let said = String::from_utf8_lossy(&found.stderr);
-        ensure!(found.status.success(), "hack/helm.sh: {said}");
-        Ok(Self {
-            program: PathBuf::from(String::from_utf8(found.stdout)?.trim()),
-            chart: root.join("deploy/chart"),
-            namespace: cx.namespace.clone(),
-        })
-    }
-
-    /// Installs or upgrades the release, and waits until its operator is ready.
-    async fn apply(&self, verb: &str, settings: &[&str]) -> Result<()> {
-        let chart = self.chart.display().to_string();
-        let line = [verb, "muster", &chart, "--wait", "--timeout=2m"];
-        self.run(&[&line, settings].concat()).await
-    }
-
-    async fn run(&self, arguments: &[&str]) -> Result<()> {
-        let mut command = Command::new(&self.program);
-        command.args(arguments).arg("--namespace").arg(&self.namespace);
-        let output = command.kill_on_drop(true).output().await?;
-        let said = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "helm {}: {said}", arguments.join(" "));
-        Ok(())
-    }
-}
-
 async fn release(cx: &Ctx) -> Result<()> {
-    let helm = Helm::new(cx).await?;
+    let helm = Helm::new(cx, "muster", "deploy/chart").await?;
     cx.stop_operator().await?;
     let definitions = cx.world.bed.root().join("deploy/crd.yaml").display().to_string();
     let (kubectl, uninstall) = (cx.kubectl.clone(), helm.clone());
     cx.at_end(
         "the release goes, and the definitions are everybody's again",
         async move {
-            uninstall
-                .run(&["uninstall", "muster", "--ignore-not-found", "--wait"])
-                .await?;
+            uninstall.run("uninstall", &["--ignore-not-found", "--wait"]).await?;
             let line = ["apply", "--server-side", "--force-conflicts", "-f", &definitions];
             kubectl.run(&line).await.map(drop)
         },
@@ -93,7 +51,7 @@ async fn release(cx: &Ctx) -> Result<()> {
     cluster.reported(&before).await?;
 
     cx.step("helm uninstall");
-    helm.run(&["uninstall", "muster", "--wait"]).await?;
+    helm.run("uninstall", &["--wait"]).await?;
     let same = cluster.converged(3, secs(30)).await?;
     ensure!(same == before, "the members changed: {before:?} became {same:?}");
     let last = cluster.uids().await?;

@@ -4,6 +4,7 @@ mod assigned_user_ids;
 mod connection_flood;
 mod dashboards;
 mod deleted_objects;
+mod etcd_chart;
 mod etcd_start_errors;
 mod foreign_objects;
 mod gitops;
@@ -44,6 +45,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     assigned_user_ids::SCENARIOS,
     dashboards::SCENARIOS,
     helm::SCENARIOS,
+    etcd_chart::SCENARIOS,
     network_policy::SCENARIOS,
     plugin::SCENARIOS,
 ];

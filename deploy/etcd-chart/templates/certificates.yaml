@@ -1,0 +1,10 @@
+{{- if eq .Values.tls.mode "CertManager" }}
+{{- $_ := required "tls.mode is CertManager: set tls.issuerRef.name" (.Values.tls.issuerRef).name }}
+{{- range $holder, $certificate := (include "muster-etcd.objects" . | fromJson).certificates }}
+{{- $_ := set $certificate.spec "issuerRef" (merge (deepCopy $.Values.tls.issuerRef) (omit $certificate.spec.issuerRef "name")) }}
+{{- range $field := ternary (list "dnsNames" "ipAddresses") list (eq $holder "server") }}
+{{- $_ := set $certificate.spec $field (concat (get $certificate.spec $field) (get $.Values.tls $field | default list)) }}
+{{- end }}
+{{- include "muster-etcd.document" (list $ $certificate) }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,72 @@
+{{- /* The EtcdCluster by which the operator takes the cluster over, with the settings of the values. */}}
+{{- define "muster-etcd.etcdCluster" }}
+{{- $etcd := include "muster-etcd.etcd" . | fromJson }}
+{{- $claim := include "muster-etcd.claims" . | fromJsonArray | first }}
+{{- if eq (include "muster-etcd.storageClass" .) "-" }}
+{{- fail "handOver needs a StorageClass, because an EtcdCluster cannot ask for PVCs without one: restore a snapshot into a new EtcdCluster instead" }}
+{{- end }}
+apiVersion: etcd.etcd.io/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: {{ include "muster-etcd.name" . | quote }}
+spec:
+  size: {{ int .Values.replicaCount }}
+  version: {{ $etcd.version }}
+  {{- if hasSuffix (printf ":v%s" $etcd.version) $etcd.image }}
+  repository: {{ trimSuffix (printf ":v%s" $etcd.version) $etcd.image | quote }}
+  {{- else }}
+  image: {{ quote $etcd.image }}
+  {{- end }}
+  imagePullSecrets: {{ include "muster-etcd.pullSecrets" . }}
+  etcdOptions: {{ toJson $etcd.options }}
+  earlyCompaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
+  {{- with .Values.resources }}
+  resources: {{ toJson . }}
+  {{- end }}
+  {{- with .Values.agent.resources }}
+  agent:
+    resources: {{ toJson . }}
+  {{- end }}
+  {{- if ne .Values.clusterDomain "cluster.local" }}
+  clusterDomain: {{ quote .Values.clusterDomain }}
+  {{- end }}
+  inheritedMetadata:
+    labels: {{ include "muster-etcd.entries" (list . .Values.commonLabels) }}
+    annotations: {{ include "muster-etcd.entries" (list . .Values.commonAnnotations) }}
+  podTemplate: {{ include "muster-etcd.podSettings" . }}
+  storage:
+    {{- with $claim }}
+    size: {{ quote .spec.resources.requests.storage }}
+    {{- with .spec.storageClassName }}
+    storageClassName: {{ quote . }}
+    {{- end }}
+    {{- with omit .metadata "name" }}
+    metadata: {{ toJson . }}
+    {{- end }}
+    {{- else }}
+    ephemeral: {}
+    {{- end }}
+  service:
+    metadata:
+      annotations: {{ include "muster-etcd.entries" (list . .Values.service.annotations) }}
+    spec: {{ include "muster-etcd.serviceSettings" . }}
+  {{- if regexMatch "^[0-9]+$" (include "muster-etcd.text" .Values.pdb.maxUnavailable) }}
+  podDisruptionBudget:
+    maxUnavailable: {{ int .Values.pdb.maxUnavailable }}
+  {{- end }}
+  network:
+    policy: {{ ternary "Enabled" "Disabled" .Values.networkPolicy.enabled }}
+  tls:
+    mode: {{ .Values.tls.mode }}
+    {{- if ne .Values.tls.mode "Disabled" }}
+    trust: Root
+    {{- range $field := list (ternary "issuerRef" "secretNames" (eq .Values.tls.mode "CertManager")) "dnsNames" "ipAddresses" }}
+    {{- with get $.Values.tls $field }}
+    {{ $field }}: {{ toJson . }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
+{{- end }}
+{{- if .Values.handOver }}
+{{- include "muster-etcd.document" (list . (include "muster-etcd.etcdCluster" . | fromYaml)) }}
+{{- end }}

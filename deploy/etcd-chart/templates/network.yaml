@@ -1,0 +1,11 @@
+{{- $objects := include "muster-etcd.objects" . | fromJson }}
+{{- $clients := $objects.clients }}
+{{- range $field, $value := include "muster-etcd.serviceSettings" . | fromJson }}
+{{- $_ := set (ternary (first $clients.spec.ports) $clients.spec (eq $field "nodePort")) $field $value }}
+{{- end }}
+{{- with .Values.service.annotations }}{{ $_ := set $clients.metadata "annotations" . }}{{ end }}
+{{- include "muster-etcd.document" (list . $clients) }}
+{{- include "muster-etcd.document" (list . $objects.peers) }}
+{{- if .Values.networkPolicy.enabled }}
+{{- include "muster-etcd.document" (list . $objects.policy) }}
+{{- end }}

@@ -1,0 +1,34 @@
+{{- define "muster-etcd.statefulSet" }}
+{{- $name := include "muster-etcd.name" . }}
+{{- $pod := include "muster-etcd.pod" . }}
+{{- $claims := include "muster-etcd.claims" . }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ quote $name }}
+  labels: {{ (include "muster-etcd.objects" . | fromJson).record.metadata.labels | toJson }}
+  annotations:
+    etcd.etcd.io/chart-template: {{ sha256sum $pod | trunc 16 | quote }}
+    etcd.etcd.io/chart-storage: {{ sha256sum $claims | trunc 16 | quote }}
+    {{- /* The operator could not remove an annotation that Helm owns. */}}
+    {{- if not .Values.handOver }}
+    etcd.etcd.io/early-compaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
+    {{- end }}
+spec:
+  replicas: {{ int .Values.replicaCount }}
+  serviceName: {{ $name }}-headless
+  selector:
+    matchLabels:
+      etcd.etcd.io/cluster: {{ quote $name }}
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+  persistentVolumeClaimRetentionPolicy:
+    whenDeleted: Retain
+    whenScaled: Retain
+  template: {{ $pod }}
+  {{- if .Values.persistence.enabled }}
+  volumeClaimTemplates: {{ $claims }}
+  {{- end }}
+{{- end }}
+{{- include "muster-etcd.document" (list . (include "muster-etcd.statefulSet" . | fromYaml)) }}

@@ -1,0 +1,98 @@
+{{- /*
+The check before an upgrade or a rollback. A rollback runs the hooks of its target revision, so the override leaves that hook in place.
+The check has its own account, because the release may not have the agents' yet.
+*/}}
+{{- $name := include "muster-etcd.name" . }}
+{{- $etcd := include "muster-etcd.etcd" . | fromJson }}
+{{- $pod := include "muster-etcd.pod" . }}
+{{- $agent := last (fromJson $pod).spec.initContainers }}
+{{- define "muster-etcd.checkMetadata" -}}
+name: {{ include "muster-etcd.name" . }}-check
+namespace: {{ quote .Release.Namespace }}
+labels: {{ include "muster-etcd.hookLabels" . }}
+annotations:
+  {{- range $key, $value := include "muster-etcd.entries" (list . .Values.commonAnnotations) | fromJson }}
+  {{ quote $key }}: {{ quote $value }}
+  {{- end }}
+  helm.sh/hook: {{ ternary "pre-rollback" "pre-upgrade,pre-rollback" .Values.upgradeCheck.override }}
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: [{{ quote $name }}]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ $name }}-birth]
+    verbs: [get]
+  {{- range $resource, $prefix := dict "pods" "" "persistentvolumeclaims" "data-" }}
+  - apiGroups: [""]
+    resources: [{{ $resource }}]
+    resourceNames:
+      {{- range until 9 }}
+      - {{ $prefix }}{{ $name }}-{{ . }}
+      {{- end }}
+    verbs: [get]
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}-check
+subjects:
+  - kind: ServiceAccount
+    name: {{ $name }}-check
+    namespace: {{ quote .Release.Namespace }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels: {{ include "muster-etcd.hookLabels" . }}
+      annotations: {{ include "muster-etcd.entries" (list . .Values.commonAnnotations .Values.upgradeCheck.podAnnotations) }}
+    spec:
+      {{- include "muster-etcd.hookPod" . | nindent 6 }}
+      serviceAccountName: {{ $name }}-check
+      containers:
+        - name: check
+          image: {{ quote $agent.image }}
+          args:
+            - check-upgrade
+            - --cluster={{ $name }}
+            - --timeout={{ int .Values.upgradeCheck.timeoutSeconds }}
+            - --replicas={{ int .Values.replicaCount }}
+            - --template={{ sha256sum $pod | trunc 16 }}
+            - --storage={{ include "muster-etcd.claims" . | sha256sum | trunc 16 }}
+            - --etcd-version={{ $etcd.version }}
+            {{- range $flag, $isSet := dict "ephemeral" (not .Values.persistence.enabled) "tls" (ne .Values.tls.mode "Disabled") "upstream" $etcd.upstream }}
+            {{- if $isSet }}
+            - --{{ $flag }}
+            {{- end }}
+            {{- end }}
+            {{- range $etcd.options }}
+            - {{ printf "--etcd-option=%s" . | quote }}
+            {{- end }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{ toJson $agent.resources }}
+          securityContext: {{ toJson $agent.securityContext }}

@@ -1,0 +1,208 @@
+# Number of members, at most 9. Prefer an odd number.
+replicaCount: 3
+
+# Replaces the chart's name in the name of the cluster, which is RELEASE-etcd.
+nameOverride: ""
+
+# Name of the cluster: of its StatefulSet and its client Service.
+fullnameOverride: ""
+
+# DNS domain of the Kubernetes cluster. With the default, the pods detect it, but certificates use it as it is.
+clusterDomain: cluster.local
+
+# Labels for all objects except PVCs.
+commonLabels: {}
+
+# Annotations for all objects except PVCs.
+commonAnnotations: {}
+
+# Starts from the PVCs of another chart, such as Bitnami's. Turn it off once the cluster is ready.
+adoptVolumes: false
+
+# Creates an EtcdCluster with the same settings for the operator, and makes Helm keep every object.
+handOver: false
+
+upgradeCheck:
+  # Skips the check before this upgrade, at the risk of the quorum or the data. Turn it off again afterwards.
+  override: false
+  # How long the check waits for an unhealthy cluster to recover.
+  timeoutSeconds: 30
+  # Annotations for the pods of the check and of helm test, for example those of a service mesh.
+  podAnnotations: {}
+
+# periodic or revision. With neither of these two values, etcd keeps one hour of history.
+autoCompactionMode: ""
+
+# How much history to keep: a duration, or a number of revisions.
+autoCompactionRetention: ""
+
+# Compacts sooner if history would fill the space quota.
+earlyCompaction: true
+
+# Log level of etcd. Empty means info.
+logLevel: ""
+
+# Environment variables of etcd. Each ETCD_* variable needs a value, and becomes a flag.
+extraEnvVars: []
+
+# Further flags of etcd, each written as --flag=value.
+etcdOptions: []
+
+# Resources of the etcd container. Empty means requests of 100m CPU and 100Mi memory.
+resources: {}
+
+global:
+  # Registry for all images, in place of their own.
+  imageRegistry: ""
+  # Names of pull Secrets.
+  imagePullSecrets: []
+  # StorageClass, if persistence.storageClass is empty.
+  defaultStorageClass: ""
+
+image:
+  # Registry of the etcd image. Empty means gcr.io for the default repository.
+  registry: ""
+  # Repository of the etcd image.
+  repository: etcd-development/etcd
+  # Tag of the etcd image. It must name a version from 3.5.11 to 3.7.
+  tag: v3.6.16
+  # Digest of the etcd image, in addition to the tag.
+  digest: ""
+  # Pull policy of the etcd image.
+  pullPolicy: IfNotPresent
+  # Names of further pull Secrets.
+  pullSecrets: []
+
+agent:
+  image:
+    # Registry of the agent image.
+    registry: registry.invalid/muster
+    # Repository of the agent image.
+    repository: agent
+    # Tag of the agent image. Empty means the chart's appVersion.
+    tag: ""
+    # Digest of the agent image, in addition to the tag.
+    digest: ""
+  # Resources of the agent container. Empty means the operator's defaults.
+  resources: {}
+
+persistence:
+  # Stores the data in PVCs. Otherwise it is lost when most pods terminate at once.
+  enabled: true
+  # Size of each PVC.
+  size: 8Gi
+  # StorageClass of the PVCs. Empty means the default one, and - means none.
+  storageClass: ""
+  # Access modes of the PVCs.
+  accessModes: [ReadWriteOnce]
+  # Label selector for existing PersistentVolumes.
+  selector: {}
+  # Labels of the PVCs.
+  labels: {}
+  # Annotations of the PVCs.
+  annotations: {}
+
+volumePermissions:
+  # Changes the owner of the volume in an init container, for storage that ignores fsGroup.
+  enabled: false
+  image:
+    # Registry of an image with chown.
+    registry: docker.io
+    # Repository of that image.
+    repository: library/busybox
+    # Tag of that image.
+    tag: "1.37"
+
+# Labels of the etcd pods.
+podLabels: {}
+
+# Annotations of the etcd pods.
+podAnnotations: {}
+
+# soft prefers different nodes and zones, hard requires different nodes, and empty does neither.
+podAntiAffinityPreset: soft
+
+# Affinity of the pods, in place of that of the preset.
+affinity: {}
+
+# Topology spread constraints of the pods.
+topologySpreadConstraints: []
+
+# Node selector of all pods.
+nodeSelector: {}
+
+# Tolerations of all pods.
+tolerations: []
+
+# PriorityClass of the etcd pods.
+priorityClassName: ""
+
+# Scheduler of the etcd pods.
+schedulerName: ""
+
+# RuntimeClass of the etcd pods.
+runtimeClassName: ""
+
+# Entries for /etc/hosts.
+hostAliases: []
+
+# Time for a member to leave. Empty means 120.
+terminationGracePeriodSeconds: ""
+
+# Changes to the pods' security context. With enabled: false, the platform chooses the IDs, as OpenShift requires.
+podSecurityContext:
+  enabled: true
+
+pdb:
+  # Creates a PodDisruptionBudget.
+  create: true
+  # Its maxUnavailable. With neither of these two values, it is 1.
+  maxUnavailable: ""
+  # Its minAvailable.
+  minAvailable: ""
+
+service:
+  # Type of the client Service.
+  type: ClusterIP
+  # The client port, for parent charts that read it. It cannot change.
+  port: 2379
+  nodePorts:
+    # Node port, unless the type is ClusterIP.
+    client: ""
+  # Annotations of the client Service.
+  annotations: {}
+  # Class of the load balancer.
+  loadBalancerClass: ""
+  # Networks that the load balancer admits.
+  loadBalancerSourceRanges: []
+  # Cluster or Local, unless the type is ClusterIP.
+  externalTrafficPolicy: ""
+
+networkPolicy:
+  # Creates a NetworkPolicy that admits only the members to the peer ports.
+  enabled: true
+
+tls:
+  # Disabled, CertManager or Secrets. TLS is mutual, and cannot be turned on or off later.
+  mode: Disabled
+  # The issuer in mode CertManager: name, and optionally kind and group.
+  issuerRef: {}
+  # The Secrets in mode Secrets: server, peer and agent.
+  secretNames: {}
+  # Further DNS names of the server certificate.
+  dnsNames: []
+  # Further IP addresses of the server certificate.
+  ipAddresses: []
+
+metrics:
+  # Adds the prometheus.io annotations to the pods.
+  enabled: false
+  podMonitor:
+    # Creates a PodMonitor for etcd and the agents.
+    enabled: false
+    # Its namespace. Empty means that of the release.
+    namespace: ""
+    # Its scrape interval.
+    interval: 30s
+    # Its labels, by which Prometheus selects it.
+    additionalLabels: {}

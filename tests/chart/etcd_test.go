@@ -1,0 +1,143 @@
+package chart
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+const (
+	etcdChart = deploy + "/etcd-chart"
+	etcdSet   = "StatefulSet ns/shop-etcd"
+)
+
+// subchart renders the release shop of the parent chart. Each setting is about the etcd chart.
+func subchart(t *testing.T, settings ...string) (string, error) {
+	t.Helper()
+	arguments := []string{"template", "shop", "parent", "--namespace", "ns", "--kube-version", older}
+	for _, setting := range settings {
+		arguments = append(arguments, "--set", "etcd."+setting)
+	}
+	output, err := helm(t, arguments...)
+	// Helm warns of the symbolic link to the chart.
+	if _, manifest, found := strings.Cut(output, "---\n"); found && err == nil {
+		output = manifest
+	}
+	return output, err
+}
+
+func etcdObjects(t *testing.T, settings ...string) objects {
+	t.Helper()
+	output, err := subchart(t, settings...)
+	if err != nil {
+		t.Fatal(output)
+	}
+	return parseObjects(t, output)
+}
+
+func asJSON(value any) string {
+	text, _ := json.Marshal(value)
+	return string(text)
+}
+
+func TestEtcdChartPassesLint(t *testing.T) {
+	if output, err := helm(t, "lint", "--strict", etcdChart); err != nil {
+		t.Error(output)
+	}
+}
+
+func TestEtcdChartHasThePodOfTheOperator(t *testing.T) {
+	output, err := helm(t, "template", "etcd", etcdChart, "--namespace", "ns", "--kube-version", older)
+	if err != nil {
+		t.Fatal(output)
+	}
+	found := get(parseObjects(t, output)["StatefulSet ns/etcd"], "spec.template")
+	expected := get(parseObjects(t, read(t, deploy+"/no-operator.yaml"))["StatefulSet /etcd"], "spec.template")
+	agent := get(expected, "spec.initContainers").([]any)[0].(tree)
+	agent["env"] = append(agent["env"].([]any), tree{"name": "MUSTER_PEER_SERVICE", "value": "etcd-headless"})
+	equal(t, "template", found, expected)
+}
+
+func TestEtcdChartHasTheHostNamesThatParentsWrite(t *testing.T) {
+	for name, settings := range map[string][]string{"shop-etcd": nil, "meta": {"fullnameOverride=meta"}} {
+		found := etcdObjects(t, settings...)
+		written := name + ".ns.svc.cluster.local:2379," + name + "-0." + name + "-headless.ns.svc.cluster.local:2379,"
+		if endpoints := get(found["ConfigMap /parent"], "data.endpoints").(string); !strings.HasPrefix(endpoints, written) {
+			t.Errorf("the parent writes %s", endpoints)
+		}
+		equal(t, "serviceName", get(found["StatefulSet ns/"+name], "spec.serviceName"), name+"-headless")
+		equal(t, "clusterIP", get(found["Service ns/"+name+"-headless"], "spec.clusterIP"), "None")
+		equal(t, "port", get(found["Service ns/"+name], "spec.ports.port"), 2379.0)
+	}
+}
+
+func TestEtcdChartValuesReachTheObjects(t *testing.T) {
+	const pod = "spec.template.spec."
+	for _, it := range []struct{ settings, object, path, expected string }{
+		{"", etcdSet, pod + "initContainers.env", `--auto-compaction-retention=1000000\",\"--quota-backend-bytes=67108864`},
+		{"", etcdSet, pod + "containers.env", `[{"name":"GOGC","value":"80"},{"name":"NO_PROXY","value":"ns"}]`},
+		{"", etcdSet, "metadata.annotations", `"etcd.etcd.io/early-compaction":"Enabled"`},
+		{"", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", `"helm.sh/resource-policy":"keep"`},
+		{"", "Service ns/shop-etcd", "spec.ports", `[{"appProtocol":"tcp","name":"client","port":2379}]`},
+		{"service.type=NodePort", "Service ns/shop-etcd", "spec.ports.nodePort", "31379"},
+		{"persistence.enabled=false", etcdSet, pod + "volumes", `{"emptyDir":{},"name":"data"}`},
+		{"persistence.enabled=false", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", "null"},
+		{"persistence.storageClass=-", etcdSet, "spec.volumeClaimTemplates.spec.storageClassName", `""`},
+		{"pdb.minAvailable=51%", "PodDisruptionBudget ns/shop-etcd", "spec", `{"minAvailable":"51%",`},
+		{"pdb.minAvailable=2 handOver=true", "PodDisruptionBudget ns/shop-etcd", "spec", `{"maxUnavailable":1,"selector"`},
+		{"podAntiAffinityPreset=hard", etcdSet, pod + "affinity.podAntiAffinity", `"topologyKey":"kubernetes.io/hostname"`},
+		{"podAntiAffinityPreset=", etcdSet, pod + "affinity", "null"},
+		{"priorityClassName=high", etcdSet, pod + "priorityClassName", `"high"`},
+		{"nodeSelector.disk=ssd", "Job ns/shop-etcd-check", pod + "nodeSelector", `{"disk":"ssd"}`},
+		{"clusterDomain=corp.example", etcdSet, pod + "initContainers.env", `{"name":"MUSTER_DOMAIN","value":"corp.example"}`},
+		{"podSecurityContext.enabled=false", etcdSet, pod + "securityContext.runAsUser", "null"},
+		{"volumePermissions.enabled=true", etcdSet, pod + "initContainers.command", `"65532:65532"`},
+		{"image.repository=vendor/etcd image.tag=3.5.25-r1", etcdSet, pod + "containers.image", `"vendor/etcd:3.5.25-r1"`},
+		{"image.registry=docker.io image.repository=gcr.io/etcd-development/etcd", etcdSet, pod + "containers.image", `"gcr.io/etcd-d`},
+		{"commonLabels.team=a", "Role ns/shop-etcd-agent", "metadata.labels.team", `"a"`},
+		{"upgradeCheck.override=true", "Job ns/shop-etcd-check", "metadata.annotations", `"helm.sh/hook":"pre-rollback"`},
+		{"metrics.podMonitor.enabled=true", "PodMonitor ns/shop-etcd", "spec.podMetricsEndpoints", `"muster-agent"`},
+		{"tls.mode=Secrets tls.secretNames.server=a tls.secretNames.peer=b tls.secretNames.agent=c", etcdSet, pod + "volumes", `"name":"b"`},
+		{"tls.mode=CertManager tls.issuerRef.name=ca tls.dnsNames={a.example}", "Certificate ns/shop-etcd-server-issued", "spec.dnsNames", `"a.example"`},
+	} {
+		found := etcdObjects(t, strings.Fields(it.settings)...)[it.object]
+		if text := asJSON(get(found, it.path)); found == nil || !strings.Contains(text, it.expected) {
+			t.Errorf("with %q, %s of %s is %s", it.settings, it.path, it.object, text)
+		}
+	}
+}
+
+func TestEtcdChartKeepsEveryObjectAfterAHandover(t *testing.T) {
+	for name, object := range etcdObjects(t, "handOver=true", "tls.mode=CertManager", "tls.issuerRef.name=ca") {
+		annotations := asJSON(get(object, "metadata.annotations"))
+		if name != "ConfigMap /parent" && !strings.Contains(annotations, "helm.sh/hook") && !strings.Contains(annotations, "keep") {
+			t.Errorf("Helm would delete %s", name)
+		}
+	}
+}
+
+func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
+	for settings, expected := range map[string]string{
+		"auth.rbac.create=true":                                "use the operator",
+		"auth.rbac.allowNoneAuthentication=false":              "use the operator",
+		"auth.client.secureTransport=true":                     "set tls.mode",
+		"disasterRecovery.enabled=true":                        "only the operator",
+		"service.port=2479":                                    "the client port is 2379",
+		"image.repository=bitnamilegacy/etcd image.tag=latest": "image.repository=etcd-development/etcd",
+		"image.tag=3.5.25-r1":                                  "image.tag=v3.6.16",
+		"image.tag=v3.4.30":                                    "from 3.5.11",
+		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":      "the agent sets",
+		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":              "no flag --root-password",
+		"etcdOptions={--force-new-cluster}":                    "the agent sets",
+		"replicaCount=10":                                      "replicaCount",
+		"tls.mode=Secrets":                                     "set tls.secretNames.",
+		"tls.issuerRef.name=ca":                                "set tls.mode",
+		"tls.enabled=true":                                     "enabled",
+		"fullnameOverride=" + strings.Repeat("a", 53):          "at most 52",
+		"adoptVolumes=true persistence.enabled=false":          "persistence.enabled=true",
+	} {
+		if output, err := subchart(t, strings.Fields(settings)...); err == nil || !strings.Contains(output, expected) {
+			t.Errorf("%s: %.500s", settings, output)
+		}
+	}
+}
