@@ -26,6 +26,7 @@
 # REGISTRY=host/path     deploy, release, images: where the images are pushed
 # PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image
 # URL=address            release, plugin-archive: where the archives will be published
+# SIGNING_KEY=file       release: a cosign key, or keyless (default: a key that the first release creates)
 # CHECKS="bans licenses sources"  deny: only the checks that need no network (default: all, with the advisories)
 # BED=keep|down          e2e, bench, churn: keep or remove the test cluster afterwards
 #                        (default: keep it only if it was running before; `make test` removes it)
@@ -97,7 +98,7 @@ undeploy: ## remove the operator from the current kubectl context; etcd clusters
 	@hack/deploy.sh remove
 
 .PHONY: release
-release: ## push multi-arch images and the chart; write manifests, plugin archives, SBOMs and checksums to out/release (REGISTRY= URL=)
+release: ## push and sign multi-arch images and the charts; write manifests, plugin archives, SBOMs and signed checksums to out/release (REGISTRY= URL= SIGNING_KEY=)
 	@hack/release.sh
 
 ##@ While you work

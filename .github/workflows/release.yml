@@ -1,4 +1,5 @@
-# `make release` for a tag vX.Y.Z: images and chart go to the repository's packages, and the files to a GitHub release.
+# `make release` for a tag vX.Y.Z: images and charts go to the repository's packages, and the files to a GitHub release. All are
+# signed with this workflow's identity, and have its provenance.
 name: release
 
 on:
@@ -39,6 +40,8 @@ jobs:
     permissions:
       contents: write
       packages: write
+      id-token: write
+      attestations: write
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
@@ -68,13 +71,21 @@ jobs:
       - name: Log in to the registry
         run: |
           buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
+          docker login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
           helm registry login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
 
       - name: make release
         run: |
-          make release "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" \
+          make release "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" SIGNING_KEY=keyless \
             "URL=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME" \
             PLUGINS="darwin-arm64=out/plugins/darwin-arm64 darwin-amd64=out/plugins/darwin-amd64"
+
+      - name: List the files, images and charts as checksums
+        run: sed -E 's/^(.*):[^:]*@sha256:(.*)$/\2  \1/' out/release/digests.txt | cat out/release/SHA256SUMS - >"$RUNNER_TEMP/subjects"
+
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: ${{ runner.temp }}/subjects
 
       - name: Publish the files
         run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/notes.md" out/release/*

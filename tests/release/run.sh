@@ -58,10 +58,10 @@ pod_uids() { kubectl -n "$1" get pods -l etcd.etcd.io/cluster=etcd -o 'jsonpath=
 
 no_operator() { [[ -z $(kubectl -n muster-system get pods -o name) ]]; }
 
-# from_registry PATH
+# from_registry PATH [CURL_FLAG...]
 from_registry() {
 	curl --silent --show-error --fail --location --noproxy localhost --user "$USER_NAME:$PASSWORD" --cacert "$ca" \
-		--header 'Accept: application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json' "https://$host/v2/muster/$1"
+		--header 'Accept: application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json' "https://$host/v2/muster/$1" "${@:2}"
 }
 
 test_deploy() {
@@ -111,9 +111,11 @@ check_image() {
 test_release() {
 	local part
 	"$helm" registry login --username "$USER_NAME" --password-stdin "$host" <<<"$PASSWORD"
+	"$cosign" login --username "$USER_NAME" --password-stdin "$host" <<<"$PASSWORD"
+	refused "cannot use the signing key" make release "REGISTRY=$REGISTRY" "SIGNING_KEY=$work/missing.key"
 	make release "REGISTRY=$REGISTRY" URL=https://example.com/muster
 	(cd "$RELEASE" && sha256sum --check --quiet SHA256SUMS)
-	same "the number of checksums" "$(($(find "$RELEASE" -type f | wc -l) - 1))" "$(wc -l <"$RELEASE/SHA256SUMS")"
+	same "the number of checksums" "$(($(find "$RELEASE" -type f | wc -l) - 2))" "$(wc -l <"$RELEASE/SHA256SUMS")"
 	if grep -l registry.invalid "$RELEASE"/*.yaml; then die "these manifests name a placeholder image"; fi
 	for part in agent operator backup; do check_image "$part"; done
 	grep -qF pkg:golang/filippo.io/age@ "$RELEASE/backup.cdx.json" || die "the SBOM of backup lacks age"
@@ -129,9 +131,49 @@ test_release() {
 	make undeploy
 }
 
+verify_pushed() { "$cosign" verify --key "${2:-$RELEASE/cosign.pub}" --insecure-ignore-tlog "$1" >/dev/null; }
+
+verify_sums() { "$cosign" verify-blob --key "$RELEASE/cosign.pub" --insecure-ignore-tlog --bundle "$RELEASE/SHA256SUMS.sigstore.json" "$1"; }
+
+test_signatures() {
+	local name
+	for name in agent operator backup charts/muster charts/muster-etcd; do
+		verify_pushed "$REGISTRY/$name:$VERSION"
+		grep -qxF "$REGISTRY/$name:$VERSION@sha256:$(from_registry "$name/manifests/$VERSION" | sha256sum | cut -d' ' -f1)" \
+			"$RELEASE/digests.txt" || die "digests.txt lacks $name"
+	done
+	verify_sums "$RELEASE/SHA256SUMS"
+
+	stage "another key, a changed file, a changed chart and a changed image"
+	COSIGN_PASSWORD='' "$cosign" generate-key-pair --output-key-prefix "$work/other"
+	refused "no matching" verify_pushed "$REGISTRY/agent:$VERSION" "$work/other.pub"
+	cp -r "$RELEASE" "$work/changed"
+	echo "# changed" >>"$work/changed/install.yaml"
+	refused "install.yaml: FAILED" env --chdir "$work/changed" sha256sum --check SHA256SUMS
+	(cd "$work/changed" && sha256sum install.yaml >SHA256SUMS)
+	refused "invalid signature" verify_sums "$work/changed/SHA256SUMS"
+	"$helm" package deploy/etcd-chart --destination "$work/changed"
+	"$helm" push "$work/changed/muster-etcd-$VERSION.tgz" "oci://$REGISTRY/charts"
+	refused "no signatures found" verify_pushed "$REGISTRY/charts/muster-etcd:$VERSION"
+	from_registry "agent/manifests/$VERSION" | jq '.manifests |= .[:1]' |
+		from_registry "agent/manifests/$VERSION" --request PUT --data-binary @- --header 'Content-Type: application/vnd.oci.image.index.v1+json'
+	refused "no signatures found" verify_pushed "$REGISTRY/agent:$VERSION"
+}
+
+# It runs while neither the operator nor the CRDs are installed.
+test_etcd_chart() {
+	pull_secret chart
+	"$helm" install etcd "oci://$REGISTRY/charts/muster-etcd" --version "$VERSION" --namespace chart \
+		--set 'global.imagePullSecrets={registry}' --wait --timeout 3m
+	"$helm" test etcd --namespace chart
+	same "the chart's members" 3 "$(etcdctl chart member list | wc -l)"
+	kubectl delete namespace chart
+}
+
 test_helm() {
 	kubectl delete etcdclusters --all --all-namespaces
 	kubectl delete -f "$RELEASE/crd.yaml"
+	test_etcd_chart
 	"$helm" install muster "oci://$REGISTRY/charts/muster" --version "$VERSION" --namespace muster-system \
 		--set 'imagePullSecrets[0].name=registry' --wait --timeout 3m
 	create_and_scale helm
@@ -142,6 +184,7 @@ test_helm() {
 if "$TESTBED" status >/dev/null 2>&1; then die "this test needs a new test cluster: run 'make bed-down' first"; fi
 hack/prerequisites.sh demo
 helm=$(command -v helm || hack/helm.sh)
+cosign=$(hack/cosign.sh)
 work=$(mktemp -d)
 trap 'rm -rf "$work"; [[ ${BED:-} == keep ]] || "$TESTBED" down' EXIT
 "$TESTBED" up --minimal
@@ -153,6 +196,8 @@ REGISTRY=$host/muster
 cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$ca" >"$work/ca.crt"
 echo "{}" >"$work/buildah.json"
 export SSL_CERT_FILE=$work/ca.crt REGISTRY_AUTH_FILE=$work/buildah.json HELM_REGISTRY_CONFIG=$work/helm.json
+export DOCKER_CONFIG=$work/docker SIGNING_KEY=$work/release.key COSIGN_PASSWORD=key-secret
+"$cosign" generate-key-pair --output-key-prefix "$work/release"
 
 stage "make deploy"
 test_deploy
@@ -160,4 +205,6 @@ stage "make release"
 test_release
 stage "Helm, from oci://"
 test_helm
+stage "signatures"
+test_signatures
 stage "passed"
