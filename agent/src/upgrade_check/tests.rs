@@ -197,7 +197,7 @@ fn ephemeral_data_outlives_a_change() {
 }
 
 #[test]
-fn what_cannot_work_expect_refusal() {
+fn what_cannot_work_is_refused() {
     let with = |edit: fn(&mut Found, &mut Change)| healthy(3).with(edit);
     with(|found, _| found.set.as_mut().unwrap().is_operated = true).expect_refusal("the operator runs db");
     with(|found, _| found.is_foreign = true).expect_refusal("another chart");

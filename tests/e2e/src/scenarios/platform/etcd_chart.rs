@@ -44,7 +44,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "chart-adopts",
-        "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs",
+        "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs; a new PVC template",
         adopts
     )
     .needs(&[Tool::Helm]),
@@ -298,6 +298,19 @@ async fn adopts(cx: &Ctx) -> Result<()> {
     let record = cluster.birth().await?;
     ensure!(same == adopted && !record.contains_key("adopts"), "{record:?}");
     ensure!(record.get("phase").is_some_and(|phase| phase == "formed"), "{record:?}");
+    new_pvc_template(&mut release).await
+}
+
+/// The steps of "Grow the volumes" in the guide replace no pod.
+async fn new_pvc_template(release: &mut Release<'_>) -> Result<()> {
+    let (cluster, larger) = (release.cluster, "etcd.persistence.size=2Gi");
+    let pods = cluster.uids().await?;
+    let upgraded = release.helm("upgrade", larger, false).await;
+    release.was_refused(upgraded, "Grow the volumes").await?;
+    let orphan = "delete statefulset shop-etcd --cascade=orphan";
+    cluster.cx.kubectl.run_line(orphan).await?;
+    release.upgrade(larger, 3).await?;
+    ensure!(cluster.uids().await? == pods, "pods were replaced");
     Ok(())
 }
 
