@@ -35,15 +35,14 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ $name }}-birth]
     verbs: [get]
-  {{- range $resource, $prefix := dict "pods" "" "persistentvolumeclaims" "data-" }}
   - apiGroups: [""]
-    resources: [{{ $resource }}]
-    resourceNames:
-      {{- range until 9 }}
-      - {{ $prefix }}{{ $name }}-{{ . }}
-      {{- end }}
+    resources: [pods]
+    resourceNames: [{{ range until 9 }}{{ $name }}-{{ . }}, {{ end }}]
     verbs: [get]
-  {{- end }}
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [{{ range until 9 }}data-{{ $name }}-{{ . }}, {{ end }}]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -218,7 +218,7 @@ mod tests {
     fn only_the_programs_of_the_selection_are_needed() -> Result<()> {
         let programs = select("backup-clouds helm-volumes")?.programs()?;
         assert_eq!(programs, ["azurite", "fake-gcs-server"]);
-        assert_eq!(select("--suite ci")?.programs()?, ["versitygw"]);
+        assert_eq!(select("--suite ci")?.programs()?, ["helm", "versitygw"]);
         Ok(())
     }
 }
