@@ -23,6 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         short
     )
     .needs(&[Tool::Helm])
+    .within(600)
     .per_commit(&[Variant::Pinned]),
     scenario!(
         Hard,
@@ -47,7 +48,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs; a new PVC template",
         adopts
     )
-    .needs(&[Tool::Helm]),
+    .needs(&[Tool::Helm])
+    .within(600),
 ];
 
 const FLAG: &str = "etcd.etcdOptions={--snapshot-count=5000}";
@@ -281,7 +283,7 @@ async fn adopts(cx: &Ctx) -> Result<()> {
     let cluster = release.cluster;
     release.helm("install", "etcd.enabled=false", true).await?;
     for object in other_chart(&cluster)? {
-        cx.kubectl.apply(&object).await?;
+        cx.kubectl.apply_as_helm(&object).await?;
     }
     cluster.converged(3, secs(120)).await?;
     cluster.put_data("before").await?;
