@@ -4,6 +4,7 @@
 # AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
 # SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA)
 # ETCD=version           e2e: pinned, newest-3.5, newest-3.6, newest-3.7, or a version; faults: also mixed, mixed-3.7, all
+#                        users, replay, archive: one of these names (default: each minor version)
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
@@ -65,7 +66,8 @@ program = cargo build --locked -q --workspace $(addprefix --bin ,$(1))
 comma := ,
 e2e_selection = --suite $(SUITE) $(if $(AREA),--area $(AREA)) $(if $(ETCD),--etcd $(ETCD)) \
 	$(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
-say = @printf '\n==> %s\n' "$(strip $(1))"
+say = @printf '\n==> %s %s\n' "$$(date +%T)" "$(strip $(1))"
+etcd_minors = $(or $(ETCD),pinned newest-3.6 newest-3.7)
 
 ##@ Start here
 
@@ -80,11 +82,11 @@ test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, t
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
-	@$(MAKE) users
+	@$(MAKE) users ETCD=pinned
 	@$(MAKE) replay
-	@$(MAKE) archive
+	@$(MAKE) archive ETCD=newest-3.6
 	@$(MAKE) faults-quick
-	@{ $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
+	@export PROFILE=quick; { $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
 		|| { $(testbed) down; exit 1; }
 
 ##@ Install and release
@@ -219,9 +221,9 @@ plugin: ## test each command of the kubectl plugin against a real API server and
 	@hack/krew.sh target/debug/kubectl-muster
 
 .PHONY: users
-users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, and 500 users against 3.7 (Linux)
+users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, and 500 users against 3.7 (ETCD=; Linux)
 	$(call say,users: real etcd)
-	@for name in pinned newest-3.6 newest-3.7; do \
+	@for name in $(etcd_minors); do \
 		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
 		skip=--skip=five_hundred; [ "$$name" != newest-3.7 ] || skip=; \
 		echo "etcd $$version"; \
@@ -230,9 +232,9 @@ users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, an
 	done
 
 .PHONY: replay
-replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (Linux)
+replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (ETCD=; Linux)
 	$(call say,replay: real etcd)
-	@bbolt=$$(hack/bbolt.sh); for name in pinned newest-3.6 newest-3.7; do \
+	@bbolt=$$(hack/bbolt.sh); for name in $(etcd_minors); do \
 		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
 		echo "etcd $$version"; \
 		MUSTER_BBOLT=$$bbolt MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
@@ -240,13 +242,14 @@ replay: ## test snapshots built from a base and later revisions with bbolt and e
 	done
 
 .PHONY: archive
-archive: ## test continuous backups of random workloads by restoring them on etcd 3.5, 3.6 and 3.7 (SEED= ROUNDS=; Linux)
+archive: ## test continuous backups of random workloads by restoring them on etcd 3.5, 3.6 and 3.7 (SEED= ROUNDS= ETCD=; Linux)
 	$(call say,archive: real etcd)
-	@hack/archive.sh $(ROUNDS) $(subst $(comma), ,$(SEED))
+	@hack/archive.sh "$(etcd_minors)" $(ROUNDS) $(subst $(comma), ,$(SEED))
 
 .PHONY: model
 model: ## run the long searches of the membership model, and find its deliberate bugs (an hour or more)
 	$(call say,model: the long searches)
+	cargo test --locked -q --profile model -p muster-membership-model -- --ignored
 	cargo run --locked -q --profile model -p muster-membership-model -- table
 	$(call say,model: recoveries from a lost quorum)
 	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 2

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# archive.sh ROUNDS SEED...: the continuous backup against real etcd. The versions run side by side, as the tests mostly wait.
+# archive.sh "VERSION_NAME..." ROUNDS SEED...: the continuous backup against real etcd. The versions run side by side, as the tests mostly wait.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 MUSTER_BBOLT=$(hack/bbolt.sh)
-export MUSTER_BBOLT MUSTER_ROUNDS=$1
-seeds=("${@:2}")
+export MUSTER_BBOLT MUSTER_ROUNDS=$2
+names=$1
+seeds=("${@:3}")
 tests=(cargo test --locked -q --workspace --test program)
 hack/age.sh >/dev/null
 "${tests[@]}" --no-run
@@ -22,7 +23,7 @@ prove() {
 }
 
 jobs=()
-for name in pinned newest-3.6 newest-3.7; do
+for name in $names; do
 	version=$("$TESTBED" versions | awk -v name="$name" '$1 == name { print $2 }')
 	folder=$("$TESTBED" etcd-dir "$version")
 	prove "$version" "$folder" &

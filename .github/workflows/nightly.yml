@@ -26,6 +26,8 @@ jobs:
             command: make churn MINUTES=30 SEED=1,2,3
           - name: plugin
             command: make plugin
+          - name: users
+            command: make users
           - name: continuous backup
             command: make archive SEED=2,3,4 ROUNDS=20
           - name: chart

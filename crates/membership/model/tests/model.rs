@@ -86,6 +86,7 @@ fn two_seats_without_an_operator() {
 }
 
 #[test]
+#[ignore = "takes minutes: `make model`"]
 fn three_seats_with_a_scaling() {
     check(Settings { seats: 3, ..SETTINGS }, 0, 1, 16);
 }
@@ -194,6 +195,7 @@ fn five_seats_converge_in_random_walks() {
 }
 
 #[test]
+#[ignore = "takes minutes: `make model`"]
 fn every_deliberate_bug_is_found() {
     for bug in Bug::value_variants() {
         let (mut model, found) = hunt(*bug);

@@ -31,16 +31,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "kill-agent",
         "an agent's process is killed: etcd runs on, and scaling works afterwards",
         kill_agent
-    )
-    .per_commit(&[Variant::Pinned]),
+    ),
     scenario!(
         Main,
         "drain-node",
         "a node is drained: its member waits and comes back",
         drain_node
     )
-    .alone()
-    .per_commit(&[Variant::Pinned]),
+    .alone(),
     scenario!(
         Main,
         "orphan-statefulset",

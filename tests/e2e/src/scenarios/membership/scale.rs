@@ -5,7 +5,7 @@ use anyhow::{Context as _, Result, ensure};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::judge::Settled;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -22,8 +22,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "1→3→5→3→1 by kubectl scale etcdcluster",
         by_scale
     )
-    .also_plain()
-    .per_commit(&[Variant::Pinned]),
+    .also_plain(),
     scenario!(
         Main,
         "scale-statefulset",

@@ -17,6 +17,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "1→3→5→3→1 while a client writes: every acknowledged write is there at the end",
         with_operator
     )
+    // Beside other clusters, a pause in the writes would measure the machine.
+    .alone()
     .per_commit(&[Variant::Etcd36]),
     scenario!(
         Main,
@@ -24,8 +26,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "1→3→5→3→1 under writes, the operator scaled to zero, by kubectl scale statefulset",
         without_operator
     )
-    .alone()
-    .per_commit(&[Variant::Pinned]),
+    .alone(),
 ];
 
 /// The longest pause in acknowledgements that a client may see.

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use crate::api_load::ApiLoad;
 use crate::cluster::By;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -15,8 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "5→3→5→3 under an API server that keeps its objects in the cluster: no request fails, also of new members",
         unnoticed_scaling
     )
-    .alone()
-    .per_commit(&[Variant::Pinned]),
+    .alone(),
     scenario!(
         Hard,
         "unnoticed-rollout",

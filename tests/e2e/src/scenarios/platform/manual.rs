@@ -27,8 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the commands of the backup and restore guides, and the data in each cluster that they restore or roll back",
         backup_and_restore
     )
-    .within(600)
-    .per_commit(&[Variant::Pinned]),
+    .within(600),
 ];
 
 async fn tutorial(cx: &Ctx) -> Result<()> {

@@ -25,8 +25,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "corrupt-minority",
         "one seat's log is damaged: its data is set aside, and it joins again",
         corrupt
-    )
-    .per_commit(&[Variant::Etcd37]),
+    ),
     scenario!(
         Hard,
         "quorum-lost",

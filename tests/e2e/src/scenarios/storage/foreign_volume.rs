@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::cluster::{By, CLUSTER_LABEL, Cluster};
 use crate::ctx::Ctx;
 use crate::judge;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 use crate::wait::{holds, secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -15,8 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "a volume with another cluster's data is refused and kept; the other seats join",
     foreign_volume
 )
-.within(600)
-.per_commit(&[Variant::Pinned])];
+.within(600)];
 
 async fn foreign_volume(cx: &Ctx) -> Result<()> {
     let other = cx.cluster("other");

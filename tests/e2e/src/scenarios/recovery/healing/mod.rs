@@ -10,7 +10,7 @@ mod rotated_nodes;
 mod scale_down;
 mod subject;
 
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -44,6 +44,5 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         killed_nodes::alone
     )
     .alone()
-    .within(720)
-    .per_commit(&[Variant::Pinned]),
+    .within(720),
 ];
