@@ -38,6 +38,15 @@ pub(crate) fn trust(template: &PodTemplateSpec) -> Option<&str> {
     agent_variable(template, TRUST)
 }
 
+/// Whether a projected volume of the pod template has the Secret `name`.
+pub(crate) fn projects_secret(set: &StatefulSet, name: &str) -> bool {
+    let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
+    let volumes = pod.into_iter().flat_map(|pod| pod.volumes.iter().flatten());
+    let sources = volumes.filter_map(|volume| volume.projected.as_ref()?.sources.as_ref());
+    let mut secrets = sources.flatten().filter_map(|source| source.secret.as_ref());
+    secrets.any(|secret| secret.name == name)
+}
+
 /// The etcd image and options that the template took from the spec; `None` for a third-party template without them.
 pub(crate) fn etcd_of(template: &PodTemplateSpec) -> Option<(String, Vec<String>)> {
     let options = match agent_variable(template, ETCD_OPTIONS) {

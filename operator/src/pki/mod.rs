@@ -251,6 +251,8 @@ pub(crate) enum PodTrust {
     Nothing,
     /// There are members, but none has ever used TLS.
     WithoutTls,
+    /// The pods mount the external Secrets themselves, as those of the etcd chart do. Copies of these change nothing for them.
+    Sources,
     /// All pods were started with the CA bundle that has this digest.
     With(String),
     /// The pods have different CA bundles, or their bundles are unknown.
@@ -261,7 +263,7 @@ impl Pods {
     /// Compares the running pods with `trust`, the digest of the desired CA bundle.
     fn of(running: &PodTrust, trust: &str) -> Self {
         match running {
-            PodTrust::Nothing | PodTrust::WithoutTls => Self::None,
+            PodTrust::Nothing | PodTrust::WithoutTls | PodTrust::Sources => Self::None,
             PodTrust::With(known) if known == trust => Self::Trust,
             PodTrust::With(_) | PodTrust::Unknown => Self::Behind,
         }

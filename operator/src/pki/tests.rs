@@ -340,6 +340,14 @@ fn a_new_cluster_takes_what_is_there_at_once_and_says_what_is_not() {
 }
 
 #[test]
+fn certificates_that_the_pods_already_mount_are_copied_at_once() {
+    let sources = brought("company");
+    let stuck = |running| take(&Secrets::default(), &sources, &request(&[]), &running, now()).stuck;
+    assert_eq!(stuck(PodTrust::Sources), []);
+    assert_eq!(stuck(PodTrust::Unknown), Certificate::MOUNTED);
+}
+
+#[test]
 fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
     let good = brought("company");
     let first = take(&Secrets::default(), &good, &request(&[]), &PodTrust::Nothing, now());

@@ -69,8 +69,8 @@ impl Target<'_> {
         try_join_all(writes).await?;
         let is_missing = |certificate: &Certificate| !next.secrets.certificates.contains_key(certificate);
         let incomplete = Certificate::MOUNTED.iter().any(is_missing);
-        // Missing certificates block only a cluster without pods. Running pods are still reconciled.
-        if *running == PodTrust::Nothing && incomplete {
+        // Missing certificates block only a cluster whose pods do not mount them yet. Others are still reconciled.
+        if matches!(running, PodTrust::Nothing | PodTrust::Sources) && incomplete {
             return Err(ReconcileError::Uncertified(next.problem.unwrap_or_default()));
         }
         let awaited = *running == PodTrust::WithoutTls && incomplete;

@@ -154,7 +154,7 @@ async fn certificates(
         return Ok(recorded);
     };
     takeover::check(observed, spec)?;
-    let trusted = trusted_by_pods(observed, existing.reached);
+    let trusted = trusted_by_pods(observed, spec, existing.reached);
     let (mut state, anchors) = target
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;

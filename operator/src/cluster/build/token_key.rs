@@ -9,6 +9,7 @@ use rand::distr::{Alphanumeric, SampleString};
 
 use super::data_metadata;
 use crate::cluster::spec::ValidSpec;
+use crate::k8s::template;
 
 pub(crate) const KEY: &str = "key";
 /// The block size of HMAC-SHA256.
@@ -42,15 +43,5 @@ pub(super) fn projection(names: &Names) -> VolumeProjection {
 
 /// Whether the pod template has the key. Those of earlier releases do not.
 pub(crate) fn is_mounted(set: &StatefulSet, names: &Names) -> bool {
-    let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
-    let volumes = pod.into_iter().flat_map(|pod| pod.volumes.iter().flatten());
-    let mut sources = volumes
-        .filter_map(|volume| volume.projected.as_ref()?.sources.as_ref())
-        .flatten();
-    sources.any(|source| {
-        source
-            .secret
-            .as_ref()
-            .is_some_and(|secret| secret.name == names.token_key())
-    })
+    template::projects_secret(set, &names.token_key())
 }

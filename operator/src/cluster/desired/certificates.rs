@@ -2,6 +2,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::protocol::names::Certificate;
 use muster_api::protocol::workload::replicas;
 
 use super::tls::MemberTransport;
@@ -10,6 +11,7 @@ use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::ownership::controller;
 use crate::k8s::template;
+use crate::pki::settings::CertificateMaker;
 use crate::pki::{CertificateState, MAX_CLOCK_SKEW, PodTrust, later, max_check_interval};
 
 /// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
@@ -31,12 +33,15 @@ pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Tim
 }
 
 /// The CAs that the running pods were started with.
-pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: MemberTransport) -> PodTrust {
+pub(crate) fn trusted_by_pods(observed: &ObservedCluster, spec: &ValidSpec, reached: MemberTransport) -> PodTrust {
     if reached.is_plaintext() {
         return PodTrust::WithoutTls;
     }
     if observed.pods.iter().all(|pod| pod.terminating) {
         return PodTrust::Nothing;
+    }
+    if observed.set.as_ref().is_some_and(|set| mounts_sources(set, spec)) {
+        return PodTrust::Sources;
     }
     let all_have = |revision: &str| {
         let replicas = observed.set.as_ref().map_or(0, replicas);
@@ -51,6 +56,16 @@ pub(crate) fn trusted_by_pods(observed: &ObservedCluster, reached: MemberTranspo
     trusted_by_template(observed)
         .filter(|_| up_to_date)
         .map_or(PodTrust::Unknown, PodTrust::With)
+}
+
+/// Whether the pod template is not the operator's, and mounts the external Secrets that the spec names.
+fn mounts_sources(set: &StatefulSet, spec: &ValidSpec) -> bool {
+    let sources = match spec.tls.as_ref().map(|tls| &tls.maker) {
+        Some(CertificateMaker::CertManager(_)) => Certificate::MOUNTED.map(|which| spec.names.issued(which)),
+        Some(CertificateMaker::Person(names)) => [&names.server, &names.peer, &names.agent].map(String::clone),
+        Some(CertificateMaker::Operator) | None => return false,
+    };
+    CertificateState::on(set).is_none() && sources.iter().all(|name| template::projects_secret(set, name))
 }
 
 /// The digest of the CAs in the pod template that the operator wrote last.

@@ -92,7 +92,7 @@ impl World {
         if resolved.spec.tls.is_none() {
             return self.observed.set.as_ref().and_then(CertificateState::on);
         }
-        let trusted = trusted_by_pods(&self.observed, existing.reached);
+        let trusted = trusted_by_pods(&self.observed, &resolved.spec, existing.reached);
         if trusted == PodTrust::With(self.bundles.0.to_string()) || trusted == PodTrust::Nothing {
             self.bundles.0 = self.bundles.1.min(self.bundles.0 + 1);
         }
