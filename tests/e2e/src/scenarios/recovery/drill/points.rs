@@ -33,6 +33,8 @@ pub(super) struct Target {
     pub(super) timeline: Option<String>,
     pub(super) cluster_id: String,
     pub(super) revision: i64,
+    /// The last revision that is right too. A timeline may have grown while its twin from the other schedule got the points.
+    latest: i64,
 }
 
 impl Points {
@@ -72,7 +74,9 @@ impl Points {
             ),
             Form::End => (json!({ "end": true }), "end".to_owned(), end),
         };
+        let latest = self.end_of(&point.cluster_id).filter(|_| form == Form::End);
         Ok(Target {
+            latest: latest.unwrap_or(revision),
             until,
             text,
             timeline: (form != Form::Time).then_some(point.timeline),
@@ -85,8 +89,9 @@ impl Points {
 impl Target {
     /// Checks `status.restoredFrom`, from which the ledger takes the keys to expect.
     pub(super) fn is_reached(&self, source: &Value) -> Result<()> {
+        let revision = source["revision"].as_i64().unwrap_or_default();
         ensure!(
-            source["clusterID"] == self.cluster_id.as_str() && source["revision"] == self.revision,
+            source["clusterID"] == self.cluster_id.as_str() && (self.revision..=self.latest).contains(&revision),
             "{self:?} gave {source}"
         );
         Ok(())
