@@ -27,7 +27,10 @@ pub(super) fn message(finding: Finding, reclaim: Reclaim<'_>, name: &str) -> Str
              and paginated lists may have to restart. {writers}"
         ),
         (Finding::LiveData, _) => {
-            format!("Live data takes more than half of the space quota, and compaction cannot free it. {live}")
+            format!(
+                "Live data takes more than half of the space quota, and compaction cannot free it. {live} Deleted \
+                 keys count as live data until the next compaction."
+            )
         }
         (Finding::FreeSpace, _) => {
             format!("Much of the database file is free space, which etcd reuses. Reclaim it with {defrag}.")
