@@ -20,7 +20,8 @@ mod tests;
 
 /// The interval between two checks of an unhealthy cluster.
 const POLL: Duration = Duration::from_secs(1);
-const OVERRIDE: &str = "To go ahead anyway, upgrade with upgradeCheck.override=true, or roll back with --no-hooks.";
+const OVERRIDE: &str = "To go ahead anyway, upgrade with upgradeCheck.override=true, or roll back with --no-hooks. \
+                        After a refused rollback, Helm accepts no upgrade until a rollback succeeds.";
 
 /// The settings of the check.
 #[derive(Debug, Args)]

@@ -1,10 +1,10 @@
 # Values of Bitnami's chart that ask for something that this chart does not do. Each fails unless it is empty, false, or the value
 # under `only`.
 - values: [auth.rbac.create, auth.rbac.enabled, auth.rbac.rootPassword, auth.rbac.existingSecret]
-  instead: this chart has no etcd users. Remove it and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
+  instead: this chart has no etcd users. Set it to false or an empty value, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
 - values: [auth.rbac.allowNoneAuthentication]
   only: true
-  instead: this chart has no etcd users. Remove it and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
+  instead: this chart has no etcd users. Set it to false or an empty value, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
 - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
   instead: remove it, and set tls.mode to CertManager or Secrets, which secures clients and peers
 - values: [startFromSnapshot.enabled, disasterRecovery.enabled]

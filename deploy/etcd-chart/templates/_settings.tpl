@@ -53,7 +53,7 @@ etcd as JSON: its image and version, whether the image is the etcd project's own
 */}}
 {{- define "muster-etcd.etcd" -}}
 {{- $image := deepCopy .Values.image }}
-{{- $instead := "set image.registry=gcr.io, image.repository=etcd-development/etcd and image.tag=v3.6.16, or another release" }}
+{{- $instead := printf "set %[1]simage.registry=gcr.io, %[1]simage.repository=etcd-development/etcd and %[1]simage.tag=v3.6.16, or another etcd version" (include "muster-etcd.prefix" .) }}
 {{- if regexMatch "(^|/)bitnami[a-z]*/" $image.repository }}
 {{- fail (printf "image.repository is %s, but this chart does not run Bitnami's image or scripts: %s" $image.repository $instead) }}
 {{- end }}
@@ -90,6 +90,13 @@ etcd as JSON: its image and version, whether the image is the etcd project's own
 {{- $_ := set $flags (splitList "=" . | first | trimPrefix "--") . }}
 {{- end }}
 {{- dict "image" (include "muster-etcd.image" (list . $image)) "version" (trimPrefix "v" $version) "upstream" $upstream "options" (values $flags | sortAlpha) "env" $env | toJson }}
+{{- end }}
+
+{{/*
+What precedes this chart's values in a parent, such as "etcd.".
+*/}}
+{{- define "muster-etcd.prefix" -}}
+{{- if contains "/charts/" .Template.BasePath }}{{ .Chart.Name }}.{{ end }}
 {{- end }}
 
 {{/*

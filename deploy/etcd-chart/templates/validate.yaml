@@ -7,7 +7,7 @@
 {{- end }}
 {{- $text := include "muster-etcd.text" $value }}
 {{- if ternary (not (has $text (list "" (include "muster-etcd.text" $entry.only)))) (not (empty $value)) (hasKey $entry "only") }}
-{{- fail (printf "the value %s is not supported: %s" $path $entry.instead) }}
+{{- fail (printf "the value %s%s is not supported: %s" (include "muster-etcd.prefix" $) $path $entry.instead) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -231,6 +231,8 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
         .await?;
     cx.fault(&format!("heal {cut}")).await?;
     cluster.converged(3, secs(60)).await?;
+    // The refused rollback has left the release pending. The last of the four scalings made the deployed revision.
+    release.helm.run("rollback", &["5"]).await?;
     let both = release
         .helm("upgrade", &format!("etcd.replicaCount=1,{FLAG}"), true)
         .await;
