@@ -333,18 +333,13 @@ fn a_new_cluster_takes_what_is_there_at_once_and_says_what_is_not() {
     let take = |sources: &_| take(&Secrets::default(), sources, &request(&[]), &PodTrust::Nothing, now());
     let all = take(&sources);
     assert_eq!((all.secrets.certificates.len(), all.problem), (3, None));
+    // So does a cluster whose pods already mount them.
+    let stuck = |running| super::take(&Secrets::default(), &sources, &request(&[]), &running, now()).stuck;
+    assert_eq!((stuck(PodTrust::Sources).len(), stuck(PodTrust::Unknown).len()), (0, 3));
     sources.get_mut(&Certificate::Peer).unwrap().data = None;
     let some = take(&sources);
     assert!(!some.secrets.certificates.contains_key(&Certificate::Peer));
     assert_eq!(some.problem.unwrap(), "Secret peer does not exist");
-}
-
-#[test]
-fn certificates_that_the_pods_already_mount_are_copied_at_once() {
-    let sources = brought("company");
-    let stuck = |running| take(&Secrets::default(), &sources, &request(&[]), &running, now()).stuck;
-    assert_eq!(stuck(PodTrust::Sources), []);
-    assert_eq!(stuck(PodTrust::Unknown), Certificate::MOUNTED);
 }
 
 #[test]

@@ -245,7 +245,9 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
 async fn stalled_rollout(release: &Release<'_>) -> Result<()> {
     let cluster = &release.cluster;
     let before = cluster.converged(3, secs(60)).await?;
-    release.helm("upgrade", "etcd.nodeSelector.no=node", false).await?;
+    release
+        .helm("upgrade", "etcd.resources.requests.cpu=1000", false)
+        .await?;
     until("the rollout to stall", secs(90), async || {
         ensure!(cluster.pod(2).await?.ip.is_none(), "seat 2 has an address");
         Ok(())
