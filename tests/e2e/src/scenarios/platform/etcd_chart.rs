@@ -53,6 +53,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 ];
 
 const FLAG: &str = "etcd.etcdOptions={--snapshot-count=5000}";
+/// The release's revision after the installation and the four scalings of `long`.
+const SCALED: &str = "5";
 
 /// The parent chart's release, and its etcd cluster.
 struct Release<'a> {
@@ -231,8 +233,8 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
         .await?;
     cx.fault(&format!("heal {cut}")).await?;
     cluster.converged(3, secs(60)).await?;
-    // The refused rollback has left the release pending. The last of the four scalings made the deployed revision.
-    release.helm.run("rollback", &["5"]).await?;
+    // The refused rollback has left the release pending.
+    release.helm.run("rollback", &[SCALED]).await?;
     let both = release
         .helm("upgrade", &format!("etcd.replicaCount=1,{FLAG}"), true)
         .await;
@@ -241,7 +243,7 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
     Ok(())
 }
 
-/// A rollout stops at a pod that cannot be scheduled. A rollback to the first revision repairs it, and takes the flag back.
+/// A rollout stops at a pod that cannot be scheduled. A rollback repairs it, and takes the flag back.
 async fn stalled_rollout(release: &Release<'_>) -> Result<()> {
     let cluster = &release.cluster;
     let before = cluster.converged(3, secs(60)).await?;
@@ -254,7 +256,10 @@ async fn stalled_rollout(release: &Release<'_>) -> Result<()> {
     })
     .await?;
     cluster.cx.step("helm rollback");
-    release.helm.run("rollback", &["1", "--wait", "--timeout=4m"]).await?;
+    release
+        .helm
+        .run("rollback", &[SCALED, "--wait", "--timeout=4m"])
+        .await?;
     let after = cluster.converged(3, secs(30)).await?;
     ensure!(after == before, "{before:?} became {after:?}");
     let set = json!(cluster.stateful_set().await?).to_string();
