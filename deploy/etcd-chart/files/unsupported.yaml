@@ -4,7 +4,7 @@
   instead: this chart has no etcd users. Set it to false or an empty value, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
 - values: [auth.rbac.allowNoneAuthentication]
   only: true
-  instead: this chart has no etcd users. Set it to false or an empty value, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
+  instead: this chart has no etcd users. Set it to true, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
 - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
   instead: remove it, and set tls.mode to CertManager or Secrets, which secures clients and peers
 - values: [startFromSnapshot.enabled, disasterRecovery.enabled]
