@@ -209,9 +209,7 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
         let mut seats = examined.detail.seats.iter();
         let seat = seats.find(|seat| seat.member_id == Some(alarm.member));
         let advice = match (alarm.kind.as_str(), seat) {
-            (NOSPACE, _) => format!(
-                "Compact the keyspace and defragment with {}, or raise the quota. Then run {disarm}.", muster("defrag", "")
-            ),
+            (NOSPACE, _) => format!("{} If the alarm stays, run {disarm}.", making_room(examined)),
             (CORRUPT, Some(seat)) if corrupt.contains(&alarm.member) => format!(
                 "Its data differs from the other members'. Replace its volume, but only while the others have a quorum: delete \
                  PVC data-{0} and pod {0}. When the seat is a voter again, run {disarm}.",
@@ -227,6 +225,15 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
         Diagnosis::problem(format!("etcd has raised the {} alarm for {whose}.", alarm.kind), advice)
     });
     alarms.collect()
+}
+
+/// The advice for a full database. A member's figures do not tell live data from history.
+fn making_room(examined: &Examined<'_>) -> String {
+    let cluster = &examined.detail.cluster.name;
+    let [usage, defrag] = ["usage", "defrag"].map(|command| examined.kubectl.muster(&format!("{command} {cluster}")));
+    format!(
+        "Raise spec.storage.quota, or run {usage}: delete keys if live data fills it, then compact and run {defrag}."
+    )
 }
 
 fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
@@ -246,8 +253,7 @@ fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
                 bytes(size),
                 percent(size, quota)
             );
-            let advice = "Compact and defragment, or raise spec.storage.quota.";
-            found.push(Diagnosis::warning(sentence, advice));
+            found.push(Diagnosis::warning(sentence, making_room(examined)));
         } else if free >= WORTH_IT && free > size / 2 {
             let sentence = format!(
                 "The database of {name} is fragmented: {} of {} is unused.",
@@ -430,7 +436,11 @@ pub(super) mod tests {
             let unclear = told(alarms);
             assert!(unclear.contains("CORRUPT") && !unclear.contains("PVC"), "{unclear}");
         }
-        assert!(told(&["memberID:161 alarm:NOSPACE "]).contains("NOSPACE alarm for db-1"));
+        let full = told(&["memberID:161 alarm:NOSPACE "]);
+        assert!(
+            full.contains("NOSPACE alarm for db-1") && full.contains("usage db"),
+            "{full}"
+        );
     }
 
     #[test]
