@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use muster_api::crd::tls::{IssuerRef, RotationHold, SecretNames, TrustScope};
+use muster_api::protocol::names::{Certificate, Names};
 use serde::Serialize;
 
 /// The certificate settings that the EtcdCluster specifies.
@@ -36,6 +37,17 @@ pub(crate) enum CertificateMaker {
     CertManager(IssuerRef),
     /// The user, who provides them in these Secrets.
     Person(SecretNames),
+}
+
+impl CertificateMaker {
+    /// The Secrets that hold [`Certificate::MOUNTED`], in that order; `None` if the operator issues the certificates.
+    pub(crate) fn source_names(&self, names: &Names) -> Option<[String; 3]> {
+        match self {
+            Self::Operator => None,
+            Self::CertManager(_) => Some(Certificate::MOUNTED.map(|which| names.issued(which))),
+            Self::Person(given) => Some([&given.server, &given.peer, &given.agent].map(String::clone)),
+        }
+    }
 }
 
 #[cfg(test)]

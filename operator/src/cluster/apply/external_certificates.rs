@@ -37,16 +37,13 @@ impl Target<'_> {
         own: &Secrets,
         secrets: &Api<Lenient<Secret>>,
     ) -> Result<Option<BTreeMap<Certificate, Source>>, ReconcileError> {
-        let issuer = match &plan.maker {
-            CertificateMaker::Operator => return Ok(None),
-            CertificateMaker::CertManager(issuer) => issuer,
-            CertificateMaker::Person(names) => {
-                let named = Certificate::MOUNTED
-                    .into_iter()
-                    .zip([&names.server, &names.peer, &names.agent]);
-                let read = named.map(|(which, name)| read_source(secrets, which, name.clone(), Issuance::Done));
-                return Ok(Some(try_join_all(read).await?.into_iter().collect()));
-            }
+        let Some(names) = plan.maker.source_names(&cluster.names) else {
+            return Ok(None);
+        };
+        let CertificateMaker::CertManager(issuer) = &plan.maker else {
+            let named = Certificate::MOUNTED.into_iter().zip(names);
+            let read = named.map(|(which, name)| read_source(secrets, which, name, Issuance::Done));
+            return Ok(Some(try_join_all(read).await?.into_iter().collect()));
         };
         let attempt = digest(format!("{}/{} {:?}", issuer.kind, issuer.name, plan.renewal).as_bytes());
         let read = Certificate::ALL.map(async |which| {

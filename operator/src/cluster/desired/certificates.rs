@@ -2,7 +2,6 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::protocol::names::Certificate;
 use muster_api::protocol::workload::replicas;
 
 use super::tls::MemberTransport;
@@ -11,7 +10,6 @@ use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::ownership::controller;
 use crate::k8s::template;
-use crate::pki::settings::CertificateMaker;
 use crate::pki::{CertificateState, MAX_CLOCK_SKEW, PodTrust, later, max_check_interval};
 
 /// Whether the TLS Secrets have to be read, because the state that the StatefulSet records is missing or outdated.
@@ -60,10 +58,8 @@ pub(crate) fn trusted_by_pods(observed: &ObservedCluster, spec: &ValidSpec, reac
 
 /// Whether the pod template is not the operator's, and mounts the external Secrets that the spec names.
 fn mounts_sources(set: &StatefulSet, spec: &ValidSpec) -> bool {
-    let sources = match spec.tls.as_ref().map(|tls| &tls.maker) {
-        Some(CertificateMaker::CertManager(_)) => Certificate::MOUNTED.map(|which| spec.names.issued(which)),
-        Some(CertificateMaker::Person(names)) => [&names.server, &names.peer, &names.agent].map(String::clone),
-        Some(CertificateMaker::Operator) | None => return false,
+    let Some(sources) = spec.tls.as_ref().and_then(|tls| tls.maker.source_names(&spec.names)) else {
+        return false;
     };
     CertificateState::on(set).is_none() && sources.iter().all(|name| template::projects_secret(set, name))
 }
@@ -72,4 +68,32 @@ fn mounts_sources(set: &StatefulSet, spec: &ValidSpec) -> bool {
 pub(super) fn trusted_by_template(observed: &ObservedCluster) -> Option<String> {
     let template = last_applied_template(observed.set.as_ref()?, observed.revision.as_ref())?;
     template::trust(&template).map(str::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_api::crd::cluster::EtcdClusterSpec;
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::cluster::desired::tests::desired;
+
+    fn mounts(tls: &Value, secrets: &[&str]) -> bool {
+        let spec: EtcdClusterSpec = serde_json::from_value(json!({ "size": 3, "tls": tls })).unwrap();
+        let sources: Vec<_> = secrets
+            .iter()
+            .map(|name| json!({ "secret": { "name": name } }))
+            .collect();
+        let pod = json!({ "containers": [], "volumes": [{ "name": "tls", "projected": { "sources": sources } }] });
+        let set = serde_json::from_value(json!({ "spec": { "selector": {}, "template": { "spec": pod } } })).unwrap();
+        mounts_sources(&set, &desired("db", &spec).unwrap().spec)
+    }
+
+    #[test]
+    fn pods_trust_the_sources_only_if_they_mount_all_that_the_spec_names() {
+        let given = json!({ "mode": "Secrets", "secretNames": { "server": "s", "peer": "p", "agent": "a" } });
+        assert!(mounts(&given, &["a", "p", "s"]));
+        assert!(!mounts(&given, &["other", "p", "s"]));
+        assert!(!mounts(&json!({ "mode": "Auto" }), &["a", "p", "s"]));
+    }
 }
