@@ -24,11 +24,27 @@ pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> St
     }
     // The pod template sets these too, but a webhook may have replaced them.
     for (flag, value) in etcd_image::etcdctl_tls_flags().into_iter().flatten() {
-        let name = format!("ETCDCTL_{}", flag.to_ascii_uppercase());
+        let name = variable(flag);
         if !is_kept(&name) {
             command.env(name, value);
         }
     }
+    // etcdctl exits with a stack trace if a flag and its variable are both set.
+    let arguments: Vec<_> = arguments.collect();
+    for flag in flags(&arguments) {
+        command.env_remove(variable(flag));
+    }
     let error = command.args(arguments).exec();
     format!("cannot run {}: {error}", program.display())
+}
+
+/// The environment variable that sets a flag.
+fn variable(flag: &str) -> String {
+    format!("ETCDCTL_{}", flag.to_ascii_uppercase().replace('-', "_"))
+}
+
+/// The names of the long flags. What follows `--` is a key or a value.
+fn flags(arguments: &[OsString]) -> impl Iterator<Item = &str> {
+    let options = arguments.iter().take_while(|argument| *argument != "--");
+    options.filter_map(|argument| argument.to_str()?.strip_prefix("--")?.split('=').next())
 }
