@@ -225,7 +225,7 @@ reasons! {
     Unknown: Condition, "The state cannot be determined.";
     UnreadableObject: Condition OperatorEvent Backup, "This operator release cannot decode the EtcdCluster; the message names the field.";
     Unschedulable: Condition OperatorEvent Backup, "The scheduler cannot find a node for a pod.";
-    Updating: Condition, "Pods are being replaced one at a time because the pod template changed.";
+    Updating: Condition, "A change is being applied: pods are replaced one at a time, or the message says what the change waits for.";
     UpgradedWithoutBackup: OperatorEvent, "An etcd minor version upgrade started without a backup because the cluster has no backup schedule.";
     UserInvalid: User, "The user's entry in spec.users is invalid, so its Secret stays as it was.";
     UserPending: User, "The user's Secret is being written, or the leader's agent has yet to apply the user.";
