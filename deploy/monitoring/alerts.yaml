@@ -523,6 +523,22 @@ groups:
       failure_mode: Continuous backup has a gap
       runbook: docs/troubleshooting/failure-modes.md#continuous-backup-has-a-gap
 
+  # Pruning runs every 10 min. Its failures do not affect the lag, or the condition Archiving.
+  - alert: MusterArchiveStoreErrors
+    expr: |
+      sum by (namespace, cluster, schedule) (increase(muster_archive_store_errors_total{job="muster-archiver"}[15m])) > 0
+      and max by (namespace, cluster, schedule) (muster_archive_lag_seconds{job="muster-archiver"}) <= 600
+    for: 1h
+    labels:
+      severity: warning
+    annotations:
+      summary: An archiver's requests to its store keep failing.
+      description: >-
+        The continuous backup of {{ $labels.namespace }}/{{ $labels.cluster }} is current, but may not be pruned. See the store's
+        error with: kubectl logs deployment/{{ $labels.schedule }}-archiver --namespace {{ $labels.namespace }}
+      failure_mode: Continuous backup is not pruned
+      runbook: docs/troubleshooting/failure-modes.md#continuous-backup-is-not-pruned
+
   # Certificates are renewed with a third of their validity left, which may be minutes or years. The thresholds are therefore
   # fractions, capped at 30 and 7 days. For the default 90 days, they are about 15 days and 2 days.
   - alert: MusterCertificateExpiring

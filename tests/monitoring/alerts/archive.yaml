@@ -81,3 +81,34 @@ tests:
   - alertname: MusterArchiveGap
     eval_time: 71m
     exp_alerts: []
+
+- name: a store that refuses each deletion, beside one that failed once and one that is down
+  interval: 1m
+  input_series:
+  - series: muster_archive_store_errors_total{job="muster-archiver", namespace="shop", cluster="db", schedule="db"}
+    values: 0x9 1x9 2x9 3x9 4x9 5x9 6x9 7x9 8x9
+  - series: muster_archive_lag_seconds{job="muster-archiver", namespace="shop", cluster="db", schedule="db"}
+    values: 5x89
+  - series: muster_archive_store_errors_total{job="muster-archiver", namespace="shop", cluster="once", schedule="once"}
+    values: 0x9 3x79
+  - series: muster_archive_lag_seconds{job="muster-archiver", namespace="shop", cluster="once", schedule="once"}
+    values: 5x89
+  - series: muster_archive_store_errors_total{job="muster-archiver", namespace="shop", cluster="down", schedule="down"}
+    values: 0+6x89
+  - series: muster_archive_lag_seconds{job="muster-archiver", namespace="shop", cluster="down", schedule="down"}
+    values: 0+60x89
+  alert_rule_test:
+  - alertname: MusterArchiveStoreErrors
+    eval_time: 69m
+    exp_alerts: []
+  - alertname: MusterArchiveStoreErrors
+    eval_time: 70m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, cluster: db, schedule: db}
+      exp_annotations:
+        summary: An archiver's requests to its store keep failing.
+        description: >-
+          The continuous backup of shop/db is current, but may not be pruned. See the store's error with: kubectl logs
+          deployment/db-archiver --namespace shop
+        failure_mode: Continuous backup is not pruned
+        runbook: docs/troubleshooting/failure-modes.md#continuous-backup-is-not-pruned
