@@ -198,8 +198,8 @@ impl Puts {
         (body, size as u64)
     }
 
-    /// Starts etcd from a restored snapshot, and checks the number of keys and a sample of them.
-    pub(super) async fn assert_restored(self, file: &std::path::Path) {
+    /// Starts etcd from a restored snapshot, and checks the number of keys and a sample of them. Returns etcd's hash of all.
+    pub(super) async fn assert_restored(self, file: &std::path::Path) -> u32 {
         let etcd = restore_etcd(file).await;
         let (mut client, last) = (etcd.client(0).await, 1 + self.count);
         let all = etcd_client::GetOptions::new().with_all_keys().with_count_only();
@@ -210,6 +210,7 @@ impl Puts {
             assert_eq!((pair.create_revision(), pair.version()), self.origin(revision));
             assert_eq!((pair.mod_revision(), pair.value()), (revision, &*self.value(revision)));
         }
+        client.hash_kv(0).await.unwrap().hash()
     }
 }
 
