@@ -201,7 +201,11 @@ async fn long(cx: &Ctx) -> Result<()> {
     cluster.put_data("before").await?;
 
     cx.step("helm uninstall");
-    release.helm.run("uninstall", &["--wait"]).await?;
+    release
+        .helm
+        .run("uninstall", &["--cascade=foreground", "--wait"])
+        .await?;
+    ensure!(cluster.pods().await?.is_empty(), "Helm has not waited for the pods");
     let again = release.install().await?;
     ensure!(again.cluster_id == first.cluster_id, "{first:?} became {again:?}");
     let writer = Writer::start(&cluster).await?;
