@@ -54,6 +54,13 @@ pulled() {
 		die "no node pulled $REGISTRY/$2 for $1"
 }
 
+# has_released_agent NAMESPACE. A node pulls that image only once, so a later cluster has no Event for it.
+has_released_agent() {
+	local image
+	image=$(kubectl -n "$1" get pod etcd-0 -o 'jsonpath={.spec.initContainers[?(@.name=="agent")].image}')
+	same "the agent's image in $1" "$REGISTRY/agent:$VERSION" "${image%@*}"
+}
+
 pod_uids() { kubectl -n "$1" get pods -l etcd.etcd.io/cluster=etcd -o 'jsonpath={.items[*].metadata.uid}'; }
 
 no_operator() { [[ -z $(kubectl -n muster-system get pods -o name) ]]; }
@@ -166,6 +173,7 @@ test_etcd_chart() {
 	"$helm" install etcd "oci://$REGISTRY/charts/muster-etcd" --version "$VERSION" --namespace chart \
 		--set 'global.imagePullSecrets={registry}' --wait --timeout 3m
 	"$helm" test etcd --namespace chart
+	has_released_agent chart
 	same "the chart's members" 3 "$(etcdctl chart member list | wc -l)"
 	kubectl delete namespace chart
 }
@@ -177,7 +185,7 @@ test_helm() {
 	"$helm" install muster "oci://$REGISTRY/charts/muster" --version "$VERSION" --namespace muster-system \
 		--set 'imagePullSecrets[0].name=registry' --wait --timeout 3m
 	create_and_scale helm
-	pulled helm agent
+	has_released_agent helm
 	refused "helm uninstall" make undeploy
 }
 
