@@ -11186,10 +11186,10 @@ spec:
             fieldRef:
               fieldPath: metadata.namespace
         - name: MUSTER_AGENT_IMAGE
-          value: registry.invalid/muster/agent:0.2.0
+          value: registry.invalid/muster/agent:0.3.0
         - name: MUSTER_BACKUP_IMAGE
-          value: registry.invalid/muster/backup:0.2.0
-        image: registry.invalid/muster/operator:0.2.0
+          value: registry.invalid/muster/backup:0.3.0
+        image: registry.invalid/muster/operator:0.3.0
         livenessProbe:
           failureThreshold: 6
           httpGet:
