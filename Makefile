@@ -3,7 +3,8 @@
 # SCENARIO=name[,name]   e2e: only these scenarios
 # AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
 # SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA)
-# ETCD=version           e2e: pinned, newest-3.5, newest-3.6, newest-3.7, or a version; faults: also mixed, mixed-3.7, all
+# ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
+#                        faults: also mixed, mixed-3.7, all
 #                        users, replay, archive: one of these names (default: each minor version)
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
@@ -67,7 +68,7 @@ comma := ,
 e2e_selection = --suite $(SUITE) $(if $(AREA),--area $(AREA)) $(if $(ETCD),--etcd $(ETCD)) \
 	$(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
 say = @printf '\n==> %s %s\n' "$$(date +%T)" "$(strip $(1))"
-etcd_minors = $(or $(ETCD),pinned newest-3.6 newest-3.7)
+etcd_minors = $(or $(ETCD),newest-3.5 default newest-3.7)
 
 ##@ Start here
 
@@ -82,9 +83,9 @@ test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, t
 	@$(MAKE) verify
 	@$(MAKE) bed-build
 	@$(MAKE) unit
-	@$(MAKE) users ETCD=pinned
+	@$(MAKE) users ETCD=default
 	@$(MAKE) replay
-	@$(MAKE) archive ETCD=newest-3.6
+	@$(MAKE) archive ETCD=default
 	@$(MAKE) faults-quick
 	@export PROFILE=quick; { $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
 		|| { $(testbed) down; exit 1; }
@@ -208,12 +209,12 @@ chart: ## lint and render the operator's chart with Helm; a running test cluster
 		cd tests/chart; MUSTER_HELM=$$helm MUSTER_TESTBED=$${bed:-} go test -count=1 -v -run Helm ./...
 
 plugin_test = MUSTER_KUBELET=$(CURDIR)/out/kubelet MUSTER_KUBERNETES=$$($(testbed) kubernetes-dir) \
-	MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "$(or $(ETCD),pinned)" { print $$2 }')") \
+	MUSTER_ETCD=$$($(testbed) etcd-dir $(or $(ETCD),default)) \
 	cargo test --locked -p muster-plugin --test commands -- --ignored --nocapture
 
 .PHONY: plugin
 plugin: ## test each command of the kubectl plugin against a real API server and etcd, without nodes, and its installation with krew (ETCD=; Linux)
-	$(call say,plugin: etcd $(or $(ETCD),pinned))
+	$(call say,plugin: etcd $(or $(ETCD),default))
 	@mkdir -p out
 	@cd tests/kubelet && go build -o ../../out/kubelet .
 	$(plugin_test) --skip bench::
@@ -224,10 +225,9 @@ plugin: ## test each command of the kubectl plugin against a real API server and
 users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, and 500 users against 3.7 (ETCD=; Linux)
 	$(call say,users: real etcd)
 	@for name in $(etcd_minors); do \
-		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
 		skip=--skip=five_hundred; [ "$$name" != newest-3.7 ] || skip=; \
-		echo "etcd $$version"; \
-		MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
+		echo "etcd $$name"; \
+		MUSTER_ETCD=$$($(testbed) etcd-dir "$$name") \
 			cargo test --locked -q --workspace --lib maintenance::users -- --ignored $$skip || exit 1; \
 	done
 
@@ -235,9 +235,8 @@ users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, an
 replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (ETCD=; Linux)
 	$(call say,replay: real etcd)
 	@bbolt=$$(hack/bbolt.sh); for name in $(etcd_minors); do \
-		version=$$($(testbed) versions | awk -v name="$$name" '$$1 == name { print $$2 }'); \
-		echo "etcd $$version"; \
-		MUSTER_BBOLT=$$bbolt MUSTER_ETCD=$$($(testbed) etcd-dir "$$version") \
+		echo "etcd $$name"; \
+		MUSTER_BBOLT=$$bbolt MUSTER_ETCD=$$($(testbed) etcd-dir "$$name") \
 			cargo test --locked -q --workspace --test etcd -- --ignored || exit 1; \
 	done
 
@@ -339,16 +338,16 @@ bench-month: ## measure the archiver and restores with a month of continuous bac
 	$(call say,bench-month)
 	@cargo build --locked -q --release -p muster-backup
 	@MUSTER_BACKUP_PROGRAM=$$(realpath "$${CARGO_TARGET_DIR:-target}/release/muster-backup") \
-		MUSTER_ETCD=$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')") \
+		MUSTER_ETCD=$$($(testbed) etcd-dir default) \
 		cargo test --locked -q --workspace --test program month::$(SCENARIO) -- --ignored --nocapture --test-threads=1
 
 .PHONY: bench-history
 bench-history: ## measure early compaction under overwrites, against an etcd with room to spare (ETCD= PERCENT= SCENARIO=; 25 GB of disk)
-	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),history-small$(comma)history-large)
+	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),history-small$(comma)history-large)
 
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
-	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e ETCD=$(or $(ETCD),newest-3.6) SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
+	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
 
 .PHONY: bench-slow-disk
 bench-slow-disk: ## measure leadership transfers and write latency with slow disks, without Kubernetes (ETCD= CASE=; 40 minutes; Linux, root)
@@ -361,11 +360,11 @@ bench-operator: ## measure the operator with many clusters, during a restart, wh
 	$(call say,bench-operator: $(CLUSTERS) clusters$(if $(PODS), with pods))
 	@cargo build --locked -q --release -p muster-operator
 	@cargo run --locked -q -p muster-operator-bench -- --clusters $(CLUSTERS) --failing $(or $(FAILING),1000) $(if $(PODS),--pods) $(if $(LARGE),--large $(LARGE)) $(if $(CHANGES),--changes $(CHANGES)) $(if $(SNAPSHOT),--snapshot $(SNAPSHOT)) \
-		--kubernetes "$$($(testbed) kubernetes-dir)" --etcd "$$($(testbed) etcd-dir "$$($(testbed) versions | awk '$$1 == "newest-3.6" { print $$2 }')")"
+		--kubernetes "$$($(testbed) kubernetes-dir)" --etcd "$$($(testbed) etcd-dir default)"
 
 .PHONY: bench-usage
 bench-usage: ## measure the time and memory of `kubectl muster usage` against a snapshot (ETCD= PERCENT=; Linux, 10 GB of disk)
-	$(call say,bench-usage: etcd $(or $(ETCD),pinned))
+	$(call say,bench-usage: etcd $(or $(ETCD),default))
 	@mkdir -p out
 	@cd tests/kubelet && go build -o ../../out/kubelet .
 	@cargo build --locked -q --release -p muster-plugin

@@ -24,9 +24,8 @@ prove() {
 
 jobs=()
 for name in $names; do
-	version=$("$TESTBED" versions | awk -v name="$name" '$1 == name { print $2 }')
-	folder=$("$TESTBED" etcd-dir "$version")
-	prove "$version" "$folder" &
+	folder=$("$TESTBED" etcd-dir "$name")
+	prove "$name" "$folder" &
 	jobs+=($!)
 done
 failed=0

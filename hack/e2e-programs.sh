@@ -13,6 +13,7 @@ for program in $programs; do
 	client-load) (cd tests/client-load && go build -o "$ROOT/out/client-load" .) ;;
 	helm) hack/helm.sh >/dev/null ;;
 	patroni) hack/patroni.sh install ;;
+	pinned-etcd) "$TESTBED" etcd-dir pinned >/dev/null ;;
 	prometheus) hack/prometheus.sh prometheus >/dev/null ;;
 	*) "$TESTBED" build "$program" ;;
 	esac

@@ -33,5 +33,6 @@ cargo build --locked -q --workspace --bin muster-e2e
 # Here and not where it is used: inside the bed there is no way to the modules.
 mkdir -p out
 (cd tests/churn-check && go build -o "$ROOT/out/churn-check" .)
+[[ ${ETCD:-} != pinned ]] || "$TESTBED" etcd-dir pinned >/dev/null
 hack/install.sh
 "$@"

@@ -63,7 +63,7 @@ struct Churn {
     #[arg(long, value_delimiter = ',', default_values_t = [1])]
     seed: Vec<u64>,
     /// The etcd version.
-    #[arg(long, default_value = "pinned")]
+    #[arg(long, default_value = "default")]
     etcd: String,
     /// Keep the namespace.
     #[arg(long)]

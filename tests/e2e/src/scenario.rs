@@ -16,7 +16,7 @@ pub(crate) struct Scenario {
     pub(crate) about: &'static str,
     /// True if it disturbs other scenarios, through nodes, DNS, the API server or the operator.
     pub(crate) alone: bool,
-    /// True if its tier also runs it with the newest release of each etcd minor version.
+    /// True if its tier also runs it with the newest release of each other etcd minor version.
     pub(crate) every_version: bool,
     /// True if its tier also runs it without TLS.
     pub(crate) also_plain: bool,
@@ -45,13 +45,12 @@ pub(crate) enum Tier {
 /// The etcd version and transport of one run of a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Variant {
-    /// The pinned version, with TLS.
-    Pinned,
-    /// The pinned version, without TLS.
+    /// The product's default version, with TLS.
+    Default,
+    /// The same without TLS.
     Plain,
     /// The newest release of etcd 3.5, with TLS.
     Etcd35,
-    Etcd36,
     Etcd37,
 }
 
@@ -65,6 +64,8 @@ pub(crate) enum Tool {
     Helm,
     KubeRouter,
     Patroni,
+    /// The early release of etcd 3.5 that the name `pinned` stands for.
+    PinnedEtcd,
     Prometheus,
     Versitygw,
     Watchmaker,

@@ -24,7 +24,7 @@ pub(crate) struct Selection {
     #[arg(long, value_delimiter = ',', conflicts_with = "names")]
     #[arg(value_parser = PossibleValuesParser::new(AREAS.map(|(area, _)| area)))]
     area: Vec<String>,
-    /// The etcd version: pinned, newest-3.5, newest-3.6, newest-3.7, or a version.
+    /// The etcd version: default, newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version.
     #[arg(long)]
     etcd: Option<String>,
     /// Use plain text, except in scenarios about TLS.
@@ -48,10 +48,17 @@ enum Suite {
 pub(crate) struct Item {
     pub(crate) scenario: &'static Scenario,
     pub(crate) title: String,
-    /// The etcd version, or an alias such as `pinned`.
+    /// The etcd version, or an alias such as `default`.
     pub(crate) etcd: String,
     /// True if it runs without TLS, whatever the others use.
     pub(crate) plain: bool,
+}
+
+impl Item {
+    fn needs(&self, tool: Tool) -> bool {
+        let is_early = self.etcd == "pinned" || self.etcd.trim_start_matches('v').starts_with("3.5.");
+        self.scenario.needs.contains(&tool) || (tool == Tool::PinnedEtcd && is_early)
+    }
 }
 
 impl Selection {
@@ -80,7 +87,7 @@ impl Selection {
     /// The names of the programs that the scenarios need.
     pub(crate) fn programs(&self) -> Result<Vec<String>> {
         let items = self.items()?;
-        let is_needed = |tool: &&Tool| items.iter().any(|item| item.scenario.needs.contains(tool));
+        let is_needed = |tool: &&Tool| items.iter().any(|item| item.needs(**tool));
         let tools = Tool::value_variants().iter().filter(is_needed);
         let names = tools.filter_map(Tool::to_possible_value);
         Ok(names.map(|name| name.get_name().to_owned()).collect())
@@ -92,15 +99,15 @@ impl Selection {
         match (self.suite.unwrap_or(default), scenario.tier) {
             (Suite::Ci, _) => {
                 let chosen = |variant: &Variant| match self.etcd.is_some() && *variant != Variant::Plain {
-                    true => Variant::Pinned,
+                    true => Variant::Default,
                     false => *variant,
                 };
                 scenario.per_commit.iter().map(chosen).collect()
             }
             (Suite::Main | Suite::All, Tier::Main) | (Suite::Hard | Suite::All, Tier::Hard) => {
-                let mut variants = vec![Variant::Pinned];
+                let mut variants = vec![Variant::Default];
                 if scenario.every_version && self.etcd.is_none() {
-                    variants.extend([Variant::Etcd35, Variant::Etcd36, Variant::Etcd37]);
+                    variants.extend([Variant::Etcd35, Variant::Etcd37]);
                 }
                 if scenario.also_plain && !self.plain {
                     variants.push(Variant::Plain);
@@ -127,7 +134,7 @@ impl Selection {
         Item {
             scenario,
             title: title.unwrap_or_else(|| name.to_owned()),
-            etcd: suffix.filter(|_| !plain).or(etcd).unwrap_or("pinned").to_owned(),
+            etcd: suffix.filter(|_| !plain).or(etcd).unwrap_or("default").to_owned(),
             plain,
         }
     }
@@ -136,10 +143,9 @@ impl Selection {
 /// What follows the `@` in the title of a run.
 fn suffix(variant: Variant) -> Option<&'static str> {
     match variant {
-        Variant::Pinned => None,
+        Variant::Default => None,
         Variant::Plain => Some(PLAIN),
         Variant::Etcd35 => Some("newest-3.5"),
-        Variant::Etcd36 => Some("newest-3.6"),
         Variant::Etcd37 => Some("newest-3.7"),
     }
 }
@@ -182,11 +188,11 @@ mod tests {
 
     #[test]
     fn a_suite_runs_the_declared_variants_unless_a_flag_replaces_them() {
-        let all = ["", "@newest-3.5", "@newest-3.6", "@newest-3.7", "@plain"];
+        let all = ["", "@newest-3.5", "@newest-3.7", "@plain"];
         assert_eq!(runs("", "create-3"), all);
-        assert_eq!(runs("--plain", "create-3"), all[..4]);
+        assert_eq!(runs("--plain", "create-3"), all[..3]);
         assert_eq!(runs("--etcd v3.6.0", "create-3"), ["@v3.6.0", "@plain"]);
-        assert_eq!(runs("--suite ci", "create-3"), all[3..]);
+        assert_eq!(runs("--suite ci", "create-3"), all[2..]);
         assert_eq!(runs("--suite ci --etcd v3.6.0", "create-3"), ["@v3.6.0", "@plain"]);
         assert_eq!(runs("--suite hard", "create-3"), [""; 0]);
     }
@@ -219,6 +225,7 @@ mod tests {
         let programs = select("backup-clouds helm-volumes")?.programs()?;
         assert_eq!(programs, ["azurite", "fake-gcs-server"]);
         assert_eq!(select("--suite ci")?.programs()?, ["helm", "versitygw"]);
+        assert_eq!(select("--etcd pinned create-1")?.programs()?, ["pinned-etcd"]);
         Ok(())
     }
 }

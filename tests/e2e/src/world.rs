@@ -52,7 +52,7 @@ impl World {
             .apiserver_version()
             .await
             .context("the API server does not answer; is the test bed up?")?;
-        let versions = Versions::parse(&bed.call(&["versions"]).await?);
+        let versions = Versions::known();
         let operator_traffic = OperatorTraffic::new(bed.clone());
         Ok(Self {
             client,
@@ -67,6 +67,12 @@ impl World {
 }
 
 impl Versions {
+    /// The product's default, and the versions that the test cluster builds.
+    fn known() -> Self {
+        let built = include_str!("../../testbed/build/etcd/versions");
+        Self::parse(&format!("default v{}\n{built}", muster_api::values::version::DEFAULT))
+    }
+
     /// Lines of a name and a version.
     fn parse(text: &str) -> Self {
         let entries = text.lines().filter_map(|line| {
@@ -108,6 +114,13 @@ pub(crate) fn etcd_cluster_resource() -> ApiResource {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// `Variant` names only the other minor versions, so it has to change when the default moves on.
+    #[test]
+    fn the_test_cluster_builds_the_default_version_as_its_newest_3_6() {
+        let versions = Versions::known();
+        assert_eq!(versions.resolve("default").unwrap(), versions.resolve("newest-3.6").unwrap());
+    }
 
     #[test]
     fn a_name_stands_for_the_version_that_the_bed_has() {

@@ -27,8 +27,8 @@ const SIZE: u32 = 3;
 /// The plan of a run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Plan {
-    /// newest-3.5, newest-3.6 or newest-3.7.
-    #[arg(long, default_value = "newest-3.6")]
+    /// default, newest-3.5, newest-3.6 or newest-3.7.
+    #[arg(long, default_value = "default")]
     etcd: String,
     /// Megabytes of each database before; a tenth of them is kept.
     #[arg(long, default_value_t = 300)]

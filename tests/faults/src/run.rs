@@ -31,9 +31,9 @@ pub(crate) struct Plan {
     /// Play only the cases that are quick enough for every change.
     #[arg(long)]
     quick: bool,
-    /// pinned, newest-3.5, newest-3.6, newest-3.7, mixed (3.5 and 3.6), mixed-3.7 (3.6 and 3.7), or all of them one after
+    /// default, pinned, newest-3.5, newest-3.6, newest-3.7, mixed (3.5 and 3.6), mixed-3.7 (3.6 and 3.7), or all of them one after
     /// the other.
-    #[arg(long, default_value = "pinned")]
+    #[arg(long, default_value = "default")]
     etcd: String,
     /// The number of cases at a time; they mostly wait.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=50))]
@@ -205,6 +205,7 @@ fn versions(name: &str) -> &[&str] {
     match name {
         "mixed" => &["newest-3.5", "newest-3.6"],
         "mixed-3.7" => &["newest-3.6", "newest-3.7"],
+        "default" => &["default"],
         "pinned" => &["pinned"],
         "newest-3.5" => &["newest-3.5"],
         "newest-3.6" => &["newest-3.6"],
@@ -250,7 +251,7 @@ fn known_versions(name: &str) -> Result<&[&str]> {
     let names = versions(name);
     ensure!(
         !names.is_empty(),
-        "etcd is one of pinned, newest-3.5, newest-3.6, newest-3.7, mixed and mixed-3.7, not {name}"
+        "etcd is one of default, pinned, newest-3.5, newest-3.6, newest-3.7, mixed and mixed-3.7, not {name}"
     );
     Ok(names)
 }
@@ -258,12 +259,7 @@ fn known_versions(name: &str) -> Result<&[&str]> {
 /// The folder of the etcd of this name; it is built if need be.
 fn etcd_folder(name: &str) -> Result<PathBuf> {
     let testbed = repository().join("tests/testbed/testbed");
-    let versions = ask(&testbed, &["versions"])?;
-    let version = versions
-        .lines()
-        .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))
-        .with_context(|| format!("the test bed knows no {name}"))?;
-    Ok(ask(&testbed, &["etcd-dir", version])?.trim().into())
+    Ok(ask(&testbed, &["etcd-dir", name])?.trim().into())
 }
 
 fn ask(program: &Path, arguments: &[&str]) -> Result<String> {

@@ -40,8 +40,8 @@ pub(crate) struct Plan {
     /// The parts to run, one after the other.
     #[arg(default_values = ["leader", "off", "starved", "equal"])]
     parts: Vec<Part>,
-    /// pinned, newest-3.5, newest-3.6 or newest-3.7.
-    #[arg(long, default_value = "newest-3.6")]
+    /// default, pinned, newest-3.5, newest-3.6 or newest-3.7.
+    #[arg(long, default_value = "default")]
     etcd: String,
     /// The duration of the part `equal`.
     #[arg(long, default_value_t = 30)]

@@ -172,13 +172,30 @@ report_progress() {
 
 etcd_versions() { cut -d' ' -f2 "$BUILD_SOURCES/etcd/versions"; }
 
-# The bed's own etcd is the newest.
-newest_etcd() { sed -n 's/^newest-3.6 //p' "$BUILD_SOURCES/etcd/versions"; }
+# Lines of a name and a version. `default` is the version that users get, so it is read from the product.
+etcd_names() {
+	sed -n 's/^pub const DEFAULT: &str = "\(.*\)";$/default v\1/p' "$BED/../../crates/api/src/values/version.rs"
+	cat "$BUILD_SOURCES/etcd/versions"
+}
 
+# etcd_version NAME|VERSION
+etcd_version() { etcd_names | awk -v name="$1" -v found="v${1#v}" '$1 == name { found = $2 } END { print found }'; }
+
+# The versions that the nodes have. Few tests need `pinned`, so it is included only once something has built it.
+etcd_versions_on_nodes() {
+	local name version
+	[[ -z $MINIMAL ]] || { etcd_version default && return; }
+	while read -r name version; do
+		if [[ $name != pinned || -d $(bin "etcd-$version") ]]; then echo "$version"; fi
+	done <"$BUILD_SOURCES/etcd/versions"
+}
+
+# etcd_dir NAME|VERSION
 etcd_dir() {
-	local version=v${1#v}
+	local version
+	version=$(etcd_version "$1")
 	etcd_versions | grep -qx "$version" ||
-		die "no etcd $version here; there are: $(etcd_versions | xargs)"
+		die "no etcd $1 here; there are: $(etcd_names | xargs)"
 	build_missing "etcd-$version"
 	bin "etcd-$version"
 }

@@ -25,7 +25,7 @@ audit_policy() {
 
 launch_etcd() {
 	# A bed's data need not outlive the machine's power, and syncs are what is slow here.
-	launch_cp etcd "$(bin "etcd-$(newest_etcd)")/etcd" --data-dir "$STATE/etcd" \
+	launch_cp etcd "$(bin "etcd-$(etcd_version default)")/etcd" --data-dir "$STATE/etcd" \
 		--listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \
 		--listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 \
 		--initial-cluster default=http://127.0.0.1:2380 --unsafe-no-fsync --log-level warn

@@ -7,17 +7,17 @@ bed_images() {
 	local version
 	echo "$PAUSE_IMAGE pause"
 	echo "$COREDNS_IMAGE coredns"
-	for version in $(if [[ -n $MINIMAL ]]; then newest_etcd; else etcd_versions; fi); do
+	for version in $(etcd_versions_on_nodes); do
 		echo "$ETCD_IMAGE:$version etcd-$version"
 	done
 	# As Kubernetes' own etcd image: no etcdutl, and a revision in the tag.
-	version=$(newest_etcd)
+	version=$(etcd_version newest-3.6)
 	[[ -n $MINIMAL ]] || echo "registry.invalid/etcd:${version#v}-0 etcd-$version+no-etcdutl"
 }
 
 etcd_images() {
 	local version
-	for version in $(etcd_versions); do echo "$ETCD_IMAGE:$version"; done
+	for version in $(etcd_versions_on_nodes); do echo "$ETCD_IMAGE:$version"; done
 }
 
 # image_archive TARGET: the cache file of a target's image. The recipe in this

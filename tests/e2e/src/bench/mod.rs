@@ -33,7 +33,7 @@ pub(crate) struct Plan {
     #[arg(long, default_value_t = 3)]
     repeat: usize,
     /// The etcd versions.
-    #[arg(long, value_delimiter = ',', default_values = ["newest-3.6", "newest-3.7"])]
+    #[arg(long, value_delimiter = ',', default_values = ["default", "newest-3.7"])]
     etcd: Vec<String>,
     /// The DNS configurations.
     #[arg(long, value_delimiter = ',', default_value = "modern")]

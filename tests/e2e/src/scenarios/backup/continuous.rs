@@ -20,7 +20,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "an encrypted continuous backup survives a killed archiver and hibernation, and restores a revision, a time and its end",
     continuous_backup
 )
-.per_commit(&[Variant::Etcd36])];
+.per_commit(&[Variant::Default])];
 
 /// The TTL of all leases, in seconds.
 const TTL: i64 = 900;

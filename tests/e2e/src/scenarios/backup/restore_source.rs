@@ -21,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "an empty cluster took the name and was backed up: latestOf stops and names both snapshots, and the key restores",
         ambiguous
     )
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "restore-doubtful",

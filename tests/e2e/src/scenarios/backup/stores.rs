@@ -24,7 +24,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         on_a_volume
     )
     .every_version()
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "backup-s3",

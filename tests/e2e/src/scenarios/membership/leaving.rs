@@ -21,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "3→1 while the leader is on a departing seat: leadership is transferred first",
         leader_leaves
     )
-    .per_commit(&[Variant::Etcd36]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "removed-stays-out",
@@ -35,7 +35,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "3→2 by kubectl scale statefulset, the pod killed before its hook: cleaned up",
         hook_killed
     )
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "hook-without-api",

@@ -19,7 +19,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     // Beside other clusters, a pause in the writes would measure the machine.
     .alone()
-    .per_commit(&[Variant::Etcd36]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Main,
         "writes-without-operator",

@@ -17,7 +17,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     deleted_objects
 )
 .alone()
-.per_commit(&[Variant::Pinned])];
+.per_commit(&[Variant::Default])];
 
 /// The objects of the cluster `demo` beside its StatefulSet.
 const OBJECTS: [&str; 7] = [

@@ -24,7 +24,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .needs(&[Tool::Helm])
     .within(600)
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "chart-faults",

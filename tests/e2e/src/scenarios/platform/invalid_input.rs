@@ -16,7 +16,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a size of 10, an unsupported version, a changed immutable field: each is refused with a message",
         refused
     )
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "unreadable-object",
@@ -24,7 +24,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         unreadable_object
     )
     .alone()
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
 ];
 
 async fn refused(cx: &Ctx) -> Result<()> {

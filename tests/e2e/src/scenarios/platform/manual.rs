@@ -20,7 +20,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the tutorial's commands give the output that it shows",
         tutorial
     )
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Main,
         "manual-backup",

@@ -16,7 +16,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "the harness and the test cluster's faults, on plain etcd without Muster",
     self_check
 )
-.per_commit(&[Variant::Pinned])];
+.per_commit(&[Variant::Default])];
 
 async fn self_check(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("plain").without_tls();

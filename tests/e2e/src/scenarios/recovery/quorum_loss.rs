@@ -39,7 +39,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         lost_for_good
     )
     .every_version()
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "three-of-five-lost",

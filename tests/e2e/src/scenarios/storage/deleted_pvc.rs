@@ -15,7 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "the only PVC is deleted under its pod: that is reported, a rollout waits, and the offered command saves the data",
     pvc_deleted
 )
-.per_commit(&[Variant::Pinned])];
+.per_commit(&[Variant::Default])];
 
 async fn pvc_deleted(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::api_load::ApiLoad;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::overwrites::{archived_without_gap, overwrite};
 use crate::scenarios::shared::plugin::Plugin;
@@ -27,7 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "history-full",
         "databases of 1, 2 and 3 members that history has filled recover by themselves; otherwise the status names a cure that works",
         full
-    )
+    ).needs(&[Tool::PinnedEtcd])
     .within(600),
     scenario!(
         Hard,

@@ -16,14 +16,15 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the founding seat's volume is deleted: it comes back as a new member",
         founder
     )
-    .per_commit(&[Variant::Etcd36]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "empty-volume-isolated",
         "an empty volume while no peer answers: no second cluster",
         isolated
     )
-    .per_commit(&[Variant::Pinned]),
+    // etcd 3.5 joins members in another way.
+    .per_commit(&[Variant::Etcd35]),
     scenario!(
         Hard,
         "node-lost",

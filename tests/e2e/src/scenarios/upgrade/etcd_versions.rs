@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::steps::{apply_version, patch};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
@@ -22,7 +22,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "upgrades",
         "a quiet cluster goes back and forth within 3.5, to 3.6, and right after that to 3.7, which waits until it can read every log",
         upgrades
-    )
+    ).needs(&[Tool::PinnedEtcd])
     .within(900),
     scenario!(
         Hard,

@@ -26,7 +26,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         backed_up
     )
     .within(600)
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "upgrade-skips-backup",

@@ -37,7 +37,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         certificates::rotation
     )
     .within(900)
-    .per_commit(&[Variant::Pinned]),
+    .per_commit(&[Variant::Default]),
     // The scenario cert-manager deletes the Certificate CRD.
     scenario!(
         Hard,
