@@ -96,7 +96,6 @@ proxy_config() {
 		clusterCIDR: $(both "$POD_CIDR" "$POD_CIDR6")
 		hostnameOverride: $1
 		conntrack: {maxPerCore: 0, min: 0}
-		iptables: {minSyncPeriod: 0s, syncPeriod: 30s}
 	YAML
 }
 

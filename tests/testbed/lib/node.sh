@@ -194,7 +194,6 @@ kubelet_config() {
 		maxPods: 200
 		serializeImagePulls: false
 		registryPullQPS: 0
-		syncFrequency: 10s
 	YAML
 	if kubernetes_at_least 1.30; then echo "podLogsDir: $folder/pod-logs"; fi
 	if kubernetes_at_least 1.31; then echo "failCgroupV1: false"; fi
