@@ -25,6 +25,7 @@ for commit in "${commits[@]}"; do
 	if grep -q etcd.etcd.io/cluster "$built/deploy/no-operator.yaml"; then scenarios+=(skew skew-mixed); fi
 	if grep -q 'continuous:' "$built/deploy/crd.yaml"; then scenarios+=(skew-data); fi
 	say "$commit: ${scenarios[*]}"
-	export MUSTER_EARLIER_RELEASE=0.0.1 MUSTER_EARLIER_DEPLOY=$built/deploy
+	MUSTER_EARLIER_RELEASE=$(<"$built/version")
+	export MUSTER_EARLIER_RELEASE MUSTER_EARLIER_DEPLOY=$built/deploy
 	hack/on-bed.sh bash -c "'$TESTBED' load '$built'/*.tar && target/debug/muster-e2e run ${plain[*]} ${scenarios[*]}"
 done
