@@ -82,6 +82,7 @@ down() {
 	while read -r _ mount _; do
 		[[ $mount == "$STATE"/* ]] && umount -l "$mount"
 	done </proc/mounts
+	detach_volumes "$NODES"
 	remove_network
 	cgroup_remove
 	rmdir /var/lib/cni 2>/dev/null || true

@@ -53,5 +53,6 @@ remove_node() {
 	k delete node "$node" --ignore-not-found >/dev/null
 	ip netns del "$PREFIX-$node" 2>/dev/null || rm -f "$(netns_file "$node")"
 	cgroup_remove "$node"
+	detach_volumes "$NODES/$node"
 	rm -rf --one-file-system "${NODES:?}/$node"
 }

@@ -99,6 +99,15 @@ kill_node() {
 	rm -f "$RUN/$1"-*.pid
 }
 
+# detach_volumes FOLDER: releases the loop devices whose files are in this folder, and no others.
+detach_volumes() {
+	local device file folder
+	folder=$(realpath -m "$1")
+	while read -r device file; do
+		[[ $file != "$folder"/* ]] || losetup --detach "$device" || say "could not detach $device"
+	done < <(losetup --list --noheadings --output NAME,BACK-FILE)
+}
+
 node_ready() { [[ $(k get node "$1" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}') == True ]]; }
 
 wait_for_node() {

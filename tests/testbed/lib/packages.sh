@@ -7,7 +7,7 @@ NEEDED=(
 	ip:iproute2 nsenter:util-linux flock:util-linux mount:mount sysctl:procps modprobe:kmod tar:tar
 )
 # Only faults and scenarios use these.
-NEEDED_BY_TESTS=(ipset:ipset strace:strace xxd:xxd)
+NEEDED_BY_TESTS=(ipset:ipset strace:strace xxd:xxd mkfs.xfs:xfsprogs)
 
 missing_packages() {
 	local entry entries=("${NEEDED[@]}")

@@ -27,3 +27,14 @@ provisioner: muster.testbed/local
 parameters: {movable: "true"}
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
+---
+# Volumes that enforce their size: XFS on a loop device, of 300Mi or more. Growing a mounted ext4 would need CAP_SYS_RESOURCE.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: sized
+provisioner: muster.testbed/local
+parameters: {fsType: xfs}
+volumeBindingMode: WaitForFirstConsumer
+reclaimPolicy: Delete
+allowVolumeExpansion: true

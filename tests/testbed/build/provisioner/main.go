@@ -1,6 +1,6 @@
 // Command provisioner makes PersistentVolumes of type `local` on demand: one
-// directory per volume, under BASE/NODE/volumes. It also stands for the resizer
-// of a storage driver. The bed's nodes share one file
+// directory or loop device per volume, under BASE/NODE/volumes. It also stands
+// for the resizer of a storage driver. The bed's nodes share one file
 // system, so a single process outside the nodes serves all of them.
 //
 // Local volumes rather than hostPath ones, because the kubelet applies a pod's
@@ -42,7 +42,15 @@ func (d directories) Provision(_ context.Context, o controller.ProvisionOptions)
 		return nil, controller.ProvisioningFinished, errors.New("no node chosen yet: the storage class must bind with WaitForFirstConsumer")
 	}
 	path := d.path(o.SelectedNodeName, o.PVName)
-	if err := os.MkdirAll(path, 0o755); err != nil {
+	source := &core.LocalVolumeSource{Path: path}
+	var err error
+	if fsType := o.StorageClass.Parameters["fsType"]; fsType != "" {
+		source.FSType = &fsType
+		err = attach(path, o.PVC.Spec.Resources.Requests.Storage().Value())
+	} else {
+		err = os.MkdirAll(path, 0o755)
+	}
+	if err != nil {
 		return nil, controller.ProvisioningNoChange, err
 	}
 	onThatNode := core.NodeSelectorRequirement{
@@ -60,7 +68,7 @@ func (d directories) Provision(_ context.Context, o controller.ProvisionOptions)
 			AccessModes:                   o.PVC.Spec.AccessModes,
 			VolumeMode:                    &mode,
 			Capacity:                      core.ResourceList{core.ResourceStorage: o.PVC.Spec.Resources.Requests[core.ResourceStorage]},
-			PersistentVolumeSource:        core.PersistentVolumeSource{Local: &core.LocalVolumeSource{Path: path}},
+			PersistentVolumeSource:        core.PersistentVolumeSource{Local: source},
 			NodeAffinity: &core.VolumeNodeAffinity{Required: &core.NodeSelector{
 				NodeSelectorTerms: []core.NodeSelectorTerm{{MatchExpressions: []core.NodeSelectorRequirement{onThatNode}}},
 			}},
@@ -77,23 +85,47 @@ func (d directories) Delete(_ context.Context, v *core.PersistentVolume) error {
 	if err != nil || !made {
 		return fmt.Errorf("volume %s lies at %s, which is not under %s", v.Name, v.Spec.Local.Path, d.base)
 	}
+	if isDevice(v) {
+		if err := detach(v.Spec.Local.Path); err != nil {
+			return err
+		}
+	}
 	return os.RemoveAll(v.Spec.Local.Path)
 }
 
+func isDevice(v *core.PersistentVolume) bool {
+	return v.Spec.Local != nil && v.Spec.Local.FSType != nil
+}
+
 // grow gives a volume the size that its claim asks for. A directory needs
-// nothing more.
+// nothing more. For a device, the kubelet resizes the file system and then
+// updates the PVC, as it does for a CSI driver.
 func grow(ctx context.Context, client kubernetes.Interface, claim *core.PersistentVolumeClaim) error {
 	asked, has := claim.Spec.Resources.Requests[core.ResourceStorage], claim.Status.Capacity[core.ResourceStorage]
 	if claim.Status.Phase != core.ClaimBound || asked.Cmp(has) <= 0 {
 		return nil
 	}
-	capacity := fmt.Sprintf(`{"capacity":{"storage":%q}}`, asked.String())
-	volume := []byte(`{"spec":` + capacity + `}`)
-	if _, err := client.CoreV1().PersistentVolumes().Patch(ctx, claim.Spec.VolumeName, types.MergePatchType, volume, meta.PatchOptions{}); err != nil {
+	volumes := client.CoreV1().PersistentVolumes()
+	volume, err := volumes.Get(ctx, claim.Spec.VolumeName, meta.GetOptions{})
+	if err != nil {
 		return err
 	}
-	status := []byte(`{"status":` + capacity + `}`)
-	_, err := client.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name, types.MergePatchType, status, meta.PatchOptions{}, "status")
+	capacity := fmt.Sprintf(`{"capacity":{"storage":%q}}`, asked.String())
+	status := capacity
+	if isDevice(volume) {
+		if asked.Cmp(*volume.Spec.Capacity.Storage()) <= 0 {
+			return nil
+		}
+		if err := attach(volume.Spec.Local.Path, asked.Value()); err != nil {
+			return err
+		}
+		status = fmt.Sprintf(`{"conditions":[{"type":%q,"status":"True","lastTransitionTime":%q}]}`,
+			core.PersistentVolumeClaimFileSystemResizePending, time.Now().Format(time.RFC3339))
+	}
+	if _, err := volumes.Patch(ctx, volume.Name, types.MergePatchType, []byte(`{"spec":`+capacity+`}`), meta.PatchOptions{}); err != nil {
+		return err
+	}
+	_, err = client.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name, types.MergePatchType, []byte(`{"status":`+status+`}`), meta.PatchOptions{}, "status")
 	return err
 }
 

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
+use rustix::fs::{FallocateFlags, fallocate};
+use rustix::io::Errno;
 use serde_json::json;
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::steps::patch;
+use crate::scenarios::shared::steps::{etcd_of, patch};
 use crate::wait::{secs, until};
 use crate::writer::Writer;
 
@@ -31,10 +33,37 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         other_volumes
     )
     .within(600),
+    scenario!(
+        Main,
+        "volume-enforced",
+        "a volume with a real file system refuses more than its size, and takes it once spec.storage.size has grown, with the same etcd",
+        enforced
+    ),
 ];
 
 /// A StorageClass of the test cluster that does not allow expansion.
 const FIXED: &str = "local-fixed";
+
+async fn enforced(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(1);
+    manifest["spec"]["storage"] = json!({ "size": "640Mi", "storageClassName": "sized" });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(1, secs(120)).await?;
+    cluster.put_data("before").await?;
+    let etcd = etcd_of(&cluster, 0)?;
+    let ballast = std::fs::File::create(etcd.folder().join("root/var/lib/etcd/ballast"))?;
+    let allocate = || fallocate(&ballast, FallocateFlags::empty(), 0, 700 << 20);
+    let refusal = allocate();
+    ballast.set_len(0)?;
+    ensure!(refusal == Err(Errno::NOSPC), "700 MiB on 640Mi: {refusal:?}");
+    ask_volumes(&cluster, "2Gi").await?;
+    have(&cluster, 1, "2Gi").await?;
+    allocate().context("700 MiB on the grown volume")?;
+    told(&cluster, "").await?;
+    ensure!(etcd_of(&cluster, 0)?.pid == etcd.pid, "etcd has restarted");
+    cluster.check_data("before").await
+}
 
 async fn growth(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
