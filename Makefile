@@ -23,7 +23,7 @@
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
-# KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 is built from source
+# KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 and 1.37 are built from source
 #                        (default: 1.34 with micromamba, else 1.35)
 # REGISTRY=host/path     deploy, release, images: where the images are pushed
 # PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image
@@ -122,7 +122,7 @@ generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and
 
 .PHONY: golden
 golden: ## regenerate the golden files of the core, slow disks, certificates, statuses and the plugin; review the diff before you commit it
-	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test golden
+	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test decisions golden
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-agent --lib slow_disk
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib -- stories golden_statuses
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins

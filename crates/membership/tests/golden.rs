@@ -20,7 +20,7 @@
 //! [`notation`] defines the input lines. `UPDATE_GOLDEN=1 cargo test` writes the current decisions to the files, for
 //! review as a diff.
 
-mod notation;
+use crate::notation;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use muster_membership::*;
 pub(crate) use names::{NAMES, name};
 
-use crate::arbitrary::NOW;
+use crate::properties::arbitrary::NOW;
 
 /// The value of a read that succeeded within the last 5 s, and has not failed since.
 fn fresh<T>(reading: &Reading<T>) -> Option<&T> {

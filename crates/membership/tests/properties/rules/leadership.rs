@@ -3,7 +3,7 @@
 use muster_membership::*;
 
 use super::{Seen, ensure, fresh};
-use crate::arbitrary::NOW;
+use crate::properties::arbitrary::NOW;
 
 impl Seen<'_> {
     pub(super) fn move_leader(&self, to: MemberId) -> Result<(), String> {

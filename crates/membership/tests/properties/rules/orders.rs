@@ -4,7 +4,7 @@
 use muster_membership::*;
 
 use super::{Seen, ensure, fresh};
-use crate::arbitrary::NOW;
+use crate::properties::arbitrary::NOW;
 
 impl Seen<'_> {
     /// The order, from a fresh read of a StatefulSet that wants at least one seat.

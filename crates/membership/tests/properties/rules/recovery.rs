@@ -3,7 +3,7 @@
 use muster_membership::*;
 
 use super::{Seen, ensure, fresh};
-use crate::arbitrary::NOW;
+use crate::properties::arbitrary::NOW;
 
 fn abandoned(birth: &Birth) -> bool {
     birth.abandoned.is_some() && birth.cluster == birth.abandoned

@@ -1,6 +1,6 @@
 //! The rights in the manifests are those that somebody has reviewed: `rights.txt` lists them, one resource a line.
 //!
-//! After a change: `UPDATE_GOLDEN=1 cargo test -p muster-operator --test rights`, and read the diff.
+//! After a change: `UPDATE_GOLDEN=1 cargo test -p muster-operator --test generated rights`, and read the diff.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,0 +1,6 @@
+//! Searches of each model, within bounds that fit a test run.
+
+mod healing;
+mod model;
+mod recovery;
+mod rollback;
