@@ -20,6 +20,7 @@ build_targets() {
 
 # What is built only when it is named.
 optional_targets() {
+	echo "kubernetes-newest kube-newest seven-minutes"
 	echo "cert-manager cert-manager five-minutes"
 	echo "kube-router kube-router two-minutes"
 	echo "watchmaker watchmaker one-minute"
@@ -36,7 +37,7 @@ target_packages() {
 		echo "etcdctl go.etcd.io/etcd/etcdctl/v3"
 		echo "etcdutl go.etcd.io/etcd/etcdutl/v3"
 		;;
-	kubernetes) echo "kube ." ;;
+	kubernetes*) echo "kube ." ;;
 	versitygw) echo "versitygw github.com/versity/versitygw/cmd/versitygw" ;;
 	watchmaker) echo "watchmaker github.com/chaos-mesh/chaos-mesh/cmd/watchmaker" ;;
 	*) echo "$1 ." ;;
@@ -45,12 +46,13 @@ target_packages() {
 
 # Versions are compiled in, else each of these programs misstates its own.
 target_ldflags() {
-	local flags="-s -w" package minor
+	local flags="-s -w" package minor version=$KUBERNETES_VERSION
 	case $1 in
-	kubernetes)
-		minor=${KUBERNETES_VERSION#v1.}
+	kubernetes*)
+		[[ $1 == kubernetes ]] || version=$NEWEST_KUBERNETES
+		minor=${version#v1.}
 		for package in k8s.io/component-base/version k8s.io/client-go/pkg/version; do
-			flags+=" -X $package.gitVersion=$KUBERNETES_VERSION -X $package.gitMajor=1"
+			flags+=" -X $package.gitVersion=$version -X $package.gitMajor=1"
 			flags+=" -X $package.gitMinor=${minor%%.*} -X $package.gitTreeState=clean"
 		done
 		;;
@@ -65,7 +67,7 @@ target_dir() {
 	local key
 	key=$({
 		echo "${GO_FLAGS[*]} $(target_ldflags "$1")" "$(target_packages "$1")"
-		cd "$BUILD_SOURCES/$2" && find . -type f | LC_ALL=C sort | xargs sha256sum
+		cd "$BUILD_SOURCES/$2" && find -L . -type f | LC_ALL=C sort | xargs sha256sum
 	} | sha256sum)
 	echo "$CACHE/bin/$1-${key:0:12}"
 }
@@ -137,7 +139,7 @@ compile() {
 	rm -f "$log"
 	case $name in
 	watchmaker) rm -rf "$out/source" "$out"/go.{mod,sum} ;;
-	kubernetes) ln -s kube "$out/kubectl" ;;
+	kubernetes*) ln -s kube "$out/kubectl" ;;
 	cert-manager) cp -r "$(go list -m -f '{{.Dir}}' github.com/cert-manager/cert-manager)/deploy/crds" "$out" ;;
 	esac
 }

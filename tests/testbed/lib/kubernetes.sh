@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Which Kubernetes the test cluster runs: conda-forge's build, or the one that build/kube compiles.
+# Which Kubernetes the test cluster runs: conda-forge's build, or one that is compiled from build/.
 
 # The minor version in use: that of the running cluster, else KUBERNETES, else the one that is quickest to get.
 kubernetes_minor() {
@@ -20,7 +20,16 @@ minor_of() {
 	echo "${version%.*}"
 }
 
-kubernetes_from_source() { [[ $(kubernetes_minor) == "$(minor_of "$KUBERNETES_VERSION")" ]]; }
+# Prints the build target of the version in use; fails if that version is not compiled.
+kubernetes_target() {
+	case $(kubernetes_minor) in
+	"$(minor_of "$KUBERNETES_VERSION")") echo kubernetes ;;
+	"$(minor_of "$NEWEST_KUBERNETES")") echo kubernetes-newest ;;
+	*) return 1 ;;
+	esac
+}
+
+kubernetes_from_source() { kubernetes_target >/dev/null; }
 
 # kubernetes_at_least 1.MINOR
 kubernetes_at_least() { (($(kubernetes_minor | cut -d. -f2) >= ${1#1.})); }
@@ -37,7 +46,7 @@ packaged_release() {
 
 # The folder with `kube COMPONENT` and `kubectl`.
 kubernetes_dir() {
-	if kubernetes_from_source; then bin kubernetes; else echo "$CACHE/bin/kubernetes-$(packaged_release)/bin"; fi
+	if kubernetes_from_source; then bin "$(kubernetes_target)"; else echo "$CACHE/bin/kubernetes-$(packaged_release)/bin"; fi
 }
 
 # Prints what keeps KUBERNETES from being used, if anything does.
@@ -49,7 +58,7 @@ kubernetes_problems() {
 	elif kubernetes_from_source; then
 		return
 	elif ! packaged_release >/dev/null; then
-		echo "KUBERNETES=$requested is not available: choose one of ${PACKAGED_KUBERNETES[*]%.*} $built"
+		echo "KUBERNETES=$requested is not available: choose one of ${PACKAGED_KUBERNETES[*]%.*} $built $(minor_of "$NEWEST_KUBERNETES")"
 	elif [[ ! -x $(kubernetes_dir)/kube ]] && ! command -v micromamba >/dev/null; then
 		echo "micromamba, which installs Kubernetes $requested (https://mamba.readthedocs.io); KUBERNETES=$built builds from source"
 	fi
@@ -64,7 +73,7 @@ need_kubernetes() {
 		say "micromamba could not install Kubernetes; building it from source instead"
 		KUBERNETES=$(minor_of "$KUBERNETES_VERSION")
 	fi
-	if kubernetes_from_source; then build_missing kubernetes; fi
+	if kubernetes_from_source; then build_missing "$(kubernetes_target)"; fi
 }
 
 # `kube` is written last, and so marks a complete installation.

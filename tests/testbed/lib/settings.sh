@@ -3,8 +3,9 @@
 # below STATE or CACHE, so that `down` can find it all without remembering it.
 
 PREFIX=muster
-# The version that build/kube compiles, and conda-forge's releases, oldest first.
+# The versions that build/kube and build/kube-newest compile, and conda-forge's releases, oldest first.
 KUBERNETES_VERSION=v1.35.4
+NEWEST_KUBERNETES=v1.37.3
 PACKAGED_KUBERNETES=(1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3)
 COREDNS_VERSION=v1.14.7
 
