@@ -20,15 +20,14 @@
 //! [`notation`] defines the input lines. `UPDATE_GOLDEN=1 cargo test` writes the current decisions to the files, for
 //! review as a diff.
 
-use crate::notation;
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use muster_membership::{Action, Reason, decide};
 use muster_reasons::Place;
-use notation::Scene;
+
+use crate::notation::{self, Scene};
 
 /// Runs one file, and returns its text with the current decisions.
 fn run(text: &str) -> Result<String, String> {

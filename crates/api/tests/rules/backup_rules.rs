@@ -1,7 +1,6 @@
 //! The rules of backups, schedules and restores, evaluated as the API server does.
 
 use kube::CustomResourceExt;
-use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
@@ -9,13 +8,8 @@ use serde_json::{Value, json};
 
 /// The API server's validation errors for a new or a changed object.
 fn said<K: CustomResourceExt>(name: &str, spec: &Value, before: Option<&Value>) -> Vec<String> {
-    let schema = serde_json::to_value(K::crd()).expect("a definition is JSON");
-    let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
     let object = |spec: &Value| json!({ "metadata": { "name": name }, "spec": spec });
-    match Validator::new().validate(schema, &object(spec), before.map(object).as_ref()) {
-        Ok(()) => Vec::new(),
-        Err(errors) => errors.into_iter().map(|error| error.message.clone()).collect(),
-    }
+    crate::errors::<K>(&object(spec), before.map(object).as_ref())
 }
 
 fn backup(store: Value) -> Value {

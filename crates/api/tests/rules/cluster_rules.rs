@@ -1,7 +1,5 @@
 //! The rules of the EtcdCluster CRD, evaluated as the API server does.
 
-use kube::CustomResourceExt;
-use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
 use serde_json::{Value, json};
 
@@ -19,12 +17,7 @@ fn said(name: &str, spec: Value, before: Option<Value>) -> Vec<String> {
 }
 
 fn said_of(object: &Value, before: Option<&Value>) -> Vec<String> {
-    let schema = serde_json::to_value(EtcdCluster::crd()).expect("a definition is JSON");
-    let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
-    match Validator::new().validate(schema, object, before) {
-        Ok(()) => Vec::new(),
-        Err(errors) => errors.into_iter().map(|error| error.message.clone()).collect(),
-    }
+    crate::errors::<EtcdCluster>(object, before)
 }
 
 fn new(spec: Value) -> Vec<String> {

@@ -1,20 +1,11 @@
 //! The rules for the times of a schedule and the settings of a Job, evaluated as the API server does.
 
 use kube::CustomResourceExt;
-use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec};
 use serde_json::{Value, json};
 
-/// The API server's validation errors for a new or a changed object.
-fn said<K: CustomResourceExt>(object: &Value, before: Option<&Value>) -> Vec<String> {
-    let schema = serde_json::to_value(K::crd()).expect("a definition is JSON");
-    let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
-    match Validator::new().validate(schema, object, before) {
-        Ok(()) => Vec::new(),
-        Err(errors) => errors.into_iter().map(|error| error.message.clone()).collect(),
-    }
-}
+use crate::errors as said;
 
 fn schedule(times: &str, zone: &str) -> Value {
     let template = json!({ "clusterName": "db", "store": { "claimName": "backups" } });

@@ -1,18 +1,11 @@
 //! The rules for `spec.users`, evaluated as the API server does.
 
-use kube::CustomResourceExt;
-use kube::core::cel::Validator;
 use muster_api::EtcdCluster;
 use serde_json::{Value, json};
 
 fn said(mut spec: Value) -> Vec<String> {
     (spec["size"], spec["storage"]) = (json!(1), json!({}));
-    let schema = serde_json::to_value(EtcdCluster::crd()).expect("a CRD is JSON");
-    let schema = &schema["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
-    match Validator::new().validate(schema, &json!({ "metadata": { "name": "db" }, "spec": spec }), None) {
-        Ok(()) => Vec::new(),
-        Err(errors) => errors.into_iter().map(|error| error.message.clone()).collect(),
-    }
+    crate::errors::<EtcdCluster>(&json!({ "metadata": { "name": "db" }, "spec": spec }), None)
 }
 
 fn with(user: Value) -> Value {
