@@ -48,3 +48,30 @@ impl SnapshotStore {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use muster_test_compatibility::{paths, read};
+
+    use super::*;
+    use crate::store::tests::open;
+
+    /// A window that went unrecognized would let pruning delete what it promises.
+    #[tokio::test]
+    async fn a_released_window_is_that_of_its_schedule_and_cluster() {
+        for windows in paths("stored/store/prod/db/windows") {
+            let store = windows.ancestors().nth(3).unwrap();
+            let cluster: serde_json::Value =
+                serde_json::from_str(&read(&store.with_file_name("etcdcluster.json"))).unwrap();
+            let expected = Promise::new(
+                cluster["metadata"]["uid"].as_str(),
+                Some("nightly"),
+                Duration::from_secs(48 * 3600),
+            );
+            let store = open(&format!("file://{}", store.display()), None);
+            assert_eq!(store.promises("prod/db").await.unwrap(), [expected]);
+        }
+    }
+}

@@ -27,7 +27,7 @@ async fn the_newest_snapshot_of_a_released_store_is_listed_and_restored() {
     }
 }
 
-/// The store has two timelines: the cluster was rolled back to revision 2, and then wrote with 16-digit revisions.
+/// Each store has two timelines: the cluster was rolled back to revision 2, and then wrote with 16- or 14-digit revisions.
 #[tokio::test]
 async fn each_point_of_a_released_continuous_backup_has_its_keys() {
     for path in muster_test_compatibility::paths("stored/points.json") {
