@@ -5,7 +5,7 @@
 #
 # Each is upgraded from, with clusters that it made. Operator and agents are also mixed, and the operator is rolled back, with
 # each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS. A commit with
-# continuous backup also has its timelines, login tokens and revisions upgraded.
+# continuous backup also has its timelines, login tokens and revisions upgraded, and one with the etcd chart a release of that.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -24,6 +24,7 @@ for commit in "${commits[@]}"; do
 	scenarios=(skew-upgrade)
 	if grep -q etcd.etcd.io/cluster "$built/deploy/no-operator.yaml"; then scenarios+=(skew skew-mixed); fi
 	if grep -q 'continuous:' "$built/deploy/crd.yaml"; then scenarios+=(skew-data); fi
+	if [[ -d $built/deploy/etcd-chart ]]; then hack/helm.sh >/dev/null && scenarios+=(skew-chart); fi
 	say "$commit: ${scenarios[*]}"
 	MUSTER_EARLIER_RELEASE=$(<"$built/version")
 	export MUSTER_EARLIER_RELEASE MUSTER_EARLIER_DEPLOY=$built/deploy

@@ -27,6 +27,11 @@ impl Bed {
             .context("tests/testbed/testbed was not found above the current directory; run from the work tree")
     }
 
+    /// For a guest, which has no work tree: files go below the current directory, and every command fails.
+    pub(crate) fn absent() -> Self {
+        Self { root: ".".into() }
+    }
+
     /// The top of the work tree.
     pub(crate) fn root(&self) -> &Path {
         &self.root

@@ -9,12 +9,14 @@ use clap::{Args, Parser, Subcommand};
 use crate::bed::Bed;
 use crate::bench;
 use crate::churn;
+use crate::guest::Guest;
 use crate::runner;
 use crate::selection::{self, Selection};
 use crate::world::World;
 
 /// End-to-end scenarios and benchmarks on the test cluster.
 #[derive(Debug, Parser)]
+#[command(version)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -28,6 +30,8 @@ enum Command {
     Plan(Selection),
     /// Print the programs that these scenarios need, for hack/e2e-programs.sh.
     Programs(Selection),
+    /// Print the namespaces of these scenarios, for hack/guest/e2e.sh.
+    Namespaces(Selection),
     /// Run scenarios: those named, an area, or a suite.
     Run(Run),
     /// Measure the steps of scaling, beside the same pods without Muster.
@@ -46,6 +50,8 @@ enum Command {
 struct Run {
     #[command(flatten)]
     selection: Selection,
+    #[command(flatten)]
+    host: Guest,
     /// Keep the namespaces.
     #[arg(long)]
     keep: bool,
@@ -77,6 +83,7 @@ pub(crate) async fn run() -> Result<ExitCode> {
         Command::List => Some(selection::list()),
         Command::Plan(selection) => Some(selection.titles()?),
         Command::Programs(selection) => Some(selection.programs()?),
+        Command::Namespaces(selection) => Some(selection.namespaces()?),
         _ => None,
     };
     if let Some(lines) = answer {
@@ -84,20 +91,28 @@ pub(crate) async fn run() -> Result<ExitCode> {
         print!("{}", lines.into_iter().map(|line| line + "\n").collect::<String>());
         return Ok(ExitCode::SUCCESS);
     }
-    let bed = Bed::find()?;
+    let guest = match &command {
+        Command::Run(run) if run.selection.guest => Some(run.host.clone()),
+        _ => None,
+    };
+    let bed = if guest.is_some() { Bed::absent() } else { Bed::find()? };
     if let Command::BenchReadme { results } = command {
         bench::write_readme(bed.root(), &results)?;
         return Ok(ExitCode::SUCCESS);
     }
-    if !Bed::inside() {
+    if guest.is_none() && !Bed::inside() {
         return Ok(exit_code(bed.enter().await? == 0));
     }
-    let mut world = World::connect(bed).await?;
+    let mut world = World::connect(bed, guest).await?;
     let good = match command {
-        Command::List | Command::Plan(_) | Command::Programs(_) | Command::BenchReadme { .. } => true,
+        Command::List
+        | Command::Plan(_)
+        | Command::Programs(_)
+        | Command::Namespaces(_)
+        | Command::BenchReadme { .. } => true,
         Command::Run(run) => {
             world.tls = !run.selection.plain;
-            runner::run(world, &run.selection.items()?, run.jobs, run.keep).await?
+            runner::run(world, &run.selection, run.jobs, run.keep).await?
         }
         Command::Bench(plan) => {
             bench::run(world, &plan).await?;

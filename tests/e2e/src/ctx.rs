@@ -21,6 +21,12 @@ use crate::world::{OPERATOR, SYSTEM, World};
 
 type Repair = (String, LocalBoxFuture<'static, Result<()>>);
 
+/// The namespace of the run with this title. In somebody else's cluster, the name says whose it is.
+pub(crate) fn namespace_of(title: &str, is_guest: bool) -> String {
+    let owner = if is_guest { "muster-" } else { "" };
+    format!("{owner}e2e-{}", title.replace(['@', '.'], "-"))
+}
+
 /// The context of one scenario.
 pub(crate) struct Ctx {
     /// The world that all scenarios share.
@@ -45,9 +51,9 @@ pub(crate) struct Ctx {
 impl Ctx {
     /// The context of a scenario that begins now.
     pub(crate) fn new(world: Rc<World>, title: &str, version: &str) -> Self {
-        let namespace = format!("e2e-{}", title.replace(['@', '.'], "-"));
+        let namespace = namespace_of(title, world.guest.is_some());
         Self {
-            kubectl: Kubectl::new(&namespace),
+            kubectl: Kubectl::new(&namespace).with_guest(world.guest.clone()),
             watch: Rc::default(),
             tls: world.tls,
             world,

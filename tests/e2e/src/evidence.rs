@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::agent;
 use crate::ctx::Ctx;
+use crate::guest;
 use crate::kubectl::Kubectl;
 use crate::pods::PodView;
 use crate::sampler;
@@ -29,7 +30,7 @@ const QUESTIONS: [(&str, &str); 8] = [
         "objects.yaml",
         "get statefulsets,configmaps,services,poddisruptionbudgets,networkpolicies,roles,rolebindings -o yaml",
     ),
-    ("volumes.yaml", "get persistentvolumeclaims,persistentvolumes -o yaml"),
+    ("pvcs.yaml", "get persistentvolumeclaims -o yaml"),
     ("endpoints.yaml", "get endpointslices -o yaml"),
     ("pods.txt", "describe pods"),
     ("pods.yaml", "get pods -o yaml"),
@@ -42,7 +43,7 @@ pub(crate) async fn collect(cx: &Ctx, problems: &[String]) -> Result<PathBuf> {
         .bed
         .root()
         .join("out/e2e")
-        .join(cx.namespace.trim_start_matches("e2e-"));
+        .join(cx.namespace.trim_start_matches("muster-").trim_start_matches("e2e-"));
     if folder.exists() {
         std::fs::remove_dir_all(&folder)?;
     }
@@ -56,6 +57,9 @@ pub(crate) async fn collect(cx: &Ctx, problems: &[String]) -> Result<PathBuf> {
     if tokio::time::timeout(LIMIT, ask_everyone(cx, &folder)).await.is_err() {
         std::fs::write(folder.join("incomplete.txt"), "collecting the evidence took too long\n")?;
     }
+    if cx.world.guest.is_some() {
+        guest::print_evidence(&folder)?;
+    }
     Ok(folder)
 }
 
@@ -63,19 +67,9 @@ async fn ask_everyone(cx: &Ctx, folder: &Path) {
     for (file, question) in QUESTIONS {
         save(folder, file, cx.kubectl.run_line(question).await);
     }
-    let system = Kubectl::new(SYSTEM);
-    save(
-        folder,
-        "operator.log",
-        system
-            .run_line(&format!("logs deployment/{OPERATOR} --all-containers --tail=5000"))
-            .await,
-    );
-    save(folder, "operator.txt", system.run_line("describe pods").await);
-    save(folder, "nodes.txt", system.run_line("get nodes -o wide").await);
-    save(folder, "writes.jsonl", bed_log(cx, "audit", is_write).await);
-    let said = bed_log(cx, "controller-manager", |_| true).await;
-    save(folder, "controller-manager.log", said);
+    if cx.world.guest.is_none() {
+        ask_test_cluster(cx, folder).await;
+    }
     let pods = match cx.pods().list(&Default::default()).await {
         Ok(pods) => pods.items.iter().map(PodView::of).collect(),
         Err(error) => {
@@ -91,6 +85,28 @@ async fn ask_everyone(cx: &Ctx, folder: &Path) {
             save(folder, &format!("{}.status.json", pod.name), status);
         }
     }
+}
+
+/// Collects what lies outside the scenario's namespace.
+async fn ask_test_cluster(cx: &Ctx, folder: &Path) {
+    let system = Kubectl::new(SYSTEM);
+    save(
+        folder,
+        "operator.log",
+        system
+            .run_line(&format!("logs deployment/{OPERATOR} --all-containers --tail=5000"))
+            .await,
+    );
+    save(folder, "operator.txt", system.run_line("describe pods").await);
+    save(folder, "nodes.txt", system.run_line("get nodes -o wide").await);
+    save(folder, "writes.jsonl", bed_log(cx, "audit", is_write).await);
+    let said = bed_log(cx, "controller-manager", |_| true).await;
+    save(folder, "controller-manager.log", said);
+    save(
+        folder,
+        "volumes.yaml",
+        system.run_line("get persistentvolumes -o yaml").await,
+    );
 }
 
 /// The member list and the state of every member, as each has it.

@@ -8,6 +8,7 @@ use serde_json::Value;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
+use crate::guest::Guest;
 use crate::wait::secs;
 
 /// The timeout of one command: longer than any scenario's own `--timeout`,
@@ -18,6 +19,7 @@ const LIMIT: Duration = secs(240);
 #[derive(Debug, Clone)]
 pub(crate) struct Kubectl {
     namespace: String,
+    guest: Option<Guest>,
 }
 
 impl Kubectl {
@@ -25,7 +27,13 @@ impl Kubectl {
     pub(crate) fn new(namespace: &str) -> Self {
         Self {
             namespace: namespace.to_owned(),
+            guest: None,
         }
+    }
+
+    /// The same, but it adapts each object that it sends to somebody else's cluster.
+    pub(crate) fn with_guest(self, guest: Option<Guest>) -> Self {
+        Self { guest, ..self }
     }
 
     /// Runs kubectl; its error output becomes the error.
@@ -49,54 +57,52 @@ impl Kubectl {
 
     /// `kubectl apply -f -`.
     pub(crate) async fn apply(&self, manifest: &Value) -> Result<String> {
-        self.call(&["apply", "-f", "-"], Some(manifest.to_string())).await
+        self.call(&["apply", "-f", "-"], Some(manifest)).await
     }
 
     /// `kubectl create -f -`.
     pub(crate) async fn create(&self, manifest: &Value) -> Result<String> {
-        self.call(&["create", "-f", "-"], Some(manifest.to_string())).await
+        self.call(&["create", "-f", "-"], Some(manifest)).await
     }
 
     /// `kubectl create --raw PATH -f -`.
     pub(crate) async fn post(&self, path: &str, body: &Value) -> Result<String> {
-        self.call(&["create", "--raw", path, "-f", "-"], Some(body.to_string()))
-            .await
+        self.call(&["create", "--raw", path, "-f", "-"], Some(body)).await
     }
 
     /// `kubectl create -f -`; returns the object as it was stored, before any controller has seen it.
     pub(crate) async fn create_and_read(&self, manifest: &Value) -> Result<Value> {
         let args = ["create", "-f", "-", "-o", "json"];
-        let created = self.call(&args, Some(manifest.to_string())).await?;
+        let created = self.call(&args, Some(manifest)).await?;
         Ok(serde_json::from_str(&created)?)
     }
 
     /// `kubectl apply --server-side --force-conflicts -f -`.
     pub(crate) async fn apply_by_force(&self, manifest: &Value) -> Result<String> {
         let args = ["apply", "--server-side", "--force-conflicts", "-f", "-"];
-        self.call(&args, Some(manifest.to_string())).await
+        self.call(&args, Some(manifest)).await
     }
 
     /// `kubectl create -f -` with the rights of another account: `--as=…`.
     pub(crate) async fn create_as(&self, account: &str, manifest: &Value) -> Result<String> {
-        self.call(&["create", "-f", "-", account], Some(manifest.to_string()))
-            .await
+        self.call(&["create", "-f", "-", account], Some(manifest)).await
     }
 
     /// `kubectl apply --server-side -f -`, which is refused for a field that another manager owns.
     pub(crate) async fn apply_server_side(&self, manifest: &Value) -> Result<String> {
         let args = ["apply", "--server-side", "-f", "-"];
-        self.call(&args, Some(manifest.to_string())).await
+        self.call(&args, Some(manifest)).await
     }
 
     /// A server-side apply under Helm's field manager.
     pub(crate) async fn apply_as_helm(&self, manifest: &Value) -> Result<String> {
         let args = ["apply", "--server-side", "--field-manager=helm", "-f", "-"];
-        self.call(&args, Some(manifest.to_string())).await
+        self.call(&args, Some(manifest)).await
     }
 
     /// Runs a command that must be refused; returns kubectl's message.
     pub(crate) async fn refused(&self, args: &[&str], manifest: Option<&Value>) -> Result<String> {
-        match self.call(args, manifest.map(Value::to_string)).await {
+        match self.call(args, manifest).await {
             Ok(out) => bail!("kubectl {} was accepted: {out}", args.join(" ")),
             Err(error) => Ok(format!("{error:#}")),
         }
@@ -121,7 +127,7 @@ impl Kubectl {
         volume.context("no volume")
     }
 
-    async fn call(&self, args: &[&str], stdin: Option<String>) -> Result<String> {
+    async fn call(&self, args: &[&str], stdin: Option<&Value>) -> Result<String> {
         let line = args.join(" ");
         let mut child = Command::new("kubectl")
             .arg("--namespace")
@@ -133,12 +139,15 @@ impl Kubectl {
             .kill_on_drop(true)
             .spawn()
             .context("kubectl")?;
-        if let Some(text) = stdin {
+        if let Some(mut object) = stdin.cloned() {
+            if let Some(guest) = &self.guest {
+                guest.adapt(&mut object);
+            }
             let mut pipe = child
                 .stdin
                 .take()
                 .ok_or_else(|| anyhow!("kubectl has no standard input"))?;
-            pipe.write_all(text.as_bytes()).await?;
+            pipe.write_all(object.to_string().as_bytes()).await?;
         }
         let output = tokio::time::timeout(LIMIT, child.wait_with_output())
             .await

@@ -8,6 +8,7 @@
 //!            ├── monitoring        a real Prometheus that scrapes the pods
 //!            ├── sampler           invariants, checked several times a second
 //!            ├── operator_traffic  packets from the operator to etcd: dropped and counted
+//!            ├── guest             a run from a pod in somebody else's cluster
 //!            └── evidence          the logs and objects of a failed scenario
 //! ```
 //!
@@ -23,6 +24,7 @@ mod cli;
 mod cluster;
 mod ctx;
 mod evidence;
+mod guest;
 mod helm;
 mod injector;
 mod judge;

@@ -9,8 +9,11 @@ use serde_json::{Value, json};
 use crate::ctx::Ctx;
 use crate::wait::{secs, until};
 
-/// Makes the scenario's namespace, without anything an earlier run left.
+/// Makes the scenario's namespace, without anything an earlier run left. A guest is given new namespaces.
 pub(crate) async fn create(cx: &Ctx) -> Result<()> {
+    if cx.world.guest.is_some() {
+        return Ok(());
+    }
     let namespaces: Api<Namespace> = Api::all(cx.world.client.clone());
     if namespaces.get_opt(&cx.namespace).await?.is_some() {
         cx.step("an earlier run left its namespace");
@@ -26,7 +29,7 @@ pub(crate) fn manifest(name: &str) -> Value {
     json!({ "apiVersion": "v1", "kind": "Namespace", "metadata": { "name": name, "labels": labels } })
 }
 
-/// Removes the namespace and the volumes of its claims.
+/// Removes the namespace and the volumes of its PVCs. A guest removes only the clusters and PVCs.
 pub(crate) async fn remove(cx: &Ctx) -> Result<()> {
     // Without their owners nothing makes new pods, and pods need not be polite.
     for kind in [
@@ -52,6 +55,9 @@ pub(crate) async fn remove(cx: &Ctx) -> Result<()> {
     cx.kubectl
         .run_line("delete persistentvolumeclaims --all --wait=false --ignore-not-found")
         .await?;
+    if cx.world.guest.is_some() {
+        return Ok(());
+    }
     cx.kubectl
         .run_line(&format!(
             "delete namespace {} --wait=false --ignore-not-found",

@@ -12,7 +12,7 @@ use crate::evidence;
 use crate::namespace;
 use crate::sampler;
 use crate::scenario::Scenario;
-use crate::selection::Item;
+use crate::selection::{Item, Selection};
 use crate::world::World;
 
 /// The outcome of a scenario.
@@ -25,12 +25,15 @@ struct Outcome {
     problems: Vec<String>,
 }
 
-/// Runs the items, `jobs` at a time, and then those that must run alone. Returns true if all passed.
-pub(crate) async fn run(world: World, items: &[Item], jobs: usize, keep: bool) -> Result<bool> {
+/// Runs the scenarios, `jobs` at a time, and then those that must run alone. Returns true if all passed.
+pub(crate) async fn run(world: World, selection: &Selection, jobs: usize, keep: bool) -> Result<bool> {
+    let items = selection.items()?;
     let resolve = |item: &Item| world.versions.resolve(&item.etcd);
     let versions: Vec<_> = items.iter().map(resolve).collect::<Result<_>>()?;
     let world = Rc::new(world);
-    world.operator_traffic.start_count().await?;
+    if world.guest.is_none() {
+        world.operator_traffic.start_count().await?;
+    }
     let (alone, together): (Vec<_>, Vec<_>) = items.iter().zip(versions).partition(|(item, _)| item.scenario.alone);
     let mut outcomes = Vec::new();
     for (items, jobs) in [(together, jobs.max(1)), (alone, 1)] {
@@ -41,6 +44,11 @@ pub(crate) async fn run(world: World, items: &[Item], jobs: usize, keep: bool) -
             print_outcome(&outcome);
             outcomes.push(outcome);
         }
+    }
+    let left_out = Vec::from_iter(selection.left_out()?);
+    if !left_out.is_empty() {
+        let (count, names) = (left_out.len(), left_out.join(", "));
+        println!("\nNot run, because they are written for Muster's test cluster ({count}): {names}");
     }
     Ok(print_summary(&outcomes))
 }
@@ -112,7 +120,9 @@ async fn watched(cx: &Ctx, scenario: &Scenario, at_a_time: usize) -> Vec<String>
     if cx.watch.samples() == 0 {
         problems.push("not a single sample was taken".to_owned());
     }
-    if let Err(error) = cx.world.operator_traffic.ensure_none().await {
+    if cx.world.guest.is_none()
+        && let Err(error) = cx.world.operator_traffic.ensure_none().await
+    {
         problems.push(format!("{error:#}"));
         if let Err(error) = cx.world.operator_traffic.start_count().await {
             problems.push(format!("{error:#}"));

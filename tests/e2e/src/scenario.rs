@@ -20,6 +20,8 @@ pub(crate) struct Scenario {
     pub(crate) every_version: bool,
     /// True if its tier also runs it without TLS.
     pub(crate) also_plain: bool,
+    /// True if it needs only the Kubernetes API and the client port, within its namespace, and so can run in any cluster.
+    pub(crate) portable: bool,
     /// The variants in which `make test` runs it.
     pub(crate) per_commit: &'static [Variant],
     /// The programs that `make e2e` builds for it.
@@ -86,6 +88,7 @@ impl Scenario {
             alone: false,
             every_version: false,
             also_plain: false,
+            portable: false,
             per_commit: &[],
             needs: &[],
             limit: Duration::from_secs(420),
@@ -105,6 +108,11 @@ impl Scenario {
 
     pub(crate) const fn also_plain(mut self) -> Self {
         self.also_plain = true;
+        self
+    }
+
+    pub(crate) const fn portable(mut self) -> Self {
+        self.portable = true;
         self
     }
 

@@ -1,11 +1,13 @@
 //! Chooses the scenarios of a run, their variants and their order. It needs no cluster.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::ValueEnum;
 use clap::builder::PossibleValuesParser;
 
+use crate::ctx::namespace_of;
 use crate::scenario::{Scenario, Tier, Tool, Variant};
 use crate::scenarios::{self, AREAS};
 
@@ -24,12 +26,18 @@ pub(crate) struct Selection {
     #[arg(long, value_delimiter = ',', conflicts_with = "names")]
     #[arg(value_parser = PossibleValuesParser::new(AREAS.map(|(area, _)| area)))]
     area: Vec<String>,
+    /// Leave out this scenario of the suite.
+    #[arg(long, conflicts_with = "names")]
+    except: Option<String>,
     /// The etcd version: default, newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version.
     #[arg(long)]
     etcd: Option<String>,
     /// Use plain text, except in scenarios about TLS.
     #[arg(long)]
     pub(crate) plain: bool,
+    /// Only the portable scenarios, each once, for a run from a pod in somebody else's cluster.
+    #[arg(long)]
+    pub(crate) guest: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -64,6 +72,35 @@ impl Item {
 impl Selection {
     /// The runs in the order in which they start, except that the runner defers those that must run alone.
     pub(crate) fn items(&self) -> Result<Vec<Item>> {
+        let mut items = self.requested()?;
+        items.retain(|item| self.can_run(item));
+        ensure!(
+            !items.is_empty(),
+            "these scenarios run only on Muster's test cluster. With CONTEXT, choose among: {}",
+            portable_names().join(", ")
+        );
+        Ok(items)
+    }
+
+    /// The names of the requested scenarios that a guest cannot run.
+    pub(crate) fn left_out(&self) -> Result<BTreeSet<&'static str>> {
+        let items = self.requested()?.into_iter().filter(|item| !self.can_run(item));
+        Ok(items.map(|item| item.scenario.name).collect())
+    }
+
+    pub(crate) fn namespaces(&self) -> Result<Vec<String>> {
+        Ok(self
+            .titles()?
+            .iter()
+            .map(|title| namespace_of(title, self.guest))
+            .collect())
+    }
+
+    fn can_run(&self, item: &Item) -> bool {
+        !self.guest || item.scenario.portable
+    }
+
+    fn requested(&self) -> Result<Vec<Item>> {
         if !self.names.is_empty() {
             return self.names.iter().map(|title| self.named(title)).collect();
         }
@@ -74,6 +111,7 @@ impl Selection {
                 items.extend(variants.map(|variant| self.item(scenario, suffix(variant))));
             }
         }
+        items.retain(|item| self.except.as_deref() != Some(item.scenario.name));
         ensure!(!items.is_empty(), "the suite has no scenario in this area");
         // The longest start first, so that no job is left with a long one while the others are idle.
         items.sort_by_key(|item| (item.scenario.alone, Reverse(item.scenario.limit)));
@@ -106,10 +144,10 @@ impl Selection {
             }
             (Suite::Main | Suite::All, Tier::Main) | (Suite::Hard | Suite::All, Tier::Hard) => {
                 let mut variants = vec![Variant::Default];
-                if scenario.every_version && self.etcd.is_none() {
+                if scenario.every_version && self.etcd.is_none() && !self.guest {
                     variants.extend([Variant::Etcd35, Variant::Etcd37]);
                 }
-                if scenario.also_plain && !self.plain {
+                if scenario.also_plain && !self.plain && !self.guest {
                     variants.push(Variant::Plain);
                 }
                 variants
@@ -140,6 +178,11 @@ impl Selection {
     }
 }
 
+fn portable_names() -> Vec<&'static str> {
+    let portable = scenarios::all().filter(|(_, scenario)| scenario.portable);
+    portable.map(|(_, scenario)| scenario.name).collect()
+}
+
 /// What follows the `@` in the title of a run.
 fn suffix(variant: Variant) -> Option<&'static str> {
     match variant {
@@ -162,7 +205,8 @@ pub(crate) fn list() -> Vec<String> {
         } else {
             ""
         };
-        lines.push(row(area, &tier, scenario.name, scenario.about) + versions);
+        let portable = if scenario.portable { " (portable)" } else { "" };
+        lines.push(row(area, &tier, scenario.name, scenario.about) + versions + portable);
     }
     lines
 }
@@ -203,6 +247,27 @@ mod tests {
         assert!(has("job-limits") && has("backup-s3") && has("upgrades"));
         assert!(!has("create-3") && !has("skew") && !has("backup-times"));
         assert_eq!(runs("--area backup --suite main", "backup-s3"), [""; 0]);
+    }
+
+    #[test]
+    fn a_guest_runs_each_portable_scenario_once_and_names_the_others() -> Result<()> {
+        assert_eq!(select("--guest --suite all")?.items()?.len(), portable_names().len());
+        let mixed = select("--guest create-3 node-lost")?;
+        assert_eq!(mixed.namespaces()?, ["muster-e2e-create-3"]);
+        assert_eq!(mixed.left_out()?, ["node-lost"].into());
+        let refusal = select("--guest node-lost")?.titles().expect_err("nothing can run");
+        assert!(refusal.to_string().contains("create-3"), "{refusal}");
+        Ok(())
+    }
+
+    #[test]
+    fn every_commit_runs_each_area_and_a_healing() -> Result<()> {
+        for (area, _) in AREAS.iter().filter(|(area, _)| *area != "bench") {
+            select(&format!("--suite ci --area {area}"))?.items().context(*area)?;
+        }
+        assert_eq!(runs("--suite ci", "node-healed"), [""]);
+        assert_eq!(runs("--suite ci --except node-healed", "node-healed"), [""; 0]);
+        Ok(())
     }
 
     #[test]

@@ -8,6 +8,7 @@ use kube::core::{ApiResource, GroupVersionKind};
 
 use crate::bed::Bed;
 use crate::etcd::Clients;
+use crate::guest::Guest;
 use crate::operator_traffic::OperatorTraffic;
 
 /// The namespace of the operator.
@@ -21,6 +22,8 @@ pub(crate) struct World {
     pub(crate) client: kube::Client,
     /// The test cluster.
     pub(crate) bed: Bed,
+    /// Set in somebody else's cluster, where `bed` and `operator_traffic` do not work.
+    pub(crate) guest: Option<Guest>,
     /// The etcd versions there are images of.
     pub(crate) versions: Versions,
     /// Clients of etcd, for questions that may take a moment.
@@ -41,10 +44,13 @@ pub(crate) struct Versions {
 
 impl World {
     /// Inspects the test cluster and connects to its API server.
-    pub(crate) async fn connect(bed: Bed) -> Result<Self> {
-        let mut config = Config::from_kubeconfig(&KubeConfigOptions::default())
-            .await
-            .context("no kubeconfig; is the test bed up?")?;
+    pub(crate) async fn connect(bed: Bed, guest: Option<Guest>) -> Result<Self> {
+        let mut config = match guest {
+            Some(_) => Config::incluster().context("--guest works only in a pod: run `make e2e CONTEXT=NAME`")?,
+            None => Config::from_kubeconfig(&KubeConfigOptions::default())
+                .await
+                .context("no kubeconfig; is the test bed up?")?,
+        };
         config.connect_timeout = Some(Duration::from_secs(3));
         config.read_timeout = Some(Duration::from_secs(15));
         let client = kube::Client::try_from(config)?;
@@ -57,6 +63,7 @@ impl World {
         Ok(Self {
             client,
             bed,
+            guest,
             versions,
             etcd: Clients::with_patience(Duration::from_secs(5)),
             operator_traffic,
@@ -119,7 +126,10 @@ mod tests {
     #[test]
     fn the_test_cluster_builds_the_default_version_as_its_newest_3_6() {
         let versions = Versions::known();
-        assert_eq!(versions.resolve("default").unwrap(), versions.resolve("newest-3.6").unwrap());
+        assert_eq!(
+            versions.resolve("default").unwrap(),
+            versions.resolve("newest-3.6").unwrap()
+        );
     }
 
     #[test]

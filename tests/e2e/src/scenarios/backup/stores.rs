@@ -22,7 +22,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "backup-claim",
         "an EtcdBackup to a PVC is restored as another cluster, with the data of that time and later revisions; both clusters serve",
         on_a_volume
-    )
+    ).portable()
     .every_version()
     .per_commit(&[Variant::Default]),
     scenario!(

@@ -4,7 +4,6 @@ use anyhow::{Result, ensure};
 
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Variant, scenario};
-use crate::world::SYSTEM;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -19,6 +18,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "an EtcdCluster of size 3 becomes a cluster of three members",
         create_3
     )
+    .portable()
     .every_version()
     .also_plain()
     .per_commit(&[Variant::Etcd37, Variant::Plain]),
@@ -61,7 +61,5 @@ async fn create(cx: &Ctx, size: u32) -> Result<()> {
             pod.restarts_of("agent") + 1
         );
     }
-    let running = cx.kubectl.run_line(&format!("get pods -n {SYSTEM} -o name")).await?;
-    cx.step(format!("operator: {running}"));
     Ok(())
 }

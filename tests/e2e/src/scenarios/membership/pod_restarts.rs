@@ -18,6 +18,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "each pod is deleted in turn: it comes back as the same member",
         restart_pod
     )
+    .portable()
     .also_plain()
     .per_commit(&[Variant::Etcd37]),
     scenario!(
@@ -25,7 +26,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "delete-all-pods",
         "all pods are deleted at once: the same members come back",
         delete_all_pods
-    ),
+    )
+    .portable(),
     scenario!(
         Main,
         "kill-agent",
@@ -56,7 +58,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "hibernate",
         "3→0→3 and 1→0→1: the members and their data are as before",
         hibernate
-    ),
+    )
+    .portable(),
 ];
 
 async fn three(cx: &Ctx) -> Result<(Cluster<'_>, Settled)> {

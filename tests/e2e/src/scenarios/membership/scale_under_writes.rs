@@ -17,6 +17,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "1→3→5→3→1 while a client writes: every acknowledged write is there at the end",
         with_operator
     )
+    .portable()
     // Beside other clusters, a pause in the writes would measure the machine.
     .alone()
     .per_commit(&[Variant::Default]),

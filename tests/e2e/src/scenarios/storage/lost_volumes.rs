@@ -16,6 +16,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the founding seat's volume is deleted: it comes back as a new member",
         founder
     )
+    .portable()
     .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
@@ -38,7 +39,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "birth-record-deleted",
         "the birth record is deleted: it is published again, and scaling works",
         birth_deleted
-    ),
+    )
+    .portable(),
 ];
 
 async fn founder(cx: &Ctx) -> Result<()> {

@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::churn::Observation;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::reissue_certificates;
 use crate::scenarios::shared::tls::{ask, plain, secret};
@@ -23,6 +23,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         tls
     )
     .every_version(),
+    scenario!(
+        Main,
+        "tls-clients",
+        "the client port takes the cluster's certificates, and refuses those of another cluster, none, and plain text",
+        clients
+    )
+    .portable()
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "tls-authority",
@@ -77,7 +85,7 @@ async fn tls(cx: &Ctx) -> Result<()> {
     let health = cx.kubectl.run_line(line).await?;
     ensure!(health.matches("is healthy").count() == 5, "{health}");
     other.converged(1, secs(60)).await?;
-    strangers(cx, &cluster).await?;
+    strangers(cx, &cluster, &PORTS).await?;
     for size in [3, 1] {
         cluster.scale(size, By::Scale).await?;
     }
@@ -86,15 +94,25 @@ async fn tls(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Checks that every port with mutual TLS refuses foreign clients.
-async fn strangers(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
+/// Only the client port, because the NetworkPolicy closes the others where it is enforced.
+async fn clients(cx: &Ctx) -> Result<()> {
+    let (cluster, other) = (cx.cluster("demo").with_tls(), cx.cluster("other").with_tls());
+    futures::try_join!(cluster.create(1), other.create(1))?;
+    strangers(cx, &cluster, &PORTS[..1]).await
+}
+
+/// The ports with mutual TLS, each with a path that it serves.
+const PORTS: [(u16, &str); 3] = [(2379, "/version"), (2380, "/members"), (2384, "/status")];
+
+/// Checks that these ports refuse foreign clients.
+async fn strangers(cx: &Ctx, cluster: &Cluster<'_>, ports: &[(u16, &str)]) -> Result<()> {
     let (own, agent) = (
         secret(cx, "demo-client-tls").await?,
         secret(cx, "demo-agent-tls").await?,
     );
     let other = secret(cx, "other-agent-tls").await?;
     let host = cluster.pod(0).await?.ip.context("no address")?;
-    for (port, path) in [(2379, "/version"), (2380, "/members"), (2384, "/status")] {
+    for &(port, path) in ports {
         let ask = async |certificate| ask(cx, &own["ca.crt"], certificate, &host, port, path).await;
         cx.step(format!(
             "port {port}: with the certificate of the cluster, of another one, and without"
@@ -106,10 +124,12 @@ async fn strangers(cx: &Ctx, cluster: &Cluster<'_>) -> Result<()> {
         }
         let plain = plain(&host, port, path).await;
         ensure!(plain.is_err(), "port {port} answers in plain text: {plain:?}");
+        if port == 2380 {
+            cx.step("port 2380 with the certificate for clients");
+            let answer = ask(Some(&own)).await;
+            ensure!(answer.is_err(), "a client is taken for a member: {answer:?}");
+        }
     }
-    cx.step("port 2380 with the certificate for clients");
-    let answer = ask(cx, &own["ca.crt"], Some(&own), &host, 2380, "/members").await;
-    ensure!(answer.is_err(), "a client is taken for a member: {answer:?}");
     Ok(())
 }
 

@@ -1,5 +1,6 @@
 //! Rollouts: of another etcd version, pod template or Muster release.
 
+mod chart_release;
 mod etcd_versions;
 mod from_release;
 mod minor_upgrades;
@@ -11,6 +12,7 @@ use crate::scenario::Scenario;
 
 pub(super) const SCENARIOS: &[&[Scenario]] = &[
     pod_template::SCENARIOS,
+    chart_release::SCENARIOS,
     etcd_versions::SCENARIOS,
     minor_upgrades::SCENARIOS,
     version_skew::SCENARIOS,

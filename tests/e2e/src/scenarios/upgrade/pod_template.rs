@@ -8,12 +8,15 @@ use serde_json::{Value, json};
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
+use crate::judge::Settled;
 use crate::pods::PodView;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps;
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Main, "rollout", "etcd options change under writes: every pod is replaced, and the members and the data stay", rollout).portable(),
     scenario!(
         Hard,
         "template-change",
@@ -29,6 +32,16 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .within(600),
 ];
+
+async fn rollout(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let before = cluster.create(3).await?;
+    cluster.put_data("before").await?;
+    let pods = cluster.pods().await?;
+    let writer = Writer::start(&cluster).await?;
+    steps::patch(&cluster, &json!({ "etcdOptions": ["--max-txn-ops=256"] })).await?;
+    rolled_out(&cluster, &pods, before, writer).await
+}
 
 async fn change(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
@@ -58,6 +71,16 @@ async fn change(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cx.fault(&format!("cont {} etcd", cluster.path(1))).await?;
+    rolled_out(&cluster, &pods, before, writer).await
+}
+
+/// Waits until these pods are replaced, and checks the members, the writes and the data.
+async fn rolled_out(
+    cluster: &Cluster<'_>,
+    pods: &BTreeMap<String, PodView>,
+    before: Settled,
+    writer: Writer,
+) -> Result<()> {
     until("every pod to be replaced", secs(300), async || {
         let now = cluster.pods().await?;
         let down: Vec<_> = now.values().filter(|pod| !pod.ready).map(|pod| &pod.name).collect();
@@ -75,7 +98,7 @@ async fn change(cx: &Ctx) -> Result<()> {
     .await?;
     let after = cluster.converged(3, secs(60)).await?;
     ensure!(after == before, "the members changed: {before:?}, {after:?}");
-    let report = writer.finish(&cluster).await?;
+    let report = writer.finish(cluster).await?;
     ensure!(
         report.longest_gap < secs(8),
         "no write for {} ms",

@@ -10,7 +10,7 @@ mod rotated_nodes;
 mod scale_down;
 mod subject;
 
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Variant, scenario};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -44,5 +44,5 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         killed_nodes::alone
     )
     .alone()
-    .within(720),
+    .within(720).per_commit(&[Variant::Default]),
 ];
