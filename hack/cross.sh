@@ -26,7 +26,7 @@ for_platform() {
 		no_platform "$linker is missing, which links for $PLATFORM (Debian: apt-get install gcc-${processor/_/-}-linux-gnu libc6-dev-${PLATFORM#*/}-cross)"
 	rustup target add "$TARGET" >&2 || no_platform "rustup cannot add Rust's standard library for $PLATFORM"
 	triple=${TARGET//-/_}
-	export "CARGO_TARGET_${triple^^}_LINKER=$linker" "CC_$triple=$linker" GOARCH="${PLATFORM#*/}"
+	export "CARGO_TARGET_${triple^^}_LINKER=$linker" "CC_$triple=$linker"
 }
 
 # static_flags: RUSTFLAGS for a binary that needs no C library. Panics name source files, so this machine's folders get fixed names.

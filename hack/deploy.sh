@@ -3,6 +3,7 @@
 #
 #   hack/deploy.sh install|remove
 #
+# CONTEXT      another context than the current one
 # REGISTRY     where the images are pushed, and the nodes pull them from
 # PULL_SECRET  a Secret in muster-system with which the nodes pull the operator's image
 # TIMEOUT      how long to wait for the operator   default: 180s
@@ -12,44 +13,39 @@ export CARGO_PROFILE_RELEASE_LTO=${CARGO_PROFILE_RELEASE_LTO:-fat}
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=hack/publish.sh
 source hack/publish.sh
+# shellcheck source=hack/context.sh
+source hack/context.sh
 
 NAMESPACE=muster-system
 
-# The context is fixed at the start: the build takes minutes, in which another shell may switch it.
-kc() { kubectl --context "$context" "$@"; }
-
 need_cluster() {
 	local release
-	command -v kubectl >/dev/null || die "kubectl is not in PATH: install it (https://kubernetes.io/docs/tasks/tools/)"
-	context=$(kubectl config current-context) || die "select a cluster with 'kubectl config use-context NAME'"
+	need_kubectl
+	# The context is fixed at the start: the build takes minutes, in which another shell may switch it.
+	CONTEXT=${CONTEXT:-$(kubectl config current-context)} || die "select a cluster with 'kubectl config use-context NAME'"
 	release=$(kc --request-timeout 20s -n "$NAMESPACE" get deployment muster-operator --ignore-not-found \
-		-o 'jsonpath={.metadata.annotations.meta\.helm\.sh/release-name}') || die "cannot read from the cluster of context $context"
-	[[ -z $release ]] || die "the Helm release $release manages the operator in context $context: use helm upgrade or helm uninstall"
-	stage "kubectl context: $context"
-}
-
-# The platforms of the cluster's nodes that Muster can be built for.
-node_platforms() {
-	kc get nodes -o 'jsonpath={range .items[*].status.nodeInfo}{.operatingSystem}/{.architecture}{"\n"}{end}' |
-		grep -xE 'linux/(amd64|arm64)' | sort -u
+		-o 'jsonpath={.metadata.annotations.meta\.helm\.sh/release-name}') || die "cannot read from the cluster of context $CONTEXT"
+	[[ -z $release ]] || die "the Helm release $release manages the operator in context $CONTEXT: use helm upgrade or helm uninstall"
+	stage "kubectl context: $CONTEXT"
 }
 
 install_operator() {
-	local platforms manifests
+	local manifests
 	need_registry
 	need_cluster
 	[[ -z ${PULL_SECRET:-} ]] || kc -n "$NAMESPACE" get secret "$PULL_SECRET" >/dev/null ||
 		die "PULL_SECRET=$PULL_SECRET must name a Secret in the namespace $NAMESPACE: see docs/getting-started/install.md"
-	mapfile -t platforms < <(node_platforms)
-	((${#platforms[@]})) || die "found no linux/amd64 or linux/arm64 node in context $context"
-	hack/prerequisites.sh images
-	# Not the tag of a release, which this must not overwrite.
-	push_images "$VERSION-$(git describe --always --match='' --dirty 2>/dev/null || echo dev)" "${platforms[@]}"
+	[[ -z $(kc get deployments --all-namespaces --selector "$GUEST" --output name) ]] ||
+		die "the operator of 'make demo' or 'make e2e' is running, and two must not watch one namespace: run 'make clean-up CONTEXT=$CONTEXT' first"
+	find_platforms
+	push_images "$(work_tree_tag)" "${PLATFORMS[@]}"
 	write_manifests out/deploy
 
 	stage "installing the operator"
-	mapfile -t manifests < <(operator_manifests out/deploy kc)
+	lines manifests < <(operator_manifests out/deploy kc)
 	kc apply --server-side -f out/deploy/crd.yaml -f out/deploy/namespace.yaml "${manifests[@]}"
+	# CRDs that a demo left now belong to this installation.
+	kc label -f out/deploy/crd.yaml "$GUEST-" >/dev/null
 	# A patch, so that the next apply keeps it.
 	[[ -z ${PULL_SECRET:-} ]] || kc -n "$NAMESPACE" patch deployment muster-operator \
 		--patch "{\"spec\":{\"template\":{\"spec\":{\"imagePullSecrets\":[{\"name\":\"$PULL_SECRET\"}]}}}}"
@@ -62,7 +58,7 @@ install_operator() {
 remove_operator() {
 	local manifests
 	need_cluster
-	mapfile -t manifests < <(operator_manifests deploy kc)
+	lines manifests < <(operator_manifests deploy kc)
 	kc delete --ignore-not-found "${manifests[@]}"
 	say "the operator is removed. The etcd clusters keep running; their CRDs and the namespace $NAMESPACE remain"
 }

@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # What the scripts here share. Each is started from anywhere and works in the
 # work tree that it lies in.
+#
+# The scripts behind `make images`, `make deploy` and CONTEXT= also run on macOS, with bash 3.2 and without GNU's tools.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034 # for those who source this
@@ -9,15 +11,17 @@ cd "$ROOT" || exit 1
 CACHE=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}
 # shellcheck disable=SC2034 # for those who source this
 VERSION=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
-export MUSTER_STARTED=${MUSTER_STARTED:-$EPOCHSECONDS}
+export MUSTER_STARTED=${MUSTER_STARTED:-$(date +%s)}
 # The linker's pass over a whole program makes it a fifth smaller, and takes as long as all the rest: release images have it.
 export CARGO_PROFILE_RELEASE_LTO=${CARGO_PROFILE_RELEASE_LTO:-off}
+# The flags of the test cluster's programs. With the same ones, Go compiles each package once.
+GO_FLAGS=(-trimpath -buildvcs=false -gcflags=all=-dwarf=false)
 
 say() { printf '==> %s\n' "$*" >&2; }
 
 # A line of progress, with the time since the outermost script started.
 stage() {
-	local elapsed=$((EPOCHSECONDS - MUSTER_STARTED))
+	local elapsed=$(($(date +%s) - MUSTER_STARTED))
 	say "$(printf '[%d:%02d]' $((elapsed / 60)) $((elapsed % 60))) $*"
 }
 
@@ -39,7 +43,7 @@ go_program() {
 		trap 'rm -rf "$folder"' EXIT
 		modules=$(go env GOMODCACHE)
 		for package in "${@:3}"; do
-			CGO_ENABLED=0 GOBIN='' GOPATH=$folder GOMODCACHE=$modules go install -trimpath -ldflags="-s -w" "$package@$version" >&2
+			CGO_ENABLED=0 GOBIN='' GOPATH=$folder GOMODCACHE=$modules go install "${GO_FLAGS[@]}" -ldflags="-s -w" "$package@$version" >&2
 		done
 		# Programs for other machines are a folder further down. Another process may do the same at this moment: each file appears
 		# whole, and the program last.
@@ -65,6 +69,9 @@ packaged_program() {
 	fi
 	if [[ -f $prefix/installed ]]; then echo "$prefix/bin/$1"; else go_program "$1" "v$3" "$4"; fi
 }
+
+# lines ARRAY: reads its input into this array, as mapfile does in bash 4.
+lines() { IFS=$'\n' read -r -d '' -a "$1" || true; }
 
 k() { "$TESTBED" kubectl "$@"; }
 

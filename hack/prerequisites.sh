@@ -1,25 +1,29 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that a job needs, if it runs as root, and names everything else that is missing.
 #
-#   hack/prerequisites.sh [images|release|demo|checks|tests]     default: checks
+#   hack/prerequisites.sh [images|release|demo|checks|unit|tests]     default: checks
 #
 # images   compiling Muster, and building its images
 # release  that, and the linker for the other architecture
 # demo     images, and a minimal test cluster
 # checks   images, and the linters
-# tests    checks, a Lua client, and the complete test cluster
+# unit     checks, and a Lua client: all that the tests without root need
+# tests    that, and the complete test cluster
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=images/builder.sh
+source images/builder.sh
 
 JOB=${1:-checks}
 GO=1.26
 # command:package
-PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler buildah:buildah jq:jq git:git)
+PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler jq:jq git:git)
+[[ $JOB == unit ]] || find_builder >/dev/null || PACKAGES+=(buildah:buildah)
 case $JOB in
 images | demo) ;;
 checks) PACKAGES+=(shellcheck:shellcheck) ;;
-tests) PACKAGES+=(shellcheck:shellcheck luajit:luajit) ;;
+unit | tests) PACKAGES+=(shellcheck:shellcheck luajit:luajit) ;;
 release)
 	if [[ $(uname -m) == aarch64 ]]; then
 		PACKAGES+=("x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross")
@@ -27,7 +31,7 @@ release)
 		PACKAGES+=("aarch64-linux-gnu-gcc:gcc-aarch64-linux-gnu libc6-dev-arm64-cross")
 	fi
 	;;
-*) die "usage: prerequisites.sh [images|release|demo|checks|tests]" ;;
+*) die "usage: prerequisites.sh [images|release|demo|checks|unit|tests]" ;;
 esac
 
 have() { command -v "$1" >/dev/null; }
@@ -39,7 +43,7 @@ missing_packages() {
 	done
 	# etcd's protobuf definitions import this file.
 	[[ -f /usr/include/google/protobuf/descriptor.proto ]] || echo libprotobuf-dev
-	[[ $JOB != tests ]] || luajit -e 'require("cjson")' 2>/dev/null || echo lua-cjson
+	[[ ${PACKAGES[*]} != *luajit* ]] || luajit -e 'require("cjson")' 2>/dev/null || echo lua-cjson
 }
 
 # at_least WANTED HAVE
@@ -82,7 +86,7 @@ fi
 mapfile -t lacks < <(
 	((${#packages[@]} == 0)) || echo "these packages, by their Debian names (root installs them automatically): ${packages[*]}"
 	missing_toolchains
-	[[ $JOB != checks && $JOB != tests ]] || missing_linters
+	[[ ${PACKAGES[*]} != *shellcheck* ]] || missing_linters
 )
 status=0
 if ((${#lacks[@]})); then

@@ -56,7 +56,7 @@ package_chart deploy/etcd-chart
 
 push_images "$VERSION" linux/amd64 linux/arm64
 references=()
-for part in "${PARTS[@]}"; do references+=("${PUSHED[$part]}"); done
+for part in "${PARTS[@]}"; do references+=("$(image_of "$part")"); done
 for name in muster muster-etcd; do
 	stage "pushing oci://$REGISTRY/charts/$name:$VERSION"
 	references+=("$(push_chart "$name")")

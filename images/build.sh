@@ -2,129 +2,71 @@
 # Builds the images as archives in out/images: agent.tar, operator.tar and
 # backup.tar, for `ctr images import`, `kind load image-archive` or `docker load`.
 #
-#   images/build.sh [agent|operator|backup]...     default: all
+#   images/build.sh [agent|operator|backup|e2e]...     default: the first three
 #
-# No daemon is needed: buildah is used if it is there, else docker.
 # TAG         the images' tag            default: the workspace's version
 # REGISTRY    what precedes their names  default: registry.invalid/muster
-# BUILDER     buildah or docker          default: what is there
+# BUILDER     buildah, docker or podman  default: the first that works
+# COMPILE     host or container          default: host on Linux with Rust and Go
+# RUST_IMAGE, GO_IMAGE                   other base images for COMPILE=container, such as a mirror's
 # PLATFORM    linux/amd64 or linux/arm64 default: this machine's; the archives of another one are in a folder of their own,
 #             such as out/images/arm64
 # OUT         the folder for the archives instead
-# PROFILE     cargo's profile            default: release
+# PROFILE     cargo's profile            default: release; dev reuses what the tests have compiled
 set -euo pipefail
+export CARGO_PROFILE_RELEASE_LTO=${CARGO_PROFILE_RELEASE_LTO:-fat}
+# shellcheck source=hack/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../hack/lib.sh"
+# shellcheck source=images/builder.sh
+source images/builder.sh
 
-root=$(cd "$(dirname "$0")/.." && pwd)
-cd "$root"
-
-version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
-tag=${TAG:-$version}
-registry=${REGISTRY:-registry.invalid/muster}
-binaries=${CARGO_TARGET_DIR:-target}
-out=$root/out/images
-parts=("$@")
-[ ${#parts[@]} -gt 0 ] || parts=(agent operator backup)
-
-fail() {
-	echo "images/build.sh: $*" >&2
-	exit 1
-}
-
-# shellcheck source=hack/cross.sh
-source hack/cross.sh
-for_platform "${PLATFORM:-}"
-[ -z "$FOREIGN" ] || out=$out/${PLATFORM#*/}
+(($#)) || set -- agent operator backup
+tag=${TAG:-$VERSION}
+machine=linux/$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
+export PLATFORM=${PLATFORM:-$machine}
+[[ $PLATFORM == linux/amd64 || $PLATFORM == linux/arm64 ]] || die "PLATFORM is linux/amd64 or linux/arm64, not $PLATFORM"
+out=$ROOT/out/images
+[[ $PLATFORM == "$machine" ]] || out=$out/${PLATFORM#*/}
 out=${OUT:-$out}
-profile=${PROFILE:-release}
+revision=$(git describe --always --abbrev=40 --match='' --dirty=-changed 2>/dev/null || echo unknown)
 
-builder() {
-	if [ -n "${BUILDER:-}" ]; then
-		echo "$BUILDER"
-	elif command -v buildah >/dev/null; then
-		echo buildah
-	elif docker info >/dev/null 2>&1; then
-		echo docker
-	else
-		fail "neither buildah nor a docker daemon is there (Debian: apt-get install buildah)"
-	fi
-}
-
-# Static binaries: the images have no C library.
-compile() {
-	local packages=()
-	for part in "${parts[@]}"; do packages+=(-p "muster-$part"); done
-	RUSTFLAGS=$(static_flags) cargo build --locked --profile "$profile" --target "$TARGET" "${packages[@]}"
-}
-
-# The programs of an image.
-programs() {
-	case $1 in
-	agent) echo muster-agent muster-launcher ;;
-	backup) echo muster-backup age ;;
-	*) echo "muster-$1" ;;
-	esac
-}
-
-# The file of a program that is built.
-built() {
-	case $1 in
-	age) hack/age.sh ;;
-	*) echo "$binaries/$TARGET/$profile/$1" ;;
-	esac
-}
-
-# The folder that the container file sees holds the programs and nothing else.
-stage() {
-	local part=$1 context program
-	context=$out/context-$part
-	rm -rf "$context"
-	mkdir -p "$context"
-	for program in $(programs "$part"); do
-		cp "$(built "$program")" "$context/"
-		if readelf --program-headers "$context/$program" | grep -q INTERP; then
-			fail "$program is not static"
-		fi
-		[ -n "$FOREIGN" ] || "$context/$program" --version >/dev/null ||
-			fail "$program does not run; glibc 2.36 or newer is needed to build it"
-	done
-	echo "$context"
-}
-
-# The commit, with a word if the work tree has changes.
-revision() {
-	git describe --always --abbrev=40 --match='' --dirty=-changed 2>/dev/null || echo unknown
-}
-
-archive() {
-	local part=$1 context=$2 image=$registry/$1:$tag file=$out/$1.tar
-	local labels=(--label "org.opencontainers.image.version=$tag" --label "org.opencontainers.image.revision=$(revision)")
-	rm -f "$file"
-	case $(builder) in
-	buildah)
-		local buildah=(buildah --storage-driver vfs --root "$out/storage" --runroot "$out/run")
-		"${buildah[@]}" build --platform "$PLATFORM" --isolation chroot --format oci --timestamp 0 --identity-label=false --quiet \
-			"${labels[@]}" --tag "$image" --file "images/$part/Containerfile" "$context" >/dev/null
-		"${buildah[@]}" push --quiet "$image" "docker-archive:$file:$image"
-		;;
-	docker)
-		docker build --platform "$PLATFORM" --quiet "${labels[@]}" --tag "$image" --file "images/$part/Containerfile" "$context" >/dev/null
-		docker save --output "$file" "$image"
-		;;
-	*) fail "BUILDER is buildah or docker" ;;
-	esac
-}
-
-megabytes() {
-	awk -v bytes="$(stat -c %s "$1")" 'BEGIN { printf "%.1f MB", bytes / 1000000 }'
-}
-
+need_builder
 mkdir -p "$out"
-compile
-for part in "${parts[@]}"; do
-	context=$(stage "$part")
-	archive "$part" "$context"
-	for program in $(programs "$part"); do echo "$program  $(megabytes "$context/$program")"; done
-	echo "$registry/$part:$tag  $(megabytes "$out/$part.tar")  $out/$part.tar"
-	rm -rf "$context"
+work=$(mktemp -d "$out/work.XXXXXX")
+trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT
+builder=("$BUILDER")
+options=(--file "$ROOT/Containerfile" --platform "$PLATFORM"
+	--label "org.opencontainers.image.version=$tag" --label "org.opencontainers.image.revision=$revision")
+[[ $BUILDER != buildah ]] || options+=(--isolation chroot --format oci --timestamp 0 --identity-label=false)
+# With attestations, Docker makes an index of each image, which cannot be added to another index.
+export DOCKER_BUILDKIT=1 BUILDX_NO_DEFAULT_ATTESTATIONS=1
+
+if compiles_on_host; then
+	context=$work/programs
+	images/compile.sh rust "$context" "$@"
+	images/compile.sh go "$context" "$@"
+	options+=(--quiet --build-arg PROGRAMS=prebuilt)
+	# Nothing is worth caching, and this driver works everywhere.
+	[[ $BUILDER != buildah ]] || builder+=(--storage-driver vfs --root "$work/storage" --runroot "$work/run")
+else
+	say "compiling in a container, with $BUILDER"
+	context=$ROOT
+	options+=(--build-arg "PARTS=$*")
+	for name in PROFILE CARGO_PROFILE_RELEASE_LTO RUST_IMAGE GO_IMAGE; do
+		[[ -z ${!name:-} ]] || options+=(--build-arg "$name=${!name}")
+	done
+	[[ $BUILDER != buildah ]] || options+=(--layers)
+fi
+
+for part in "$@"; do
+	image=${REGISTRY:-registry.invalid/muster}/$part:$tag
+	file=$out/$part.tar
+	rm -f "$file"
+	"${builder[@]}" build "${options[@]}" --target "$part" --tag "$image" "$context" >&2
+	if [[ $BUILDER == buildah ]]; then
+		"${builder[@]}" push --quiet "$image" "docker-archive:$file:$image"
+	else
+		"$BUILDER" save --output "$file" "$image"
+	fi
+	echo "$image  $(wc -c <"$file" | awk '{ printf "%.1f MB", $1 / 1000000 }')  $file"
 done
-rm -rf "$out/storage" "$out/run"

@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# Compiles the static programs of some images into a folder. It runs on a Linux host, and in the stages of the Containerfile.
+#
+#   images/compile.sh rust|go FOLDER IMAGE...     PLATFORM and PROFILE are described in images/build.sh
+set -euo pipefail
+# shellcheck source=hack/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../hack/lib.sh"
+# shellcheck source=hack/cross.sh
+source hack/cross.sh
+
+(($# >= 3)) || die "usage: compile.sh rust|go FOLDER IMAGE..."
+folder=$(realpath -m "$2")
+parts=("${@:3}")
+built=${CARGO_TARGET_DIR:-target}
+
+is_static() { [[ $(readelf --program-headers "$1") != *INTERP* ]]; }
+
+# link_test_builds PROGRAM...: uses what `cargo test --workspace` has compiled, so that no dependency is compiled again.
+link_test_builds() {
+	local program
+	[[ -z $FOREIGN ]] || die "PROFILE=dev builds only for this machine: use PROFILE=demo for $PLATFORM"
+	for program in "$@"; do
+		# Cargo does not notice a wrapper, but it links a program again whose file is missing.
+		[[ ! -f $built/$program ]] || is_static "$built/$program" || find "$built/deps" -samefile "$built/$program" -delete
+	done
+	RUSTC_WRAPPER=$ROOT/images/link-static.sh cargo build --locked --workspace "${@/#/--bin=}"
+}
+
+compile_rust() {
+	local program programs=("${parts[@]/#/muster-}") profile=${PROFILE:-release}
+	[[ " ${parts[*]} " != *" agent "* ]] || programs+=(muster-launcher)
+	for_platform "${PLATFORM:-}"
+	if [[ $profile == dev ]]; then
+		built=$built/debug
+		link_test_builds "${programs[@]}"
+	else
+		built=$built/$TARGET/$profile
+		RUSTFLAGS=$(static_flags) cargo build --locked --profile "$profile" --target "$TARGET" "${parts[@]/#/--package=muster-}"
+	fi
+	for program in "${programs[@]}"; do
+		install -m 755 "$built/$program" "$folder/"
+		[[ $profile != dev ]] || strip "$folder/$program"
+		is_static "$folder/$program" || die "$program is not static"
+		[[ -n $FOREIGN ]] || "$folder/$program" --version >/dev/null ||
+			die "$program does not run; glibc 2.36 or newer is needed to build it"
+	done
+}
+
+compile_go() {
+	local part age
+	[[ -z ${PLATFORM:-} || ${PLATFORM#*/} == "$(go env GOHOSTARCH)" ]] || export GOARCH=${PLATFORM#*/}
+	for part in "${parts[@]}"; do
+		case $part in
+		backup)
+			age=$(hack/age.sh)
+			install -m 755 "$age" "$folder/"
+			;;
+		e2e)
+			CGO_ENABLED=0 go build -C tests/testbed/build/kube "${GO_FLAGS[@]}" -ldflags="-s -w" -o "$folder/kubectl" k8s.io/kubernetes/cmd/kubectl
+			chmod 755 "$folder/kubectl"
+			;;
+		esac
+	done
+}
+
+mkdir -p "$folder"
+"compile_$1"
