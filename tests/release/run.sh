@@ -4,25 +4,10 @@
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../../hack/lib.sh"
+# shellcheck source=tests/release/lib.sh
+source tests/release/lib.sh
 
-USER_NAME=muster
-PASSWORD=muster-secret
 RELEASE=out/release
-
-# refused MESSAGE COMMAND...: the command must fail, and say this
-refused() {
-	local output
-	if output=$("${@:2}" 2>&1); then die "'${*:2}' succeeded"; fi
-	[[ $output == *"$1"* ]] || die "'${*:2}' did not say '$1': $output"
-}
-
-# same WHAT EXPECTED FOUND
-same() { [[ $2 == "$3" ]] || die "$1: expected '$2', found '$3'"; }
-
-pull_secret() {
-	kubectl create namespace "$1"
-	kubectl -n "$1" create secret docker-registry registry --docker-server="$host" --docker-username="$USER_NAME" --docker-password="$PASSWORD"
-}
 
 etcdctl() { kubectl -n "$1" exec etcd-0 -c etcd -- etcdctl "${@:2}"; }
 
@@ -189,21 +174,10 @@ test_helm() {
 	refused "helm uninstall" make undeploy
 }
 
-if "$TESTBED" status >/dev/null 2>&1; then die "this test needs a new test cluster: run 'make bed-down' first"; fi
-hack/prerequisites.sh demo
+start_with_registry --minimal
 helm=$(command -v helm || hack/helm.sh)
 cosign=$(hack/cosign.sh)
-work=$(mktemp -d)
-trap 'rm -rf "$work"; [[ ${BED:-} == keep ]] || "$TESTBED" down' EXIT
-"$TESTBED" up --minimal
-eval "$("$TESTBED" env)"
-registry=$("$TESTBED" registry up)
-read -r host ca <<<"$registry"
-REGISTRY=$host/muster
-# Credentials and trust for this run only. Downloads still need the machine's own CAs.
-cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$ca" >"$work/ca.crt"
-echo "{}" >"$work/buildah.json"
-export SSL_CERT_FILE=$work/ca.crt REGISTRY_AUTH_FILE=$work/buildah.json HELM_REGISTRY_CONFIG=$work/helm.json
+export HELM_REGISTRY_CONFIG=$work/helm.json
 export DOCKER_CONFIG=$work/docker SIGNING_KEY=$work/release.key COSIGN_PASSWORD=key-secret
 "$cosign" generate-key-pair --output-key-prefix "$work/release"
 
