@@ -1,8 +1,11 @@
 # `make help` lists the targets. Their settings:
 #
+# CONTEXT=name           demo, e2e, clean-up: work as a guest in the cluster of this kubectl context; deploy, undeploy: use it
+# STORAGE_CLASS=name     demo, e2e with CONTEXT: the class of the volumes, if not the default one
+# STAGES=name[,name]     test: only these stages; hack/test.sh lists them
 # SCENARIO=name[,name]   e2e: only these scenarios
 # AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
-# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA)
+# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA or CONTEXT)
 # ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
 #                        faults: also mixed, mixed-3.7, all
 #                        users, replay, archive: one of these names (default: each minor version)
@@ -23,10 +26,12 @@
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
+# BUILDER=docker         images: buildah, docker or podman (default: the first that works)
+# COMPILE=container      images: compile in the Containerfile (default: host, on Linux with Rust and Go)
 # KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 and 1.37 are built from source
 #                        (default: 1.34 with micromamba, else 1.35)
-# REGISTRY=host/path     deploy, release, images: where the images are pushed
-# PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image
+# REGISTRY=host/path     deploy, release, images, and demo and e2e with CONTEXT: where the images are pushed
+# PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image; demo, e2e with CONTEXT: also NAMESPACE/NAME
 # URL=address            release, plugin-archive: where the archives will be published
 # SIGNING_KEY=file       release: a cosign key, or keyless (default: a key that the first release creates)
 # CHECKS="bans licenses sources"  deny: only the checks that need no network (default: all, with the advisories)
@@ -40,7 +45,7 @@ MAKEFLAGS += --no-print-directory
 
 SCENARIO ?=
 AREA ?=
-SUITE ?= $(if $(AREA),all,main)
+SUITE ?= $(if $(AREA)$(guest),all,main)
 ETCD ?=
 CASE ?=
 TLS ?=
@@ -60,6 +65,8 @@ CHECKS ?=
 BED ?= as-found
 export BED
 
+# An empty CONTEXT on the command line is a mistake, and must not start or remove the local test cluster.
+guest := $(CONTEXT)$(filter command,$(origin CONTEXT))
 testbed := tests/testbed/testbed
 e2e := target/debug/muster-e2e
 # With a package instead of the workspace, cargo would choose other features, and compile most dependencies again.
@@ -73,22 +80,12 @@ etcd_minors = $(or $(ETCD),newest-3.5 default newest-3.7)
 ##@ Start here
 
 .PHONY: demo
-demo: ## start a local Kubernetes, and scale a cluster from 3 to 5 members and back (Linux, root)
-	@hack/demo.sh
+demo: ## start a local Kubernetes, and scale a cluster from 3 to 5 members and back (Linux, root; or CONTEXT= on any system)
+	@hack/$(if $(guest),guest/)demo.sh
 
 .PHONY: test
-test: ## run what CI runs: verify, unit, users, replay, archive, faults-quick, the e2e suite ci and a minute of churn (Linux, root; removes the test cluster)
-	@hack/prerequisites.sh tests
-	$(call say,test: checks$(comma) unit tests$(comma) faults$(comma) then end to end on a real Kubernetes)
-	@$(MAKE) verify
-	@$(MAKE) bed-build
-	@$(MAKE) unit
-	@$(MAKE) users ETCD=default
-	@$(MAKE) replay
-	@$(MAKE) archive ETCD=default
-	@$(MAKE) faults-quick
-	@export PROFILE=quick; { $(MAKE) e2e BED=keep SUITE=ci JOBS=3 && $(MAKE) churn BED=down MINUTES=1; } \
-		|| { $(testbed) down; exit 1; }
+test: ## run what CI runs, and print each stage's time (STAGES=; Linux; some stages need root; removes the test cluster)
+	@hack/test.sh $(subst $(comma), ,$(STAGES))
 
 ##@ Install and release
 
@@ -131,7 +128,11 @@ golden: ## regenerate the golden files of the core, slow disks, certificates, st
 ##@ Checks that change no file
 
 .PHONY: verify
-verify: verify-format verify-clippy verify-tidy verify-docs verify-generated verify-shell verify-workflows book ## check format, clippy, style, links, generated files, scripts, workflows and the book
+verify: lint verify-clippy verify-tidy verify-docs verify-generated ## check format, clippy, style, links, generated files, scripts, workflows and the book
+
+# The checks that compile nothing. `make test` gets verify-tidy and verify-generated from the unit tests, which include both.
+.PHONY: lint
+lint: verify-format verify-shell verify-workflows book
 
 .PHONY: verify-format
 verify-format:
@@ -165,7 +166,7 @@ verify-generated:
 verify-shell:
 	$(call say,verify: shell scripts)
 	cd tests/testbed && shellcheck -x testbed lib/cni-bridge lib/kube
-	shellcheck -x hack/*.sh images/*.sh tests/monitoring/*.sh tests/release/*.sh .ci/run
+	shellcheck -x hack/*.sh hack/guest/*.sh images/*.sh tests/monitoring/*.sh tests/release/*.sh .ci/run
 	@twice=$$(sed -n 's/^\([a-z_]*\)() {.*/\1/p' tests/testbed/testbed tests/testbed/lib/*.sh | sort | uniq -d); \
 		[ -z "$$twice" ] || { echo "tests/testbed: these functions are defined twice:" $$twice >&2; exit 1; }
 
@@ -173,6 +174,7 @@ verify-shell:
 verify-workflows:
 	$(call say,verify: workflows)
 	"$$(hack/actionlint.sh)" .github/workflows/*.yml
+	diff <(hack/test.sh --list | sort) <(sed -n 's/^ *stages: //p' .github/workflows/test.yml | tr , '\n' | sort)
 
 .PHONY: deny
 deny: ## check the dependencies' licences, versions and advisories against deny.toml (CHECKS=; needs cargo-deny)
@@ -182,9 +184,17 @@ deny: ## check the dependencies' licences, versions and advisories against deny.
 ##@ Tests
 
 .PHONY: unit
-unit: ## run all unit tests, the golden scenarios and the short searches of the model
+unit: rust-tests go-tests monitoring-tests ## run all unit tests, the golden scenarios and the short searches of the model
+
+.PHONY: rust-tests
+rust-tests:
 	$(call say,unit: the workspace)
 	cargo test --locked --workspace
+
+.PHONY: go-tests
+go-tests:
+	$(call say,unit: the provisioner of the test cluster)
+	cd tests/testbed/build/provisioner && go vet ./...
 	$(call say,unit: the checker of churn histories)
 	cd tests/churn-check && go test ./...
 	$(call say,unit: the load of bench-clients)
@@ -193,7 +203,6 @@ unit: ## run all unit tests, the golden scenarios and the short searches of the 
 	helm=$$(hack/helm.sh); cd tests/chart && go vet ./... && MUSTER_HELM=$$helm go test -count=1 ./...
 	$(call say,unit: the health checks for Argo CD and Flux)
 	cd tests/gitops && go vet ./... && go test -count=1 ./...
-	@$(MAKE) monitoring-tests
 
 .PHONY: monitoring-tests
 monitoring-tests: ## test the alerts of deploy/monitoring with promtool
@@ -275,14 +284,18 @@ faults: ## inject every fault at every step, with real agents and etcd but no Ku
 faults-quick: ## run a sample of the fault cases that includes each fault
 	$(call say,faults: each fault)
 	@$(call program,muster-agent muster-launcher muster-faults)
-	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick
+	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick $(if $(ETCD),--etcd $(ETCD))
 
 .PHONY: e2e
-e2e: ## run scenarios on the test cluster (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root)
+e2e: ## run scenarios on the test cluster (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root), or the portable ones in CONTEXT=
+ifneq ($(guest),)
+	@hack/guest/e2e.sh $(JOBS) $(e2e_selection)
+else
 	$(call say,e2e: $(or $(SCENARIO),the $(SUITE) suite$(if $(AREA), of $(AREA)))$(if $(ETCD), with etcd $(ETCD))$(if $(filter 0,$(TLS)), and plain text))
 	@$(call program,muster-e2e kubectl-muster)
 	@hack/e2e-programs.sh $(e2e_selection)
 	@hack/on-bed.sh $(e2e) run --jobs $(JOBS) $(e2e_selection)
+endif
 
 .PHONY: e2e-list
 e2e-list: ## list the scenarios with their areas and tiers
@@ -301,6 +314,10 @@ drill: ## run random disasters and mistakes, and check the data against the stat
 .PHONY: release-test
 release-test: ## test deploy, undeploy and release, with a password-protected registry and a new test cluster (Linux, root)
 	@tests/release/run.sh
+
+.PHONY: guest-test
+guest-test: ## test demo, e2e and clean-up with CONTEXT, on a new test cluster with its registry (Linux, root)
+	@tests/release/guest.sh
 
 .PHONY: skew
 skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
@@ -373,12 +390,16 @@ bench-usage: ## measure the time and memory of `kubectl muster usage` against a 
 ##@ Images and the test cluster
 
 .PHONY: images
-images: ## build out/images/: agent.tar, operator.tar and backup.tar (PLATFORM=linux/arm64; Linux)
+images: ## build out/images/: agent.tar, operator.tar and backup.tar (PLATFORM= BUILDER= COMPILE=)
 	images/build.sh
 
 .PHONY: images-compare
 images-compare: ## check that the images are reproducible, by building this commit in two folders
 	images/compare.sh
+
+.PHONY: images-both-ways
+images-both-ways: ## check that compiling on the host and in a container gives images with the same contents (Linux)
+	images/compare-ways.sh
 
 .PHONY: plugin-archive
 plugin-archive: ## build out/plugin/: the kubectl plugin as an archive, and its manifest for krew (URL= PLATFORMS="linux-amd64 linux-arm64")
@@ -408,8 +429,13 @@ bed-down: ## remove the test cluster
 	@$(testbed) down
 
 .PHONY: clean-up
-clean-up: bed-down ## remove the test cluster and out/ (compiled programs stay)
+clean-up: ## remove the test cluster and out/ (compiled programs stay), or what demo and e2e created in CONTEXT=
+ifneq ($(guest),)
+	@hack/guest/clean-up.sh
+else
+	@$(testbed) down
 	rm -rf out
+endif
 
 .PHONY: prerequisites
 prerequisites: ## install the missing packages (as root), or list them

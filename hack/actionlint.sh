@@ -4,4 +4,4 @@ set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-go_program actionlint v1.7.12 github.com/rhysd/actionlint/cmd/actionlint
+packaged_program actionlint actionlint 1.7.12 github.com/rhysd/actionlint/cmd/actionlint

@@ -22,6 +22,19 @@ jobs:
           - name: oldest supported Kubernetes
             command: make e2e SUITE=ci JOBS=3
             kubernetes: "1.29"
+          - name: newest Kubernetes
+            command: make e2e SUITE=ci JOBS=3
+            kubernetes: "1.37"
+          - name: etcd 3.5
+            command: make e2e SUITE=main JOBS=3 ETCD=newest-3.5 && make faults ETCD=newest-3.5
+          - name: etcd 3.7
+            command: make e2e SUITE=main JOBS=3 ETCD=newest-3.7 && make faults ETCD=newest-3.7
+          - name: an early etcd 3.5
+            command: make e2e users replay archive faults-quick SUITE=ci JOBS=3 ETCD=pinned
+          - name: images from the host and from a container
+            command: make images-both-ways
+          - name: demo and scenarios as a guest
+            command: make guest-test
           - name: churn
             command: make churn MINUTES=30 SEED=1,2,3
           - name: plugin
@@ -52,43 +65,13 @@ jobs:
         with:
           fetch-depth: 0
 
-      - uses: actions/setup-go@v6
+      - uses: ./.github/actions/setup
         with:
-          go-version: "1.26"
-          cache: false
+          cache: nightly${{ matrix.kubernetes }}
 
-      - name: Install the Rust of rust-toolchain.toml
-        run: rustup toolchain install
-
-      # It installs the Kubernetes versions that are not built from source.
-      - if: matrix.kubernetes
-        uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/as-root
         with:
-          init-shell: none
-
-      # The test workflow saves this cache.
-      - uses: actions/cache/restore@v5
-        with:
-          path: ~/.cache/muster
-          key: muster-${{ runner.arch }}-${{ hashFiles('tests/testbed/build/**', 'tests/testbed/lib/settings.sh') }}
-
-      - name: ${{ matrix.command }}
-        run: sudo --preserve-env env "HOME=$HOME" "PATH=$PATH" bash -c 'make prerequisites bed-build && ${{ matrix.command }}'
-
-      - name: Make the logs readable
-        if: failure()
-        run: test ! -d out || sudo chown -R "$(id -u)" out
-
-      - name: Keep the logs
-        if: failure()
-        uses: actions/upload-artifact@v6
-        with:
-          name: logs-${{ strategy.job-index }}
-          path: |
-            out/faults
-            out/e2e
-          if-no-files-found: ignore
-          retention-days: 14
+          command: make prerequisites bed-build && ${{ matrix.command }}
 
   without-cluster:
     strategy:

@@ -1,4 +1,4 @@
-# `make test` for every change: checks, unit tests, fault cases, and end to end on a real Kubernetes.
+# `make test` for every change, with its stages in parallel jobs, and the demo and the portable scenarios on kind.
 #
 # It assumes
 # - a virtual machine: the test bed makes network namespaces, mounts and cgroups, which a container may not do;
@@ -20,58 +20,59 @@ concurrency:
   group: test-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  CARGO_INCREMENTAL: "0"
+  CARGO_PROFILE_DEV_DEBUG: "0"
+
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      # `make lint` checks that each stage of hack/test.sh is here.
+      matrix:
+        include:
+          - name: checks
+            stages: lint,clippy,rustdoc,go-tests
+          - name: unit
+            stages: unit
+          - name: real-etcd
+            stages: users,replay,archive
+          - name: faults
+            stages: faults
+          - name: cluster
+            stages: scenarios,churn,healing
+    name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    env:
-      CARGO_INCREMENTAL: "0"
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-
-      - uses: actions/setup-go@v6
+      - uses: ./.github/actions/setup
         with:
-          go-version: "1.26"
-          cache: false
-
-      - name: Install the Rust of rust-toolchain.toml
-        run: rustup toolchain install
-
-      # Kubernetes and etcd are built from source, which is slow without the cache.
-      - id: cached
-        uses: actions/cache/restore@v5
+          cache: ${{ matrix.name }}
+      - uses: ./.github/actions/as-root
         with:
-          path: ~/.cache/muster
-          key: muster-${{ runner.arch }}-${{ hashFiles('tests/testbed/build/**', 'tests/testbed/lib/settings.sh') }}
+          command: make test STAGES=${{ matrix.stages }}
 
-      # Root keeps this user's HOME and PATH, and with them Rust, Go and the cache.
-      - name: Build the test bed
-        run: |
-          sudo --preserve-env env "HOME=$HOME" "PATH=$PATH" make prerequisites bed-build
-          sudo chown -R "$(id -u)" ~/.cache/muster
-
-      # Here and not at the end, so that a failed test does not cost the next run its cache.
-      - if: steps.cached.outputs.cache-hit != 'true'
-        uses: actions/cache/save@v5
+  # As on a laptop: Docker compiles, nothing runs as root, and the nodes have cgroup v2.
+  kind:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      BUILDER: docker
+      COMPILE: container
+      PROFILE: demo
+    steps:
+      - uses: actions/checkout@v6
+      - uses: helm/kind-action@v1
         with:
-          path: ~/.cache/muster
-          key: ${{ steps.cached.outputs.cache-primary-key }}
-
-      - name: make test
-        run: sudo --preserve-env env "HOME=$HOME" "PATH=$PATH" make test
-
-      - name: Make the logs readable
-        if: failure()
-        run: test ! -d out || sudo chown -R "$(id -u)" out
-
-      - name: Keep the logs
-        if: failure()
+          cluster_name: muster
+      - run: make demo CONTEXT=kind-muster
+      - run: make clean-up CONTEXT=kind-muster
+      - run: make e2e CONTEXT=kind-muster JOBS=2
+      - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: logs
-          path: |
-            out/faults
-            out/e2e
-            out/churn
+          name: logs-kind
+          path: out/e2e
           if-no-files-found: ignore
           retention-days: 14
