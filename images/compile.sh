@@ -13,7 +13,8 @@ folder=$(realpath -m "$2")
 parts=("${@:3}")
 built=${CARGO_TARGET_DIR:-target}
 
-is_static() { [[ $(readelf --program-headers "$1") != *INTERP* ]]; }
+# file_of PROGRAM
+file_of() { if [[ ${PROFILE:-} == dev ]]; then echo "$built/static/${1//-/_}"; else echo "$built/$1"; fi; }
 
 # link_test_builds PROGRAM...: uses what `cargo test --workspace` has compiled, so that no dependency is compiled again.
 link_test_builds() {
@@ -21,9 +22,9 @@ link_test_builds() {
 	[[ -z $FOREIGN ]] || die "PROFILE=dev builds only for this machine: use PROFILE=demo for $PLATFORM"
 	for program in "$@"; do
 		# Cargo does not notice a wrapper, but it links a program again whose file is missing.
-		[[ ! -f $built/$program ]] || is_static "$built/$program" || find "$built/deps" -samefile "$built/$program" -delete
+		[[ ! -f $built/$program || $(file_of "$program") -nt $built/$program ]] || find "$built/deps" -samefile "$built/$program" -delete
 	done
-	RUSTC_WRAPPER=$ROOT/images/link-static.sh cargo build --locked --workspace "${@/#/--bin=}"
+	STATIC_PROGRAMS=$* RUSTC_WRAPPER=$ROOT/images/link-static.sh cargo build --locked --workspace "${@/#/--bin=}"
 }
 
 compile_rust() {
@@ -38,9 +39,8 @@ compile_rust() {
 		RUSTFLAGS=$(static_flags) cargo build --locked --profile "$profile" --target "$TARGET" "${parts[@]/#/--package=muster-}"
 	fi
 	for program in "${programs[@]}"; do
-		install -m 755 "$built/$program" "$folder/"
-		[[ $profile != dev ]] || strip "$folder/$program"
-		is_static "$folder/$program" || die "$program is not static"
+		install -m 755 "$(file_of "$program")" "$folder/$program"
+		[[ $(readelf --program-headers "$folder/$program") != *INTERP* ]] || die "$program is not static"
 		[[ -n $FOREIGN ]] || "$folder/$program" --version >/dev/null ||
 			die "$program does not run; glibc 2.36 or newer is needed to build it"
 	done
