@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use crate::ctx::Ctx;
 use crate::judge::{self, Settled};
 use crate::pods::PodView;
-use crate::wait::{secs, until, until_every};
+use crate::wait::{secs, until};
 use crate::world::etcd_cluster_resource;
 
 /// The label that names the cluster of a pod.
@@ -192,10 +192,7 @@ impl<'a> Cluster<'a> {
     /// Waits until etcd and Kubernetes agree on exactly `size` seats.
     pub(crate) async fn converged(&self, size: u32, limit: Duration) -> Result<Settled> {
         let what = format!("{} to have exactly {size} members", self.name);
-        until_every(&what, limit, Duration::from_millis(60), async || {
-            judge::look(self, size).await
-        })
-        .await
+        until(&what, limit, async || judge::look(self, size).await).await
     }
 
     /// Waits with `kubectl wait`, as a script does, and then checks at once that etcd has exactly these members.

@@ -1,5 +1,5 @@
-//! The invariants of every scenario, checked ten times a second: one cluster ID, one member for each seat, no more pods reported
-//! as ready than exist, and no cluster reported as ready against etcd's own view.
+//! The invariants of every scenario, checked up to ten times a second: one cluster ID, one member for each seat, no more pods
+//! reported as ready than exist, and no cluster reported as ready against etcd's own view.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::cluster::{CLUSTER_LABEL, service_host};
 use crate::etcd::{Clients, Member, View, seat_name};
+use crate::wait::pause;
 use crate::world::etcd_cluster_resource;
 
 /// The time from one sample to the next, of one scenario alone.
@@ -209,16 +210,19 @@ pub(crate) async fn run(client: kube::Client, namespace: String, watch: Rc<Watch
     let etcd = Clients::with_patience(Duration::from_millis(600));
     loop {
         let start = Instant::now();
+        let mut listing = Duration::ZERO;
         // While the API server is away there is nothing to compare.
         if !watch.paused.get()
             && let Ok(objects) = objects(&client, &namespace).await
         {
+            listing = start.elapsed();
             check_ready(&watch, &objects);
             let views = check_etcd(&watch, &etcd, &client, &namespace, &objects.pods).await;
             check_claims(&watch, &objects.clusters, &views);
             watch.samples.set(watch.samples.get() + 1);
         }
-        tokio::time::sleep(interval.saturating_sub(start.elapsed()).max(Duration::from_millis(20))).await;
+        let rest = pause(interval, listing).saturating_sub(start.elapsed());
+        tokio::time::sleep(rest.max(Duration::from_millis(20))).await;
     }
 }
 

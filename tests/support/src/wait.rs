@@ -13,15 +13,20 @@ pub const fn secs(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
 
+/// The pause after a check that `took` so long. It grows on a busy machine, so that polling leaves the CPU to what is tested.
+pub fn pause(interval: Duration, took: Duration) -> Duration {
+    (took * 8).clamp(interval, interval * 5)
+}
+
 /// Asks until the answer is a value; an `Err` says what is still missing.
 ///
 /// # Errors
 /// There was no value within `limit`.
 pub async fn until<T>(what: &str, limit: Duration, probe: impl AsyncFnMut() -> Result<T>) -> Result<T> {
-    until_every(what, limit, INTERVAL, probe).await
+    poll(what, limit, |took| pause(INTERVAL, took), probe).await
 }
 
-/// Asks as [`until`] does, with an interval of the caller's choice.
+/// Asks as [`until`] does, at a fixed interval: for measurements, and for states that pass quickly.
 ///
 /// # Errors
 /// There was no value within `limit`.
@@ -29,13 +34,23 @@ pub async fn until_every<T>(
     what: &str,
     limit: Duration,
     interval: Duration,
+    probe: impl AsyncFnMut() -> Result<T>,
+) -> Result<T> {
+    poll(what, limit, |_| interval, probe).await
+}
+
+async fn poll<T>(
+    what: &str,
+    limit: Duration,
+    pause: impl Fn(Duration) -> Duration,
     mut probe: impl AsyncFnMut() -> Result<T>,
 ) -> Result<T> {
     let start = Instant::now();
     let mut last = None;
     loop {
+        let asked = Instant::now();
         let left = limit.saturating_sub(start.elapsed());
-        match tokio::time::timeout(left.max(interval), probe()).await {
+        match tokio::time::timeout(left.max(pause(Duration::ZERO)), probe()).await {
             Ok(Ok(value)) => return Ok(value),
             Ok(Err(error)) => last = Some(format!("{error:#}")),
             Err(_) => {}
@@ -47,7 +62,7 @@ pub async fn until_every<T>(
                 limit.as_secs_f64()
             ));
         }
-        tokio::time::sleep(interval).await;
+        tokio::time::sleep(pause(asked.elapsed())).await;
     }
 }
 
@@ -58,6 +73,7 @@ pub async fn until_every<T>(
 pub async fn holds(what: &str, span: Duration, mut probe: impl AsyncFnMut() -> Result<()>) -> Result<()> {
     let start = Instant::now();
     while start.elapsed() < span {
+        let asked = Instant::now();
         probe().await.map_err(|error| {
             anyhow!(
                 "{what} should hold for {:.0} s, but after {:.1} s: {error:#}",
@@ -65,7 +81,7 @@ pub async fn holds(what: &str, span: Duration, mut probe: impl AsyncFnMut() -> R
                 start.elapsed().as_secs_f64()
             )
         })?;
-        tokio::time::sleep(INTERVAL).await;
+        tokio::time::sleep(pause(INTERVAL, asked.elapsed())).await;
     }
     Ok(())
 }
