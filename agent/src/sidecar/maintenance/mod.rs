@@ -4,15 +4,13 @@
 //! task's input from a [`MemberView`].
 
 mod auth;
-mod compaction;
-mod defrag;
 mod downgrade;
 mod followers;
 mod former_alarms;
 mod hash_check;
-mod quota_alarm;
 mod reach;
 mod slow_disk;
+mod space;
 mod task;
 mod users;
 pub(crate) mod wal_upgrade;
@@ -21,22 +19,18 @@ use std::sync::Arc;
 
 use muster_api::HexId;
 use muster_api::protocol::status_report::{DataHash, DiskReport};
-use muster_membership::Time;
 
 use self::auth::Auth;
-use self::compaction::{Compaction, Reclaim};
-use self::defrag::Defrag;
 use self::downgrade::Downgrade;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
-use self::quota_alarm::QuotaAlarm;
 use self::reach::Reach;
 use self::slow_disk::SlowDisk;
+use self::space::Space;
 use self::users::Users;
 use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
 use super::member::MemberView;
-use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::{EventWriter, Publisher};
 
 /// All maintenance tasks of one agent.
@@ -45,10 +39,8 @@ pub(crate) struct Maintenance {
     auth: Auth,
     users: Users,
     downgrade: Downgrade,
-    quota_alarm: QuotaAlarm,
     former_alarms: FormerAlarms,
-    compaction: Compaction,
-    defrag: Defrag,
+    pub(crate) space: Space,
     hash_check: HashCheck,
     reach: Reach,
     slow_disk: SlowDisk,
@@ -65,10 +57,8 @@ impl Maintenance {
             auth: Auth::start(ctx, publisher.auth.clone()),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
-            quota_alarm: QuotaAlarm::start(ctx)?,
             former_alarms: FormerAlarms::start(ctx),
-            compaction: Compaction::start(ctx)?,
-            defrag: Defrag::start(ctx)?,
+            space: Space::start(ctx)?,
             hash_check: HashCheck::start(ctx),
             reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
@@ -80,39 +70,13 @@ impl Maintenance {
     pub(crate) fn update(&mut self, view: &MemberView<'_>) -> Option<WalMarker> {
         let marker = self.wal_upgrade.update(view);
         self.downgrade.update(view);
-        self.quota_alarm.update(view);
         self.former_alarms.update(view);
-        self.compaction.update(view);
-        self.defrag.update(view);
+        self.space.update(view);
         self.reach.update(view);
         self.slow_disk.update(view);
         self.auth.update(view);
         self.users.update(view);
         marker
-    }
-
-    /// Whether the local database is close to its quota.
-    pub(crate) fn database_is_nearly_full(&self) -> bool {
-        self.quota_alarm.is_nearly_full()
-    }
-
-    /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
-    pub(crate) fn database_message(&self) -> String {
-        let state = self.defrag.message();
-        self.compaction.message(match self.defrag.is_automatic() {
-            true => Reclaim::Automatic(&state),
-            false => Reclaim::Manual,
-        })
-    }
-
-    /// The Event of an early compaction that has just ended.
-    pub(crate) fn compaction_event(&self, now: Time) -> Option<SeatEvent> {
-        self.compaction.event(now)
-    }
-
-    /// Describes the running or pending defragmentation; empty if there is none.
-    pub(crate) fn defrag_message(&self) -> String {
-        self.defrag.message()
     }
 
     /// The speed of the local disk, for the other agents.

@@ -136,7 +136,7 @@ impl Reporter {
                 self.events.send(event);
             }
         }
-        let compacted = maintenance.compaction_event(now);
+        let compacted = maintenance.space.compaction_event(now);
         if let Some(event) = compacted.filter(|event| self.event_log.is_new(event, now)) {
             self.events.send(event);
         }
@@ -173,8 +173,8 @@ impl Reporter {
             agent_version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             clock_ahead_seconds: self.ctx.api.clock.ahead(),
             alarms: alarms(member),
-            database_is_nearly_full: facts.maintenance.database_is_nearly_full(),
-            database_message: facts.maintenance.database_message(),
+            database_is_nearly_full: facts.maintenance.space.database_is_nearly_full(),
+            database_message: facts.maintenance.space.database_message(),
             differs_at: facts.maintenance.data_differs_at(),
             slow_fsync_milliseconds: facts.maintenance.slow_fsync_milliseconds(),
             unreachable_members: facts.maintenance.unreachable_members(),
@@ -241,7 +241,7 @@ impl Reporter {
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),
-            defragmentation: facts.maintenance.defrag_message(),
+            defragmentation: facts.maintenance.space.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),
             disk: Some(facts.maintenance.disk_report()),
         }

@@ -157,7 +157,7 @@ impl World {
 
 fn golden(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("src/sidecar/maintenance/compaction/golden")
+        .join("src/sidecar/maintenance/space/compaction/golden")
         .join(format!("{name}.txt"));
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, text).unwrap();

@@ -20,13 +20,13 @@ use tokio::time::sleep;
 
 pub(super) use self::message::Reclaim;
 use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
-use super::task::Task;
 use crate::etcd::{DatabaseUsage, Failure};
 use crate::flags::has_default_compaction;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::history_shortened;
 use crate::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
+use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 /// The timeout for a member's metrics. A member that is down must not delay a compaction for long.

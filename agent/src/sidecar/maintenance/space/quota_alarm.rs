@@ -8,9 +8,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::task::Task;
 use crate::etcd::{DatabaseUsage, Etcd, Failure};
 use crate::sidecar::context::Context;
+use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks.

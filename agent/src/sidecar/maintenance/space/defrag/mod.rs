@@ -35,12 +35,12 @@ use tokio::time::timeout;
 
 use self::figures::figures;
 use self::turn::{Activity, Candidate, DefragStep, cramped, next, untimely, waits};
-use super::followers::Followers;
-use super::task::Task;
 use crate::etcd::{Etcd, Failure, ListedMember, StatusAnswer};
 use crate::kubernetes::WorkloadReader;
 use crate::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
+use crate::sidecar::maintenance::followers::Followers;
+use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 /// The delay after the local member has become the leader.
