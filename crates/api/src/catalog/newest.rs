@@ -6,6 +6,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use super::trace::{SLACK, Trace};
 use super::{Catalog, Point, Refusal, Scope, Timeline};
 use crate::protocol::backup_result::SavedSnapshot;
+use crate::values::revision::RevisionScale;
 use crate::{HexId, Reason};
 
 impl Catalog {
@@ -120,7 +121,14 @@ fn rival<'a, 'b>(traces: &'b [Trace<'a>], newest: &Trace<'_>) -> Option<(&'b Tra
         let is_later = newest.time.duration_since(it.time) <= SLACK || newest.is_doubtful();
         it.is_timeline() && !newest.is_timeline() && it.cluster_id == newest.cluster_id && is_later
     };
-    let others = traces.iter().filter(|it| !continues(it));
+    // Revisions compare only within a scale. A restore to the short one has abandoned the clusters before it on purpose, unless
+    // one of them wrote again afterwards.
+    let scale = |it: &Trace<'_>| RevisionScale::of(it.revision.unsigned_abs());
+    let own = traces.iter().filter(|it| it.cluster_id == newest.cluster_id);
+    let began = own.map(|it| it.first_time).min()?;
+    let is_abandoned =
+        |it: &Trace<'_>| scale(it) != scale(newest) && !newest.began_empty() && it.time.duration_since(began) <= SLACK;
+    let others = traces.iter().filter(|it| !continues(it) && !is_abandoned(it));
     let highest = others.max_by_key(|it| (it.revision, !it.is_timeline()))?;
     if highest.revision > newest.revision {
         return Some((highest, "has a higher revision"));

@@ -31,6 +31,7 @@ fn the_newest_snapshot_is_chosen_when_it_continues_the_others() {
         ("ax5 ay9", 1),
         ("ax21 by1 cz1800000000000000", 2),
         ("ax5 ax5 ax5 ax5 ax5", 3),
+        ("ax21 bx1800000000000000 cx3000000000000", 2),
     ] {
         assert_eq!(chosen(snapshots), Ok(wanted), "{snapshots}");
     }
@@ -55,6 +56,11 @@ fn a_newest_snapshot_that_may_be_the_wrong_one_stops_the_restore() {
         (
             "ax21 by1",
             "0 (cluster ID 000000000000000a, revision 21, taken at 2027-01-01T00:00:00Z) has a higher",
+        ),
+        ("ax1800000000000000 by7", "0 (cluster ID 000000000000000a"),
+        (
+            "ax3000000000000 by1800000000000000 ax3000000000001",
+            "1 (cluster ID 000000000000000b",
         ),
         ("ax21 by1?", "0 (cluster ID 000000000000000a"),
         ("ax21 by1 by500", "0 (cluster ID 000000000000000a"),

@@ -11,6 +11,7 @@ mod restore_from_other_tools;
 mod restore_refusals;
 mod restore_source;
 mod restore_variants;
+mod revision_scale;
 mod rollback;
 mod samples;
 mod stores;
@@ -33,5 +34,6 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     restore_from_other_tools::SCENARIOS,
     continuous::SCENARIOS,
     rollback::SCENARIOS,
+    revision_scale::SCENARIOS,
     causes::SCENARIOS,
 ];
