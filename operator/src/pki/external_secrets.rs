@@ -399,7 +399,22 @@ fn verify_source(
     let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
     let subject = request.subject(certificate);
     let leaf = verify::leaf(shown, key, &subject, known, Maker::Other(now));
-    let leaf = leaf.map_err(|flaw| problem(&flaw.to_string()))?;
+    let leaf = leaf.map_err(|flaw| {
+        let fits =
+            |other: &Certificate| verify::leaf(shown, key, &request.subject(*other), known, Maker::Other(now)).is_ok();
+        let other = Certificate::MOUNTED.into_iter().find(fits);
+        let hint = other.map(|it| {
+            format!(
+                ", but would fit as the {} certificate: check whether two are swapped",
+                it.folder()
+            )
+        });
+        problem(&format!(
+            "{flaw}; it is used as the {} certificate{}",
+            certificate.folder(),
+            hint.unwrap_or_default()
+        ))
+    })?;
     if authorities.is_empty() {
         return Err(problem("has no CA certificate in ca.crt"));
     }

@@ -370,7 +370,8 @@ fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
         ),
         (
             &|sources: &mut _| swap(sources, Certificate::Agent, Certificate::Server),
-            "Secret server has a certificate without the server auth usage",
+            "Secret server has a certificate without the server auth usage; it is used as the server certificate, \
+             but would fit as the agent certificate",
         ),
         (
             &|sources: &mut BTreeMap<Certificate, Source>| {
@@ -400,7 +401,8 @@ fn what_cannot_be_used_is_told_with_its_flaw_and_what_was_taken_stays() {
     }
     let more = request(&["etcd.example.com", "a.example", "b.example", "c.example", "d.example"]);
     let next = take(&first.secrets, &good, &more, &running, now());
-    let all = "Secret server has a certificate that is not valid for etcd.example.com, a.example, b.example and 2 more";
+    let all = "Secret server has a certificate that is not valid for etcd.example.com, a.example, b.example and 2 more; it is \
+               used as the server certificate";
     assert_eq!(next.problem.unwrap(), all);
     let late = later(now(), 91 * DAY);
     let ended = take(&first.secrets, &good, &request(&[]), &running, late)
