@@ -2,6 +2,7 @@
 //!
 //! `observe` fills it in, `act` invalidates what an action makes stale, and everything else only reads it.
 
+mod connections;
 pub(crate) mod drain;
 pub(crate) mod voters;
 
@@ -12,6 +13,7 @@ use std::sync::Arc;
 use muster_api::values::version::MinorVersion;
 use muster_membership::{AgentReport, EtcdStatus, Identity, Me, Memory, Observed, Reading, Seat, Time, Workload};
 
+use self::connections::FailedConnections;
 use self::drain::DrainProgress;
 use self::voters::VoterWatch;
 use super::context::Context;
@@ -51,6 +53,7 @@ pub(crate) struct LocalMember {
     pub(crate) hooks: Vec<LeaveRequest>,
     pub(crate) voters: VoterWatch,
     pub(crate) drain: DrainProgress,
+    pub(crate) connections: FailedConnections,
 }
 
 /// A read-only view of what the loop observed, for the maintenance tasks.
@@ -101,6 +104,7 @@ impl LocalMember {
             hooks: Vec::new(),
             voters: VoterWatch::default(),
             drain: DrainProgress::default(),
+            connections: FailedConnections::default(),
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use muster_api::crd::status::SeatPhase;
-use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::transport::Transport;
 use muster_api::values::version::MinorVersion;
@@ -41,6 +41,8 @@ pub(super) struct OtherSeat {
     version: Option<MinorVersion>,
     /// The cluster and its voters, if the seat's agent says that none of them is new.
     settled: Option<(ClusterId, BTreeSet<MemberId>)>,
+    /// The address and the error of each request that failed.
+    failures: Vec<(String, String)>,
 }
 
 impl Observer {
@@ -63,6 +65,7 @@ impl Observer {
     async fn ask_peer(&self, at: Time, seat: Seat, address: &PeerAddress) -> OtherSeat {
         let url = self.ctx.client_url(address);
         let (status, report) = self.ask_both(&url, seat, address).await;
+        let failures = self.failures(seat, address, status.as_ref().err(), &report);
         let mut peer = Peer {
             terminating: address.terminating,
             ..Peer::default()
@@ -109,7 +112,35 @@ impl Observer {
             lacks_token_keys,
             version,
             settled,
+            failures,
         }
+    }
+
+    /// Describes the requests to a seat that failed. One whose agent reports no member is not expected to run etcd.
+    fn failures(
+        &self,
+        seat: Seat,
+        address: &PeerAddress,
+        etcd: Option<&Failure>,
+        report: &anyhow::Result<StatusReport>,
+    ) -> Vec<(String, String)> {
+        let at = |port: u16| format!("{} at {}:{port}", self.ctx.names.pod(seat.0), address.host);
+        let etcd = etcd.filter(|_| !report.as_ref().is_ok_and(|report| report.member_id.is_none()));
+        let port = match self.ctx.config.certificates.transport() {
+            Transport::Tls => REPORT_PORT,
+            Transport::Plain | Transport::Both => AGENT_PORT,
+        };
+        let agent = report
+            .as_ref()
+            .err()
+            .map(|error| match error.is::<tokio::time::error::Elapsed>() {
+                true => (at(port), "timed out".to_owned()),
+                false => (at(port), format!("{error:#}")),
+            });
+        etcd.map(|error| (at(CLIENT_PORT), error.to_string()))
+            .into_iter()
+            .chain(agent)
+            .collect()
     }
 
     /// Asks a seat's etcd and its agent at the same time. A learner that starts would hold up every look of every other seat.
@@ -153,6 +184,9 @@ fn revisions(report: &StatusReport, etcd: Option<&StatusAnswer>) -> impl Iterato
 
 /// Records what the other seats report besides their state.
 pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
+    member
+        .connections
+        .record(at, others.clone().flat_map(|other| &other.failures));
     member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
     let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);

@@ -94,7 +94,8 @@ impl Reporter {
             .message(member, &self.ctx.config.data_dir(), decision, now);
         let why = match decision.reason {
             Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
-            _ => why,
+            Some(Reason::Serving) => why,
+            _ => member.connections.explain(why, now),
         };
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };

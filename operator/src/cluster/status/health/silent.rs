@@ -18,14 +18,20 @@ impl HealthInput<'_> {
     pub(super) fn unreachable(&self) -> Option<String> {
         let leads = |seat: &&SeatStatus| Some(&seat.name) == self.status.leader.as_ref() && self.is_ready(seat);
         let leader = self.current_seats().find(leads)?;
-        let seats = self.seats_of(|member| leader.unreachable_members.contains(&member.id));
-        let names: Vec<String> = seats.into_iter().map(|seat| self.names().pod(seat)).collect();
+        let members = self
+            .status
+            .members
+            .iter()
+            .filter(|it| leader.unreachable_members.contains(&it.id));
+        let seats = members.filter_map(|it| Some((self.names().seat_of_peer_url(&it.peer_url)?, &it.peer_url)));
+        let (names, urls): (Vec<String>, Vec<&str>) = seats.map(|(seat, url)| (self.names().pod(seat), &**url)).unzip();
         (!names.is_empty()).then(|| {
             format!(
                 "The leader, {}, has no connection to {}, which Kubernetes has not noticed yet. Check the node and the \
-                 network between the pods.",
+                 network between the pods: nothing arrives from {}.",
                 leader.name,
-                names.join(", ")
+                names.join(", "),
+                urls.join(", ")
             )
         })
     }
