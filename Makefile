@@ -8,7 +8,7 @@
 # SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA or CONTEXT)
 # ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
 #                        faults: also mixed, mixed-3.7, all
-#                        users, replay, archive: one of these names (default: each minor version)
+#                        users, space, replay, archive: one of these names (default: each minor version)
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
@@ -240,6 +240,15 @@ users: ## test declared users and login tokens against etcd 3.5, 3.6 and 3.7, an
 			cargo test --locked -q --workspace --lib maintenance::users -- --ignored $$skip || exit 1; \
 	done
 
+.PHONY: space
+space: ## check the model of etcd's space against etcd 3.5, 3.6 and 3.7, and simulate 2,000 workloads with it (ETCD=; Linux)
+	$(call say,space: real etcd)
+	@for name in $(etcd_minors); do \
+		echo "etcd $$name"; \
+		MUSTER_ETCD=$$($(testbed) etcd-dir "$$name") cargo test --locked -q --workspace --lib space::simulation -- --ignored || exit 1; \
+	done
+	MUSTER_SEEDS=2000 cargo test --locked -q --workspace --lib space::simulation
+
 .PHONY: replay
 replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (ETCD=; Linux)
 	$(call say,replay: real etcd)
@@ -269,9 +278,9 @@ model: ## run the long searches of the membership model, and find its deliberate
 	cargo run --locked -q --profile model -p muster-membership-model -- bugs
 
 .PHONY: operations
-operations: ## simulate every pair of operations with a lost member, on the operator's pure stages (SEED=; 3 minutes for each)
+operations: ## simulate every pair of operations with a lost member, and each with an alarm, on the operator's pure stages (SEED=; 3 minutes for each)
 	$(call say,operations: seed $(SEED))
-	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib operations::every_pair -- --ignored
+	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib reconcile::tests::operations -- --ignored
 
 .PHONY: faults
 faults: ## inject every fault at every step, with real agents and etcd but no Kubernetes (CASE= ETCD= JOBS=; Linux, root)

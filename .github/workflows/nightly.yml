@@ -41,6 +41,8 @@ jobs:
             command: make plugin
           - name: users
             command: make users
+          - name: space
+            command: make space
           - name: continuous backup
             command: make archive SEED=2,3,4 ROUNDS=20
           - name: chart

@@ -35,8 +35,9 @@ impl MetricsPage {
     pub(crate) async fn read(url: &str, port: u16, within: Duration) -> Result<Self> {
         let host = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
         let (host, _) = host.with_context(|| format!("{url} has no port"))?;
-        let answer = http_get(format!("{host}:{port}"), "/metrics", within).await?;
-        ensure!(answer.status() == StatusCode::OK, "port {port}: {}", answer.status());
+        let address = format!("{host}:{port}");
+        let answer = http_get(&address, "/metrics", within).await.context(address.clone())?;
+        ensure!(answer.status() == StatusCode::OK, "{address}: {}", answer.status());
         Ok(Self(String::from_utf8_lossy(answer.body()).into_owned()))
     }
 
@@ -73,6 +74,16 @@ impl MetricsPage {
         self.count("etcd_debugging_mvcc_slow_watcher_total", "") > 0
     }
 
+    /// The number of live keys.
+    pub(crate) fn keys(&self) -> u64 {
+        self.count("etcd_debugging_mvcc_keys_total", "")
+    }
+
+    /// The number of revisions that compactions have removed since this etcd started.
+    pub(crate) fn removed_revisions(&self) -> u64 {
+        self.count("etcd_debugging_mvcc_db_compaction_keys_total", "")
+    }
+
     fn count(&self, name: &str, label: &str) -> u64 {
         self.sum(name, label).unwrap_or(0.0) as u64
     }
@@ -88,6 +99,21 @@ impl From<&str> for MetricsPage {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_snapshot_is_on_its_way_until_its_stream_has_ended_somehow() {
+        let sends = |ended: u32| {
+            let text = format!(
+                "# TYPE grpc_server_started_total counter\n\
+                 grpc_server_started_total{{grpc_method=\"Range\",grpc_type=\"unary\"}} 1.5e+07\n\
+                 grpc_server_started_total{{grpc_method=\"Snapshot\",grpc_type=\"server_stream\"}} 3\n\
+                 grpc_server_handled_total{{grpc_code=\"Canceled\",grpc_method=\"Snapshot\"}} 1\n\
+                 grpc_server_handled_total{{grpc_code=\"OK\",grpc_method=\"Snapshot\"}} {ended}\n"
+            );
+            MetricsPage::from(text.as_str()).snapshots()
+        };
+        assert_eq!((sends(1), sends(2), MetricsPage::from("").snapshots()), (1, 0, 0));
+    }
 
     /// As etcd 3.5.21 and 3.7.3 write them.
     #[test]

@@ -20,6 +20,15 @@ impl Etcd {
         self.ask(url, DEFRAGMENTATION_TIMEOUT, defragment).await.map(drop)
     }
 
+    /// Brings a member's bytes in use up to date while it refuses writes. `Hash` changes no data, and commits first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub(crate) async fn recount(&self, url: &str) -> Result<(), Failure> {
+        let hash = |mut client: Client| async move { client.hash().await };
+        self.ask(url, DEFRAGMENTATION_TIMEOUT, hash).await.map(drop)
+    }
+
     /// Reads from a member's own database, which one that is defragmented does not answer.
     ///
     /// # Errors

@@ -27,6 +27,8 @@ pub(crate) struct DatabaseUsage {
     pub(crate) full: bool,
     /// Whether a member has raised the `CORRUPT` alarm.
     pub(crate) corrupt: bool,
+    /// Whether a `CORRUPT` alarm names this member.
+    pub(crate) is_at_fault: bool,
     /// The revision.
     pub(crate) revision: u64,
 }
@@ -36,12 +38,17 @@ impl DatabaseUsage {
     pub(super) fn of(status: &StatusResponse) -> Self {
         let bytes = |number: i64| u64::try_from(number).unwrap_or(0);
         let raised = |alarm: &str| status.errors().iter().any(|error| error.contains(alarm));
+        let own = status
+            .header()
+            .map(|header| format!("memberID:{} ", header.member_id()));
+        let names_it = |error: &String| error.contains("alarm:CORRUPT") && own.iter().any(|own| error.contains(own));
         Self {
             size: bytes(status.db_size()),
             used: bytes(status.raft_used_db_size()),
             quota: Some(status.db_size_quota()).filter(|quota| *quota != 0).map(unlimited),
             full: raised("alarm:NOSPACE"),
             corrupt: raised("alarm:CORRUPT"),
+            is_at_fault: status.errors().iter().any(names_it),
             revision: status.header().map_or(0, |header| bytes(header.revision())),
         }
     }
@@ -65,7 +72,12 @@ impl DatabaseUsage {
 
     /// Whether writes would be accepted for a while. Just below the quota, the alarm would return at once.
     pub(crate) fn has_headroom(&self) -> bool {
-        !self.exceeds(90)
+        self.size <= self.headroom_limit()
+    }
+
+    /// The largest file that has headroom.
+    pub(crate) fn headroom_limit(&self) -> u64 {
+        self.share(90)
     }
 
     /// Whether less than 20% of the quota is left. If that was true `before`, it stays true until 25% is left.

@@ -1,10 +1,12 @@
-//! The StatefulSet, as agents read it: the metadata, the replicas, the first ordinal, and how many pods are of the newest template.
+//! The StatefulSet, as agents read it: the metadata, the replicas, the first ordinal, an emptyDir's limit, and how many pods are of
+//! the newest template.
 //!
 //! Nothing else is decoded. Most of a StatefulSet is its pod template, and the code to decode one would be a fifth of this
 //! program.
 
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals};
 use kube::api::ObjectMeta;
+use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::Replicated;
 use serde::Deserialize;
 
@@ -24,6 +26,20 @@ pub(crate) struct SeatSet {
 pub(crate) struct SeatSetSpec {
     pub(crate) replicas: Option<i32>,
     pub(crate) ordinals: Option<StatefulSetOrdinals>,
+    #[serde(default)]
+    template: Template,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+struct Template {
+    spec: PodSpec,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+struct PodSpec {
+    volumes: Vec<serde_json::Value>,
 }
 
 /// The part of its status that tells of pods.
@@ -37,6 +53,19 @@ pub(crate) struct SeatSetStatus {
 }
 
 impl SeatSet {
+    /// The size limit of ephemeral storage, in bytes.
+    pub(crate) fn size_limit(&self) -> Option<u64> {
+        let data = self
+            .spec
+            .template
+            .spec
+            .volumes
+            .iter()
+            .find(|it| it["name"] == CLAIM_TEMPLATE)?;
+        let bytes = muster_api::quantity(data["emptyDir"]["sizeLimit"].as_str()?)?;
+        Some(bytes as u64).filter(|bytes| *bytes > 0)
+    }
+
     /// True if pods are of an earlier template, or are yet to come.
     pub(crate) fn rolls(&self) -> bool {
         let updated = self.status.updated_replicas.unwrap_or(0);

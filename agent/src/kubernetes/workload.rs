@@ -64,6 +64,8 @@ pub(crate) struct WorkloadReader {
     slow_disk_policy: watch::Sender<SlowDiskPolicy>,
     /// True if pods are of an earlier template, as seen last.
     rolls: watch::Sender<bool>,
+    /// The size limit of ephemeral storage, as seen last.
+    size_limit: watch::Sender<Option<u64>>,
 }
 
 impl WorkloadReader {
@@ -87,6 +89,7 @@ impl WorkloadReader {
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             slow_disk_policy: watch::Sender::new(SlowDiskPolicy::Report),
             rolls: watch::Sender::new(false),
+            size_limit: watch::Sender::new(None),
         }
     }
 
@@ -158,6 +161,11 @@ impl WorkloadReader {
     /// True if pods are of an earlier template, as seen last.
     pub(crate) fn rolls(&self) -> bool {
         *self.rolls.borrow()
+    }
+
+    /// The size limit of ephemeral storage, in bytes, as seen last.
+    pub(crate) fn size_limit(&self) -> Option<u64> {
+        *self.size_limit.borrow()
     }
 
     /// The object that Events are about, as it becomes known: the EtcdCluster, or the StatefulSet where there is none.
@@ -270,6 +278,7 @@ impl WorkloadReader {
         self.defragmentation.send_replace(Defragmentation::of(set));
         self.slow_disk_policy.send_replace(SlowDiskPolicy::of(set));
         self.rolls.send_replace(set.rolls());
+        self.size_limit.send_replace(set.size_limit());
         let subject = Some(subject(set));
         self.subject
             .send_if_modified(|known| std::mem::replace(known, subject.clone()) != subject);

@@ -48,6 +48,12 @@ impl Default for Memory {
 }
 
 impl Memory {
+    /// The container's limit, or the node's memory if that is less, in bytes.
+    pub(super) fn ceiling(&self) -> Option<u64> {
+        let node = sum(&self.meminfo, &["MemTotal:"]).map(|kib| kib << 10);
+        memory_limit(&self.cgroup).into_iter().chain(node).min()
+    }
+
     /// Checks that the container and the node can give `more` bytes, and still have a margin.
     ///
     /// # Errors

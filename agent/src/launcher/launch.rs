@@ -346,6 +346,7 @@ impl Launch {
             draining: self.readiness.borrow().draining,
             ended: self.ended && self.etcd.is_none(),
             missing: programs::missing(&self.config.etcd),
+            memory: super::headroom::Memory::default().ceiling(),
             preparer: Some(self.preparations.state()),
         });
         if let Some(exit) = &self.unreported {

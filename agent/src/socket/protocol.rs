@@ -113,6 +113,9 @@ pub(crate) enum ToAgent {
         /// The programs that etcd's image lacks. A launcher that does not report them is taken to have all.
         #[serde(default)]
         missing: Vec<String>,
+        /// The bytes of memory that etcd's container can have.
+        #[serde(default)]
+        memory: Option<u64>,
         /// Its last preparation. A launcher that does not report this cannot prepare.
         #[serde(default)]
         preparer: Option<Preparer>,

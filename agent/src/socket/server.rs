@@ -33,6 +33,8 @@ pub(crate) struct LauncherState {
     pub(crate) ended: bool,
     /// The programs that etcd's image lacks.
     pub(crate) missing: Vec<String>,
+    /// The bytes of memory that etcd's container can have.
+    pub(crate) memory: Option<u64>,
     /// Its last preparation; none if it cannot prepare.
     pub(crate) preparer: Option<Preparer>,
     /// The end of the last run of etcd that this agent heard of.
@@ -265,10 +267,12 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             draining,
             ended,
             missing,
+            memory,
             preparer,
         } => {
             state.preparer = preparer;
             state.missing = missing;
+            state.memory = memory;
             state.draining = draining;
             state.ended = ended;
             state.connected = true;

@@ -14,6 +14,7 @@
 use std::fs::{self, File};
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::error::Malformed;
 use super::{Result, VolumeError};
@@ -27,6 +28,15 @@ pub struct Metadata {
     pub cluster_id: u64,
 }
 
+/// One file of a log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Segment {
+    /// The Raft index of its first entry.
+    pub(crate) first_index: u64,
+    /// The time in which it was written; the longest duration if that is unknown.
+    pub(crate) fill_time: Duration,
+}
+
 /// Enough for both records: they are some 50 bytes together.
 const HEAD: u64 = 4096;
 const TYPE_METADATA: u64 = 1;
@@ -38,6 +48,27 @@ const TYPE_SNAPSHOT: u64 = 5;
 /// True if etcd finds a log in the data directory `data`, and resumes: any `*.wal` file.
 pub fn has_wal(data: &Path) -> Result<bool> {
     Ok(!segments(data)?.is_empty())
+}
+
+/// The files of the log in the data directory `data`, oldest first.
+pub(crate) fn list(data: &Path) -> Result<Vec<Segment>> {
+    let (mut list, mut previous) = (Vec::new(), None);
+    for path in segments(data)? {
+        // etcd may have deleted it meanwhile.
+        let (Some(first_index), Ok(file)) = (first_index(&path), path.metadata()) else {
+            continue;
+        };
+        let (begun, ended) = (previous.or(file.created().ok()), file.modified().ok());
+        let fill_time = begun
+            .zip(ended)
+            .and_then(|(begun, ended)| ended.duration_since(begun).ok());
+        list.push(Segment {
+            first_index,
+            fill_time: fill_time.unwrap_or(Duration::MAX),
+        });
+        previous = ended;
+    }
+    Ok(list)
 }
 
 /// The identity in the log of the data directory `data`; `None` if there is no log.

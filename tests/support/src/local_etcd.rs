@@ -131,6 +131,11 @@ impl LocalEtcd {
         until("a compaction", secs(60), compact).await.expect("a quorum");
     }
 
+    /// A member's data directory.
+    pub fn data_dir(&self, index: usize) -> PathBuf {
+        self.members[index].folder.join("data")
+    }
+
     /// Sends SIGKILL to a member.
     pub async fn kill(&mut self, index: usize) {
         let mut process = self.members[index].process.take().expect("a running member");

@@ -42,6 +42,8 @@ pub(crate) struct Maintenance {
     former_alarms: FormerAlarms,
     pub(crate) space: Space,
     hash_check: HashCheck,
+    /// The local revision, while etcd's own check has raised `CORRUPT` for this member.
+    alarmed_at: Option<i64>,
     reach: Reach,
     slow_disk: SlowDisk,
     wal_upgrade: WalUpgrade,
@@ -60,6 +62,7 @@ impl Maintenance {
             former_alarms: FormerAlarms::start(ctx),
             space: Space::start(ctx)?,
             hash_check: HashCheck::start(ctx),
+            alarmed_at: None,
             reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
             wal_upgrade: WalUpgrade::start(ctx),
@@ -72,6 +75,7 @@ impl Maintenance {
         self.downgrade.update(view);
         self.former_alarms.update(view);
         self.space.update(view);
+        self.alarmed_at = view.usage.is_at_fault.then_some(view.usage.revision.cast_signed());
         self.reach.update(view);
         self.slow_disk.update(view);
         self.auth.update(view);
@@ -104,6 +108,6 @@ impl Maintenance {
 
     /// The revision at which the local data differs from that of the majority, if it does.
     pub(crate) fn data_differs_at(&self) -> Option<i64> {
-        self.hash_check.differs_at()
+        self.hash_check.differs_at().or(self.alarmed_at)
     }
 }

@@ -324,6 +324,7 @@ mod tests {
             defragmentation: String::new(),
             data_hashes: Vec::new(),
             disk: None,
+            room: None,
             adoptable_revision: None,
             highest_revision: None,
         }

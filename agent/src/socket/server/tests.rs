@@ -25,6 +25,7 @@ impl FakeLauncher {
                 draining: false,
                 ended: false,
                 missing: Vec::new(),
+                memory: None,
                 preparer: None,
             })
             .await;
@@ -208,6 +209,7 @@ async fn nonsense_is_skipped_and_what_follows_is_heard() {
         draining: false,
         ended: false,
         missing: Vec::new(),
+        memory: None,
         preparer: None,
     };
     launcher.say(hello).await;

@@ -10,8 +10,8 @@ use crate::values::id::HexId;
 /// An agent's view of its own seat.
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
-/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`
-/// and `disk`, and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
+/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
+/// `disk` and `room`, and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
 /// without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -115,6 +115,21 @@ pub struct StatusReport {
     /// The speed of the member's disk; absent with an agent of an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<DiskReport>,
+    /// The member's room for its Raft log; absent with a small database, or with an agent of an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub room: Option<RoomReport>,
+}
+
+/// Whether a member's volume and memory can take the Raft log of more writes.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RoomReport {
+    /// Why no more room may be made in the database, with the cure.
+    pub shortage: Option<String>,
+    /// True if the log would not fit once it has as many entries of the recent size as etcd keeps.
+    pub log_is_too_long: bool,
+    /// The memory that a defragmentation may take.
+    pub spare_memory_bytes: Option<u64>,
 }
 
 /// What an agent has measured of its member's WAL fsyncs.
@@ -282,6 +297,7 @@ mod tests {
                 transferred_seconds_ago: Some(5),
                 message: String::new(),
             }),
+            room: Some(RoomReport::default()),
             adoptable_revision: None,
             highest_revision: None,
         };
@@ -292,6 +308,7 @@ mod tests {
             "wantedSeats": 3, "terminating": false, "version": "3.6.16", "logVersion": "3.6",
             "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "downgrades": false, "settledVoters": ["0000000000000001"],
             "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
+            "room": {"shortage": null, "logIsTooLong": false, "spareMemoryBytes": null},
             "disk": {"slow": false, "fastFsyncMicros": 900, "measuredAtIndex": 12, "transferredSecondsAgo": 5, "message": ""},
         });
         assert_eq!(serde_json::to_value(&report).unwrap(), expected);

@@ -1,16 +1,33 @@
-//! Keeps the database within its space quota.
+//! Keeps the database within its space quota, without letting etcd's Raft log outgrow the volume or the memory.
+//!
+//! ```text
+//!   compaction ──▶ defrag ──▶ quota_alarm      in the leader's agent: frees pages, shrinks files, clears NOSPACE
+//!       ▲            ▲
+//!       └─── room ───┘                         in every agent: can the Raft log take more writes?
+//! ```
+//!
+//! Each decides in pure functions, which `simulation` runs together against a model of etcd.
 
 mod compaction;
 mod defrag;
+mod members;
+mod message;
 mod quota_alarm;
+mod room;
+#[cfg(test)]
+mod simulation;
 
 use std::sync::Arc;
 
+use muster_api::protocol::status_report::RoomReport;
 use muster_membership::Time;
 
-use self::compaction::{Compaction, Reclaim};
+use self::compaction::Compaction;
+use self::compaction::plan::Finding;
 use self::defrag::Defrag;
+use self::message::State;
 use self::quota_alarm::QuotaAlarm;
+use self::room::Room;
 use crate::kubernetes::events::SeatEvent;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -18,6 +35,8 @@ use crate::sidecar::member::MemberView;
 /// The tasks that make room in the database.
 #[derive(Debug)]
 pub(crate) struct Space {
+    ctx: Arc<Context>,
+    room: Room,
     compaction: Compaction,
     defrag: Defrag,
     quota_alarm: QuotaAlarm,
@@ -30,6 +49,8 @@ impl Space {
     /// The etcd options cannot be parsed.
     pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
         Ok(Self {
+            ctx: ctx.clone(),
+            room: Room::new(ctx)?,
             compaction: Compaction::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             quota_alarm: QuotaAlarm::start(ctx)?,
@@ -37,9 +58,35 @@ impl Space {
     }
 
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        self.compaction.update(view);
-        self.defrag.update(view);
-        self.quota_alarm.update(view);
+        let comes_first = self.comes_first(view);
+        self.room.update(view);
+        self.compaction.update(view, self.shortage());
+        self.defrag
+            .update(view, comes_first, self.compaction.finding() == Some(Finding::Full));
+        self.quota_alarm.update(view, comes_first.is_some());
+    }
+
+    /// What even a full database waits for. etcd 3.5 would lift `CORRUPT` together with `NOSPACE`, the quota of external
+    /// members is unknown, and a rollback needs the volume's free space.
+    fn comes_first(&self, view: &MemberView<'_>) -> Option<&'static str> {
+        let reasons = [
+            (view.usage.corrupt, "a member's data may be corrupt (CORRUPT alarm)"),
+            (
+                !self.ctx.etcd.elsewhere().is_empty(),
+                "the cluster has external members",
+            ),
+            (view.observed.rollback_hinted, "a rollback is in progress"),
+        ];
+        reasons.into_iter().find_map(|(holds, why)| holds.then_some(why))
+    }
+
+    /// The local member's room for its Raft log, for the leader's agent.
+    pub(crate) fn room(&self) -> Option<&RoomReport> {
+        self.room.report()
+    }
+
+    fn shortage(&self) -> Option<&str> {
+        self.room()?.shortage.as_deref()
     }
 
     /// Whether the local database is close to its quota.
@@ -49,10 +96,19 @@ impl Space {
 
     /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
     pub(crate) fn database_message(&self) -> String {
-        let state = self.defrag.message();
-        self.compaction.message(match self.defrag.is_automatic() {
-            true => Reclaim::Automatic(&state),
-            false => Reclaim::Manual,
+        if let Some(failure) = self.compaction.failure() {
+            return format!(
+                "The leader's agent cannot compact the history ({failure}). Run `etcdctl compact` as root."
+            );
+        }
+        let (config, others) = (&self.ctx.config, self.compaction.shortage());
+        self.compaction.finding().map_or_else(String::new, |finding| {
+            let state = State {
+                finding,
+                defrag: self.defrag.step(),
+                shortage: self.shortage().or(others.as_deref()),
+            };
+            state.message(&format!("{} -n {}", config.cluster, config.namespace))
         })
     }
 
@@ -63,6 +119,6 @@ impl Space {
 
     /// Describes the running or pending defragmentation; empty if there is none.
     pub(crate) fn defrag_message(&self) -> String {
-        self.defrag.message()
+        self.defrag.step().unwrap_or_default().message()
     }
 }

@@ -1,4 +1,4 @@
-//! The limits that etcd's flags set on the database and on requests.
+//! The limits that etcd's flags set on the database, on requests and on the Raft log.
 
 /// A limit of etcd, with its flag and its default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,6 +22,26 @@ pub const REQUEST_BYTES: EtcdLimit = EtcdLimit {
 pub const TXN_OPS: EtcdLimit = EtcdLimit {
     flag: "--max-txn-ops",
     default: 128,
+};
+/// Entries from one Raft snapshot to the next. The launcher gives etcd 3.5 this default too.
+pub const SNAPSHOT_COUNT: EtcdLimit = EtcdLimit {
+    flag: "--snapshot-count",
+    default: 10_000,
+};
+/// Entries that stay in memory for slow followers.
+pub const CATCH_UP_ENTRIES: EtcdLimit = EtcdLimit {
+    flag: "--snapshot-catchup-entries",
+    default: 5_000,
+};
+/// The same, by its name in etcd 3.5.
+pub const OLD_CATCH_UP_ENTRIES: EtcdLimit = EtcdLimit {
+    flag: "--experimental-snapshot-catchup-entries",
+    ..CATCH_UP_ENTRIES
+};
+/// WAL files that stay although they are no longer needed.
+pub const MAX_WALS: EtcdLimit = EtcdLimit {
+    flag: "--max-wals",
+    default: 5,
 };
 
 impl EtcdLimit {

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
 use muster_test_support::etcd::connect;
 use serde_json::json;
@@ -13,9 +13,11 @@ use super::backup_times::percent;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::plain;
+use crate::procs::Process;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::overwrites::{archived_without_gap, overwrite};
+use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::secs;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -81,7 +83,7 @@ impl<'a> Pair<'a> {
             overwrite(&self.muster, rate, lasts),
             overwrite(&self.plain, rate, lasts),
         );
-        let (muster, plain, archive) = tokio::try_join!(muster, plain, archive)?;
+        let (muster, plain, archive, ()) = tokio::try_join!(muster, plain, archive, self.note_peaks(lasts))?;
         self.muster.cx.note(format!(
             "size {}: {} overwrites, {:.2}x those of the plain StatefulSet; {} refused, {} failed; the file reached {}% of the quota",
             self.size,
@@ -94,6 +96,36 @@ impl<'a> Pair<'a> {
         ensure!(muster.refused == 0, "{muster:?}");
         archived_without_gap(&self.muster, &archive).await
     }
+
+    /// Notes the largest WAL and the most memory of each cluster's first member.
+    async fn note_peaks(&self, lasts: Duration) -> Result<()> {
+        let (start, mut peaks) = (Instant::now(), [(0, 0); 2]);
+        let members = [etcd_of(&self.muster, 0)?, etcd_of(&self.plain, 0)?];
+        while start.elapsed() < lasts {
+            sleep(secs(2)).await;
+            for (etcd, peak) in members.iter().zip(&mut peaks) {
+                let (wal, memory) = megabytes(etcd)?;
+                *peak = (wal.max(peak.0), memory.max(peak.1));
+            }
+        }
+        let ([(wal, memory), (plain_wal, plain_memory)], size) = (peaks, self.size);
+        self.muster.cx.note(format!(
+            "size {size}: WAL {wal} MB and memory {memory} MB; in the plain StatefulSet {plain_wal} MB and {plain_memory} MB"
+        ));
+        Ok(())
+    }
+}
+
+/// The size of a member's WAL, and its anonymous memory.
+fn megabytes(etcd: &Process) -> Result<(u64, u64)> {
+    let files = std::fs::read_dir(etcd.folder().join("root/var/lib/etcd/data/member/wal"))?;
+    let wal: u64 = files.filter_map(|file| Some(file.ok()?.metadata().ok()?.len())).sum();
+    let status = std::fs::read_to_string(etcd.folder().join("status"))?;
+    let kib = status.split_whitespace().skip_while(|word| *word != "RssAnon:").nth(1);
+    Ok((
+        wal / 1_000_000,
+        kib.context("no RssAnon")?.parse::<u64>()? * 1_024 / 1_000_000,
+    ))
 }
 
 fn duration() -> Result<Duration> {

@@ -118,6 +118,11 @@ impl History {
         self.compacted
     }
 
+    /// The size of the latest revisions.
+    pub(super) fn bytes_per_revision(&self) -> u64 {
+        self.bytes_per_revision
+    }
+
     /// The latest revision.
     pub(super) fn revision(&self) -> u64 {
         self.revision

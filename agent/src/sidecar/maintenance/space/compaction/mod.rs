@@ -3,9 +3,9 @@
 //!
 //! No lock is needed: etcd refuses a compaction that another one has overtaken.
 
+mod gain;
 mod history;
-mod message;
-mod plan;
+pub(super) mod plan;
 #[cfg(test)]
 mod tests;
 
@@ -16,23 +16,23 @@ use futures::future::join_all;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Identity, Time};
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-pub(super) use self::message::Reclaim;
 use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
-use crate::etcd::{DatabaseUsage, Failure};
+use crate::etcd::{DatabaseUsage, Failure, ListedMember};
 use crate::flags::has_default_compaction;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::history_shortened;
 use crate::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
+use crate::sidecar::maintenance::followers::report_of;
 use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 /// The timeout for a member's metrics. A member that is down must not delay a compaction for long.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(500);
-/// The pause after a failed compaction.
-const FAILURE_PAUSE: Duration = Duration::from_secs(2);
+/// The pause after a failed compaction, and between the surveys for one that may wait for hours.
+const REST: Duration = Duration::from_secs(2);
 /// For how long after a compaction its Event is offered.
 const NEWS: Duration = Duration::from_secs(10);
 
@@ -44,6 +44,8 @@ struct Sample {
     now: Time,
     /// Whether this agent may compact.
     acts: bool,
+    /// Whether the local member's Raft log cannot take more writes.
+    no_room: bool,
 }
 
 /// What the leader's agent has to report.
@@ -53,6 +55,8 @@ struct Outcome {
     last: Option<Compacted>,
     /// Why the compaction that is due has failed.
     failure: Option<Failure>,
+    /// Why another member's Raft log cannot take more writes.
+    shortage: Option<String>,
 }
 
 /// Keeps the history within the quota.
@@ -83,7 +87,7 @@ impl Compaction {
     ///
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
-    pub(super) fn update(&self, view: &MemberView<'_>) {
+    pub(super) fn update(&self, view: &MemberView<'_>, shortage: Option<&str>) {
         let is_on = (self.ctx.workload.early_compaction()).is_on(has_default_compaction(&self.options));
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
@@ -91,21 +95,23 @@ impl Compaction {
             usage: view.usage.with_options(&self.options),
             now: view.now,
             acts: view.leads && is_on && !migrates && !view.usage.corrupt,
+            no_room: shortage.is_some(),
         }));
     }
 
-    /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
-    pub(super) fn message(&self, reclaim: Reclaim<'_>) -> String {
-        let outcome = self.outcome.borrow();
-        if let Some(failure) = &outcome.failure {
-            return format!(
-                "The leader's agent cannot compact the history ({failure}). Run `etcdctl compact` as root."
-            );
-        }
-        outcome.finding.map_or_else(String::new, |finding| {
-            let config = &self.ctx.config;
-            message::message(finding, reclaim, &format!("{} -n {}", config.cluster, config.namespace))
-        })
+    /// What there is to report, in the leader's agent.
+    pub(super) fn finding(&self) -> Option<Finding> {
+        self.outcome.borrow().finding
+    }
+
+    /// Why the compaction that is due has failed.
+    pub(super) fn failure(&self) -> Option<String> {
+        self.outcome.borrow().failure.as_ref().map(Failure::to_string)
+    }
+
+    /// The shortage of another member, if it holds a compaction.
+    pub(super) fn shortage(&self) -> Option<String> {
+        self.outcome.borrow().shortage.clone()
     }
 
     /// The Event of a compaction that has just ended. The caller drops repetitions.
@@ -129,22 +135,27 @@ async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, o
         };
         known = known.filter(|(identity, _)| *identity == sample.identity);
         let (_, compactor) = known.get_or_insert_with(|| (sample.identity, Compactor::new(sample.usage, sample.now)));
-        let mut failure = None;
+        let (mut failure, mut shortage) = (None, None);
         if compactor.observe(sample.usage, sample.now) && sample.acts {
-            let target = compactor.decide(survey(&ctx).await);
+            let mut found;
+            (found, shortage) = survey(&ctx, sample.identity).await;
+            found.no_room |= sample.no_room;
+            let target = compactor.decide(found);
             let still_acts = (*samples.borrow()).is_some_and(|now| now.acts && now.identity == sample.identity);
             if let Some(revision) = target.filter(|_| still_acts) {
                 failure = compact(&ctx, compactor, revision).await.err();
             }
         }
-        let has_failed = failure.is_some();
+        let finding = compactor.report(sample.acts);
+        let rests = failure.is_some() || matches!(finding, Some(Finding::NoRoom | Finding::FullWithoutHistory));
         outcome.send_replace(Outcome {
-            finding: compactor.report().filter(|_| sample.acts),
+            finding,
+            shortage,
             last: compactor.last(),
             failure,
         });
-        if has_failed {
-            sleep(FAILURE_PAUSE).await;
+        if rests {
+            sleep(REST).await;
         }
     }
 }
@@ -158,18 +169,39 @@ async fn compact(ctx: &Context, compactor: &mut Compactor, revision: u64) -> Res
     Ok(())
 }
 
-/// Reads the members' metrics; `None` if the local member's are unavailable.
-async fn survey(ctx: &Context) -> Option<Survey> {
+/// Reads the members' metrics, and the first shortage that another agent reports.
+async fn survey(ctx: &Context, own: Identity) -> (Survey, Option<String>) {
     let read = async |url: &str| MetricsPage::read(url, METRICS_PORT, METRICS_TIMEOUT).await.ok();
+    let shortage = async |other: &ListedMember| {
+        let report = report_of(
+            &ctx.config,
+            &other.url,
+            Identity {
+                member: other.id,
+                ..own
+            },
+        );
+        timeout(METRICS_TIMEOUT, report).await.ok()??.room?.shortage
+    };
     let url = ctx.local_url();
-    let members = ctx.etcd.listed_members(&url).await.unwrap_or_default();
-    let others = members.iter().filter(|member| member.name != ctx.config.pod);
-    let (local, others) = tokio::join!(read(&url), join_all(others.map(|member| read(&member.url))));
-    let local = local?;
-    let compaction = local.last_compaction();
-    Some(Survey {
-        compacted: compaction.revision.map_or(0, i64::unsigned_abs),
-        busy: compaction.running || local.snapshots() > 0,
-        slow_watchers: local.has_slow_watchers() || others.iter().flatten().any(MetricsPage::has_slow_watchers),
-    })
+    let mut others = ctx.etcd.listed_members(&url).await.unwrap_or_default();
+    others.retain(|other| other.id != own.member);
+    let (local, pages, shortages) = tokio::join!(
+        read(&url),
+        join_all(others.iter().map(|other| read(&other.url))),
+        join_all(others.iter().map(shortage))
+    );
+    let shortage = shortages.into_iter().flatten().next();
+    let compaction = local.as_ref().map(MetricsPage::last_compaction);
+    let survey = Survey {
+        compacted: compaction.and_then(|it| it.revision).map_or(0, i64::unsigned_abs),
+        busy: compaction.is_some_and(|it| it.running) || local.iter().any(|it| it.snapshots() > 0),
+        slow_watchers: local
+            .iter()
+            .chain(pages.iter().flatten())
+            .any(MetricsPage::has_slow_watchers),
+        keys: local.as_ref().map(MetricsPage::keys),
+        no_room: shortage.is_some(),
+    };
+    (survey, shortage)
 }

@@ -5,17 +5,19 @@
 //! being reused.
 //!
 //! A compaction frees the oldest revisions, and no more than a tenth of the quota beyond what is needed. It leaves the
-//! last five minutes, unless the writes would soon stop; see [`LEVELS`].
+//! last five minutes, unless the writes would soon stop; see [`LEVELS`]. After one that freed little, compactions are few
+//! and large, and the five minutes go only at the last moment.
 
 use std::time::Duration;
 
 use muster_membership::Time;
 
+use super::gain::{Attempt, Gain};
 use super::history::History;
 use crate::etcd::DatabaseUsage;
 
 /// The history that stays unless writes would stop. The Kubernetes API server keeps as much.
-pub(super) const MINIMUM: Duration = Duration::from_secs(300);
+pub(crate) const MINIMUM: Duration = Duration::from_secs(300);
 /// The percentage of the quota in use from which history is compacted.
 const HELD_AT: u64 = 55;
 /// By what percentage of the quota a compaction goes below its level.
@@ -24,7 +26,8 @@ const STEP: u64 = 10;
 const PATIENCE: Duration = Duration::from_secs(30);
 /// Nothing delays a compaction if 95% of the quota would be in use within this time.
 const LAST_MOMENT: Duration = Duration::from_secs(15);
-/// The time between two compactions of a database that stays full. Each causes a defragmentation.
+/// The time between two compactions of a database that stays full. It doubles up to about an hour, unless a tenth of the
+/// keys are deleted.
 const REST_IF_FULL: Duration = Duration::from_secs(60);
 /// The time between two changes of the finding, unless the database is full. Each is written to the status.
 const STEADY: Duration = Duration::from_secs(60);
@@ -56,45 +59,61 @@ const LEVELS: [Level; 3] = [
     },
 ];
 
-/// What the members' metrics say.
+/// What the members' metrics and agents say.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Survey {
+pub(crate) struct Survey {
     /// The revision of the last compaction, or 0.
-    pub(super) compacted: u64,
+    pub(crate) compacted: u64,
     /// The leader is compacting or sending a snapshot. Its bytes in use then include pages that are about to be free.
-    pub(super) busy: bool,
+    pub(crate) busy: bool,
     /// A member has a watcher that is behind, such as an archiver that is catching up.
-    pub(super) slow_watchers: bool,
+    pub(crate) slow_watchers: bool,
+    /// The number of live keys.
+    pub(crate) keys: Option<u64>,
+    /// A member's Raft log cannot take more writes, so the quota has to stop them.
+    pub(crate) no_room: bool,
 }
 
 /// What an administrator should know about the database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(crate) enum Finding {
     /// History was compacted early.
     Shortened,
     /// Less than the [`MINIMUM`] was left.
     BelowMinimum,
+    /// A compaction is due, and held by [`Survey::no_room`].
+    NoRoom,
     /// Live data alone exceeds the share at which history is compacted.
     LiveData,
     /// The file is near the quota, but the data is not.
     FreeSpace,
     /// The database is full, and its history has yet to be compacted.
     Full,
-    /// The database is full, and its history has been compacted. `long_ago` if a defragmentation would have begun.
-    FullWithoutHistory { long_ago: bool },
+    /// The database is full, and its history has been compacted.
+    FullWithoutHistory,
 }
 
 /// A compaction that this agent has asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Compacted {
-    pub(super) at: Time,
+pub(crate) struct Compacted {
+    pub(crate) at: Time,
     /// The age of the oldest revision that was left.
-    pub(super) kept: Duration,
+    pub(crate) kept: Duration,
+}
+
+/// The last compaction of a full database.
+#[derive(Debug, Clone, Copy)]
+struct Emptied {
+    at: Time,
+    /// The number of live keys at that time.
+    keys: Option<u64>,
+    /// The number of such compactions before it.
+    before: u32,
 }
 
 /// The state from one decision to the next.
 #[derive(Debug, Clone)]
-pub(super) struct Compactor {
+pub(crate) struct Compactor {
     history: History,
     usage: DatabaseUsage,
     now: Time,
@@ -103,15 +122,17 @@ pub(super) struct Compactor {
     /// committed the next write, which the first such sample may precede.
     unsettled: u8,
     waiting_since: Option<Time>,
-    /// The first and the last compaction since the database became full.
-    emptied: Option<(Time, Time)>,
+    /// The last survey for the compaction that is due.
+    survey: Survey,
+    gain: Gain,
+    emptied: Option<Emptied>,
     /// The last finding, and since when.
     reported: Option<(Finding, Time)>,
 }
 
 impl Compactor {
     /// `usage` must have its quota.
-    pub(super) fn new(usage: DatabaseUsage, now: Time) -> Self {
+    pub(crate) fn new(usage: DatabaseUsage, now: Time) -> Self {
         Self {
             history: History::new(usage, now),
             usage,
@@ -119,32 +140,59 @@ impl Compactor {
             last: None,
             unsettled: 0,
             waiting_since: None,
+            survey: Survey::default(),
+            gain: Gain::default(),
             emptied: None,
             reported: None,
         }
     }
 
     /// Records the local member's next Status. Returns whether a compaction may be due.
-    pub(super) fn observe(&mut self, usage: DatabaseUsage, now: Time) -> bool {
+    pub(crate) fn observe(&mut self, usage: DatabaseUsage, now: Time) -> bool {
         if usage.revision > self.history.revision() {
             self.unsettled = self.unsettled.saturating_sub(1);
         }
         self.history.record(usage, now);
+        self.gain.observe(self.usage, usage, self.unsettled == 0, now);
+        // The alarm can be cleared and raised again between two samples.
+        let has_grown = usage.used > self.usage.used + usage.share(2);
+        self.emptied = self.emptied.filter(|_| usage.full && !has_grown);
         (self.usage, self.now) = (usage, now);
-        self.emptied = self.emptied.filter(|_| usage.full);
+        self.note_empty();
         let is_due = self.target().is_some();
         self.waiting_since = self.waiting_since.filter(|_| is_due);
+        self.survey.no_room &= is_due;
         is_due
     }
 
-    /// The revision to compact now, if any. `survey` is `None` if the leader's metrics cannot be read.
-    pub(super) fn decide(&mut self, survey: Option<Survey>) -> Option<u64> {
-        let survey = survey.unwrap_or_default();
-        self.history.compact(survey.compacted);
+    /// Notes that a full database has no history, whoever has compacted it.
+    fn note_empty(&mut self) {
         if self.usage.full && self.history.compacted() == self.history.revision() {
-            self.emptied.get_or_insert((self.now, self.now));
+            let (at, keys) = (self.now, self.survey.keys);
+            self.emptied.get_or_insert(Emptied { at, keys, before: 0 });
         }
+    }
+
+    /// The revision to compact now, if any.
+    pub(crate) fn decide(&mut self, survey: Survey) -> Option<u64> {
+        self.survey = survey;
+        self.history.compact(survey.compacted);
+        self.note_empty();
         let target = self.target()?;
+        let is_held = match self.emptied {
+            Some(last) => {
+                let has_shrunk = survey
+                    .keys
+                    .zip(last.keys)
+                    .is_some_and(|(now, then)| now * 10 < then * 9);
+                !has_shrunk && self.now.since(last.at) < REST_IF_FULL * (1 << last.before.min(6))
+            }
+            // Compacting a full database makes no room: only a defragmentation does.
+            None => survey.no_room && !self.usage.full,
+        };
+        if is_held {
+            return None;
+        }
         let waited = self.now.since(*self.waiting_since.get_or_insert(self.now));
         let spares_watchers = survey.slow_watchers && waited < PATIENCE;
         let waits = if self.usage.full {
@@ -157,26 +205,40 @@ impl Compactor {
     }
 
     /// Records that etcd has finished the compaction that [`Self::decide`] chose.
-    pub(super) fn compacted(&mut self, revision: u64, now: Time) {
+    pub(crate) fn compacted(&mut self, revision: u64, now: Time) {
+        let attempt = Attempt {
+            before: self.usage,
+            expected: self.excess(),
+            bytes_per_revision: self.history.bytes_per_revision(),
+            empties: revision == self.history.revision(),
+        };
+        self.gain.attempt = Some(attempt).filter(|_| !self.usage.full && !self.survey.busy);
         self.history.compact(revision);
         let kept = self.history.age(self.now);
         self.last = Some(Compacted { at: now, kept });
         (self.unsettled, self.waiting_since) = (2, None);
         if self.usage.full {
-            self.emptied = Some((self.emptied.map_or(now, |(first, _)| first), now));
+            let (keys, before) = (self.survey.keys, self.emptied.map_or(0, |last| last.before + 1));
+            self.emptied = Some(Emptied { at: now, keys, before });
         }
     }
 
     /// The last compaction.
-    pub(super) fn last(&self) -> Option<Compacted> {
+    pub(crate) fn last(&self) -> Option<Compacted> {
         self.last
     }
 
-    /// What there is to report.
-    pub(super) fn report(&mut self) -> Option<Finding> {
+    /// What there is to report. An agent that no longer `acts` forgets what it has left: another one may compact more.
+    pub(crate) fn report(&mut self, acts: bool) -> Option<Finding> {
+        if !acts {
+            (self.last, self.reported, self.survey) = Default::default();
+            return None;
+        }
         let current = self.finding();
         let stays = |&(finding, since): &(Finding, Time)| {
-            let is_urgent = self.usage.full || matches!(finding, Finding::Full | Finding::FullWithoutHistory { .. });
+            let is_urgent = self.usage.full
+                || matches!(finding, Finding::Full | Finding::FullWithoutHistory | Finding::NoRoom)
+                || finding == Finding::Shortened && self.history.age(self.now) < MINIMUM;
             let is_early = self.now.since(since) < STEADY || (self.unsettled > 0 && finding == Finding::LiveData);
             Some(finding) == current || (is_early && !is_urgent)
         };
@@ -187,10 +249,10 @@ impl Compactor {
     fn finding(&self) -> Option<Finding> {
         let usage = self.usage;
         if usage.full {
-            return Some(self.emptied.map_or(Finding::Full, |(first, _)| {
-                let long_ago = self.now.since(first) >= REST_IF_FULL;
-                Finding::FullWithoutHistory { long_ago }
-            }));
+            return Some(self.emptied.map_or(Finding::Full, |_| Finding::FullWithoutHistory));
+        }
+        if self.survey.no_room {
+            return Some(Finding::NoRoom);
         }
         let live = (usage.used).saturating_sub(self.history.bytes_before(Duration::ZERO, self.now));
         if live >= usage.share(HELD_AT) && self.unsettled == 0 {
@@ -209,7 +271,7 @@ impl Compactor {
     fn target(&self) -> Option<u64> {
         let revision = if self.usage.full {
             // Watchers have nothing new to catch up with, and the less is left, the sooner the writes resume.
-            let has_rested = |(_, last): (Time, Time)| self.now.since(last) >= REST_IF_FULL;
+            let has_rested = |last: Emptied| self.now.since(last.at) >= REST_IF_FULL;
             self.emptied.is_none_or(has_rested).then(|| self.history.revision())?
         } else {
             let excess = Some(self.excess()).filter(|bytes| *bytes > 0 && self.unsettled == 0)?;
@@ -222,7 +284,9 @@ impl Compactor {
     fn excess(&self) -> u64 {
         let usage = self.usage;
         // Live data can keep the database above a level for good. That must not cause a compaction for every write.
-        let worthwhile = (usage.share(STEP / 2)).min(usage.share(100).saturating_sub(usage.used) / 4);
+        let left = usage.share(100).saturating_sub(usage.used);
+        let worthwhile = usage.share(STEP / 2).min(left / 4);
+        let may_empty = self.gain.emptied.is_none_or(|at| self.now.since(at) >= MINIMUM);
         let mut excess = 0;
         for level in LEVELS {
             let growth = self.history.growth(level.within, self.now);
@@ -232,9 +296,13 @@ impl Compactor {
                 continue;
             }
             let allowed = self.history.bytes_before(level.keeps, self.now);
-            if allowed > excess + worthwhile {
-                excess = allowed.min(usage.used - ceiling + usage.share(STEP));
-            }
+            excess = match level.keeps {
+                _ if allowed <= excess + worthwhile => excess,
+                _ if !self.gain.is_poor => allowed.min(usage.used - ceiling + usage.share(STEP)),
+                MINIMUM if allowed > left => allowed,
+                Duration::ZERO if may_empty && allowed > left => allowed,
+                _ => excess,
+            };
         }
         excess
     }

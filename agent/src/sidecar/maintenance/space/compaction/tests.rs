@@ -10,7 +10,8 @@ use muster_membership::Time;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use super::message::{Reclaim, message};
+use super::super::defrag::step::DefragStep;
+use super::super::message::State;
 use super::plan::{Compactor, Finding, MINIMUM, Survey};
 use crate::etcd::DatabaseUsage;
 
@@ -129,14 +130,15 @@ impl World {
             compacted: self.compacted,
             busy: load.snapshot,
             slow_watchers: load.slow_watcher,
+            ..Survey::default()
         };
         let is_due = compactor.observe(self.usage, now);
-        if let Some(revision) = is_due.then(|| compactor.decide(Some(survey))).flatten() {
+        if let Some(revision) = is_due.then(|| compactor.decide(survey)).flatten() {
             self.compact(revision);
             compactor.compacted(revision, now);
             self.say(&format!("compacts all but the last {} s", self.cuts.last().unwrap()));
         }
-        if std::mem::replace(&mut self.finding, compactor.report()) != self.finding {
+        if std::mem::replace(&mut self.finding, compactor.report(true)) != self.finding {
             self.say(&format!("reports {:?}", self.finding));
         }
         self.compactor = Some(compactor);
@@ -244,21 +246,30 @@ fn a_full_database_loses_its_history_once_watchers_have_had_their_time() {
 
 #[test]
 fn each_finding_names_the_next_step() {
-    let postponed = Reclaim::Automatic("the database of db-1 is fragmented, but defragmentation is postponed: WHY");
-    let automatic = Reclaim::Automatic("");
-    let [recently, long_ago] = [false, true].map(|long_ago| Finding::FullWithoutHistory { long_ago });
+    let idle = || Some(DefragStep::Idle);
     let cases = [
-        (Finding::Shortened, automatic),
-        (Finding::BelowMinimum, automatic),
-        (Finding::LiveData, automatic),
-        (Finding::FreeSpace, automatic),
-        (Finding::Full, automatic),
-        (recently, automatic),
-        (long_ago, automatic),
-        (long_ago, postponed),
-        (long_ago, Reclaim::Manual),
+        (Finding::Shortened, idle(), None),
+        (Finding::BelowMinimum, idle(), None),
+        (Finding::NoRoom, idle(), Some("SHORTAGE")),
+        (Finding::LiveData, idle(), None),
+        (Finding::FreeSpace, idle(), None),
+        (Finding::Full, idle(), None),
+        (Finding::FullWithoutHistory, idle(), None),
+        (Finding::FullWithoutHistory, Some(DefragStep::Futile), None),
+        (Finding::FullWithoutHistory, Some(DefragStep::Futile), Some("SHORTAGE")),
+        (Finding::FullWithoutHistory, Some(DefragStep::Wait("WHY".into())), None),
+        (Finding::FullWithoutHistory, None, None),
+        (Finding::FullWithoutHistory, None, Some("SHORTAGE")),
     ];
-    let lines = cases.map(|(finding, reclaim)| message(finding, reclaim, "db -n prod") + "\n");
+    let lines = cases.map(|(finding, defrag, shortage)| {
+        State {
+            finding,
+            defrag,
+            shortage,
+        }
+        .message("db -n prod")
+            + "\n"
+    });
     golden("messages", &lines.concat());
 }
 

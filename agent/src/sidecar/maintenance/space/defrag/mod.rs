@@ -14,48 +14,37 @@
 //!   database. A member that is being defragmented, by any client, does neither.
 //! - The agent of a new leader waits longer than the previous agent can take from those checks to its request.
 //!
-//! If an agent hangs that long between the checks and the request, two members are briefly unresponsive. They still
-//! append to their WALs, which is all that a write needs from them.
+//! If an agent hangs that long between the checks and the request, two members are briefly unresponsive. That can also
+//! happen with a full database, for which a quorum is enough. Both still append to their WALs, which is all that Raft needs.
 
-mod figures;
-mod turn;
+mod full;
+pub(super) mod plan;
+mod routine;
+pub(super) mod step;
+#[cfg(test)]
+mod tests;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::crd::defragmentation::DefragmentationMode;
 use muster_api::crd::window::MaintenanceWindow;
-use muster_api::protocol::names::METRICS_PORT;
-use muster_membership::{Identity, MemberId, Workload};
+use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use self::figures::figures;
-use self::turn::{Activity, Candidate, DefragStep, cramped, next, untimely, waits};
-use crate::etcd::{Etcd, Failure, ListedMember, StatusAnswer};
-use crate::kubernetes::WorkloadReader;
-use crate::pod_metrics::MetricsPage;
+use self::plan::{Defragmenter, FIRST_PAUSE};
+use self::step::{Activity, DefragStep, PAUSE, Scene};
+use super::members::{self, ANSWER_TIMEOUT, Member};
+use crate::etcd::{DatabaseUsage, Failure};
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::Followers;
 use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
-/// The delay after the local member has become the leader.
-const FIRST_PAUSE: Duration = Duration::from_secs(30);
-/// The timeout for each request to a member. The checks make four in sequence.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+// The checks make four requests in sequence.
 const _: () = assert!(4 * ANSWER_TIMEOUT.as_secs() < FIRST_PAUSE.as_secs() / 2);
-/// The interval between checks.
-const PAUSE: Duration = Duration::from_secs(15);
-/// The time that a defragmented member gets to catch up.
-const RECOVERY: Duration = Duration::from_secs(10);
-/// How long all clients can wait without failing. The clients of the Kubernetes API server allow 10 s or more.
-const BRIEF: Duration = Duration::from_secs(3);
-/// The backoff after a failure.
-const FAILURE_PAUSE: Duration = Duration::from_secs(3_600);
 
 /// What the cluster is busy with, and the maintenance window. `None` unless this is the leader's agent and
 /// defragmentation is automatic.
@@ -64,9 +53,8 @@ type DefragInput = Option<(Activity, Option<MaintenanceWindow>)>;
 /// Defragments the members, one at a time.
 #[derive(Debug)]
 pub(super) struct Defrag {
-    etcd: Etcd,
-    workload: Arc<WorkloadReader>,
-    message: watch::Receiver<String>,
+    ctx: Arc<Context>,
+    step: watch::Receiver<DefragStep>,
     task: Task<DefragInput>,
 }
 
@@ -75,80 +63,61 @@ impl Defrag {
     ///
     /// # Errors
     /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Context) -> anyhow::Result<Self> {
+    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
         let options = ctx.config.options()?;
-        let (sender, message) = watch::channel(String::new());
+        let (sender, step) = watch::channel(DefragStep::Idle);
         let worker = |input| DefragWorker {
-            etcd: ctx.etcd.clone(),
-            url: ctx.local_url(),
-            followers: Followers::new(ctx),
+            ctx: ctx.clone(),
             options,
             input,
-            message: sender,
-            turns: BTreeMap::new(),
-            compacted_at: BTreeMap::new(),
-            last: None,
+            step: sender,
+            plan: Defragmenter::default(),
         };
         Ok(Self {
-            etcd: ctx.etcd.clone(),
-            workload: ctx.workload.clone(),
-            message,
+            ctx: ctx.clone(),
+            step,
             task: Task::spawn(|input| worker(input).work()),
         })
     }
 
     /// Activates the task in the leader's agent, and passes on what the cluster is busy with.
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        self.task.set(self.input(view));
+    pub(super) fn update(&self, view: &MemberView<'_>, comes_first: Option<&'static str>, compacts: bool) {
+        let workload = &self.ctx.workload;
+        let settings = workload.defragmentation();
+        let list = view.observed.local_list.as_ref();
+        let list = list.filter(|_| view.leads && settings.mode == DefragmentationMode::Automatic);
+        self.task.set(list.map(|list| {
+            let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
+            let complete = match view.observed.hint {
+                Some(Workload::Wants(wanted)) => wanted.seats().all(votes) && list.members.len() == wanted.0 as usize,
+                _ => false,
+            };
+            let activity = Activity {
+                comes_first,
+                resizes: !complete,
+                rolls: workload.rolls(),
+                downgrades: view.release.downgrade_target.is_some() || workload.downgrade().is_some(),
+                compacts,
+            };
+            (activity, settings.window)
+        }));
     }
 
-    /// Describes the running or pending defragmentation; empty if there is none.
-    pub(super) fn message(&self) -> String {
-        self.message.borrow().clone()
-    }
-
-    /// Whether the agents defragment at all.
-    pub(super) fn is_automatic(&self) -> bool {
-        self.workload.defragmentation().mode == DefragmentationMode::Automatic
-    }
-
-    fn input(&self, view: &MemberView<'_>) -> DefragInput {
-        let list = view.observed.local_list.as_ref()?;
-        let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
-        let complete = match view.observed.hint {
-            Some(Workload::Wants(wanted)) => wanted.seats().all(votes) && list.members.len() == wanted.0 as usize,
-            _ => false,
-        };
-        let goes_back = view.release.downgrade_target.is_some() || self.workload.downgrade().is_some();
-        let activity = Activity {
-            elsewhere: !self.etcd.elsewhere().is_empty(),
-            resizes: !complete,
-            rolls: self.workload.rolls(),
-            downgrades: goes_back,
-            corrupt: view.usage.corrupt,
-        };
-        let settings = self.workload.defragmentation();
-        (view.leads && settings.mode == DefragmentationMode::Automatic).then_some((activity, settings.window))
+    /// The current step; `None` if the agents do not defragment at all.
+    pub(super) fn step(&self) -> Option<DefragStep> {
+        let is_automatic = self.ctx.workload.defragmentation().mode == DefragmentationMode::Automatic;
+        is_automatic.then(|| self.step.borrow().clone())
     }
 }
 
 /// The background task.
 struct DefragWorker {
-    etcd: Etcd,
-    /// The local etcd's client URL.
-    url: String,
-    followers: Followers,
+    ctx: Arc<Context>,
     /// The options of every etcd.
     options: Vec<String>,
     input: watch::Receiver<DefragInput>,
-    /// The message for `/status`.
-    message: watch::Sender<String>,
-    /// When this agent last defragmented each member. For the local member, a leadership transfer counts too.
-    turns: BTreeMap<MemberId, Instant>,
-    /// Each member's compaction revision at its last defragmentation.
-    compacted_at: BTreeMap<MemberId, i64>,
-    /// The end of the last defragmentation by this agent, and the time that it took.
-    last: Option<(Instant, Duration)>,
+    step: watch::Sender<DefragStep>,
+    plan: Defragmenter,
 }
 
 impl DefragWorker {
@@ -156,147 +125,66 @@ impl DefragWorker {
         while self.input.wait_for(Option::is_some).await.is_ok() {
             let mut pause = FIRST_PAUSE;
             while timeout(pause, self.input.wait_for(Option::is_none)).await.is_err() {
-                pause = self.turn().await;
+                pause = self.turn().await.unwrap_or(PAUSE);
             }
-            self.say(String::new());
+            self.step.send_replace(DefragStep::Idle);
         }
-    }
-
-    /// Sets the message, and logs it if it is new.
-    fn say(&self, sentence: String) {
-        let is_new = self
-            .message
-            .send_if_modified(|message| std::mem::replace(message, sentence.clone()) != sentence);
-        if is_new && !sentence.is_empty() {
-            tracing::info!("{sentence}");
-        }
-    }
-
-    /// Sets the message, and returns the time until the next check.
-    fn rest(&self, sentence: String) -> Duration {
-        self.say(sentence);
-        PAUSE
     }
 
     /// Does what is due, and returns the time until the next check.
-    async fn turn(&mut self) -> Duration {
-        let Some((activity, window)) = self.input.borrow().clone() else {
-            return PAUSE;
-        };
-        let (me, mut members) = match self.look().await {
-            Ok(found) => found,
-            Err(error) => {
-                tracing::debug!(%error, "cannot read the members and their database sizes");
-                return PAUSE;
+    async fn turn(&mut self) -> Option<Duration> {
+        let read = members::read(&self.ctx, &self.options).await;
+        let read =
+            read.inspect_err(|error| tracing::debug!(%error, "cannot read the members and their database sizes"));
+        let (own, mut members) = read.ok()?;
+        loop {
+            let (activity, window) = self.input.borrow().clone()?;
+            let closed = window
+                .filter(|it| !it.is_open(Timestamp::now()))
+                .map(|it| it.to_string());
+            let scene = Scene {
+                me: own.member,
+                members: &members,
+                activity,
+                closed_window: closed.as_deref(),
+                now: self.ctx.now(),
+            };
+            let step = self.plan.decide(&scene);
+            if step == DefragStep::Inspect {
+                members::inspect(&self.ctx, &mut members).await;
+                continue;
             }
-        };
-        self.mark_compacted(&mut members).await;
-        // The followers have had their turn a moment ago, with the same data.
-        let brief = self
-            .last
-            .is_some_and(|(end, took)| end.elapsed() < FAILURE_PAUSE && took <= BRIEF);
-        let (due, transfers) = match next(me.member, activity, &members, brief) {
-            DefragStep::Idle => return self.rest(String::new()),
-            DefragStep::Wait(why) => return self.rest(why),
-            DefragStep::Defragment(member) => (member, false),
-            DefragStep::TransferLeadership => (me.member, true),
-        };
-        let Some(due) = members.iter().find(|member| member.id == due) else {
-            return PAUSE;
-        };
-        if let Some(why) = window.and_then(|window| untimely(&window, due, Timestamp::now())) {
-            return self.rest(waits(due, &why));
-        }
-        if let Err(why) = self.ensure_spared(due, &members).await {
-            return self.rest(waits(due, &why));
-        }
-        let done = match transfers {
-            true => self.followers.transfer_leadership().await,
-            false => self.defragment(due).await,
-        };
-        match done {
-            Ok(()) => {
-                self.turns.insert(due.id, Instant::now());
-                RECOVERY
+            // A recount is over in a moment, and seldom changes what there is to say.
+            let is_new = !matches!(step, DefragStep::Recount(_)) && self.step.send_replace(step.clone()) != step;
+            if is_new && !step.message().is_empty() {
+                tracing::info!("{}", step.message());
             }
-            Err(error) => {
-                let hours = FAILURE_PAUSE.as_secs() / 3_600;
-                self.say(waits(
-                    due,
-                    &format!("the last attempt failed, retrying in {hours} h: {error}"),
-                ));
-                FAILURE_PAUSE
-            }
+            let outcome = self.take(&step, &members).await.map_err(|error| error.to_string());
+            self.plan.record(&scene, &step, outcome, self.ctx.now());
+            return Some(step.pause(scene.is_full()));
         }
     }
 
-    /// Requests every member's Status. Also returns the local member's identity.
-    async fn look(&self) -> Result<(Identity, Vec<Candidate>), Failure> {
-        let own = self.etcd.status(&self.url, ANSWER_TIMEOUT).await?.status.identity;
-        let ask = async |listed: ListedMember| {
-            let status = self.etcd.status(&listed.url, ANSWER_TIMEOUT).await.ok();
-            Candidate {
-                status: status.map(|status| StatusAnswer {
-                    usage: status.usage.with_options(&self.options),
-                    ..status
-                }),
-                rested: self.turns.get(&listed.id).map(Instant::elapsed),
-                compacted: false,
-                id: listed.id,
-                name: listed.name,
-                url: listed.url,
+    async fn take(&self, step: &DefragStep, members: &[Member]) -> Result<Option<DatabaseUsage>, Failure> {
+        match step {
+            DefragStep::Recount(_) => self.ctx.etcd.recount(&self.ctx.local_url()).await?,
+            DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
+            DefragStep::Defragment(id, _) => {
+                if let Some(member) = members.iter().find(|member| member.id == *id) {
+                    return self.defragment(member).await;
+                }
             }
-        };
-        let members = self.etcd.listed_members(&self.url).await?;
-        Ok((own, join_all(members.into_iter().map(ask)).await))
-    }
-
-    /// Marks the members that have more free space than they report.
-    async fn mark_compacted(&self, members: &mut [Candidate]) {
-        for member in members {
-            if member.status.as_ref().is_some_and(|status| status.usage.full) {
-                let compacted_at = compaction_revision(&member.url).await;
-                member.compacted = compacted_at > self.compacted_at.get(&member.id).copied();
-            }
+            DefragStep::Idle | DefragStep::Inspect | DefragStep::Wait(_) | DefragStep::Futile => {}
         }
+        Ok(None)
     }
 
-    /// Checks that the member can be defragmented now.
-    ///
-    /// # Errors
-    /// The message says why not.
-    async fn ensure_spared(&self, due: &Candidate, members: &[Candidate]) -> Result<(), String> {
-        let usage = due.status.as_ref().map(|status| status.usage).unwrap_or_default();
-        let volume = figures(&due.url, ANSWER_TIMEOUT).await;
-        let volume = volume.map_err(|error| format!("the free space on its volume is unknown ({error:#})"))?;
-        cramped(usage, volume).map_or(Ok(()), Err)?;
-        let read = async |member: &Candidate| {
-            let read = self.etcd.reads(&member.url, ANSWER_TIMEOUT).await;
-            read.map_err(|error| format!("{} cannot serve reads ({error})", member.name))
-        };
-        join_all(members.iter().map(read)).await.into_iter().collect()
-    }
-
-    async fn defragment(&mut self, member: &Candidate) -> Result<(), Failure> {
-        self.say(format!("defragmenting the database of {}", member.name));
-        if let Some(compacted_at) = compaction_revision(&member.url).await {
-            self.compacted_at.insert(member.id, compacted_at);
-        }
-        let begun = Instant::now();
-        self.etcd.defragment(&member.url).await?;
-        self.last = Some((Instant::now(), begun.elapsed()));
-        let after = self.etcd.status(&member.url, ANSWER_TIMEOUT).await.ok();
-        let megabytes = |status: &StatusAnswer| status.usage.size >> 20;
-        let (before, after) = (member.status.as_ref().map(megabytes), after.as_ref().map(megabytes));
+    async fn defragment(&self, member: &Member) -> Result<Option<DatabaseUsage>, Failure> {
+        self.ctx.etcd.defragment(&member.url).await?;
+        let status = self.ctx.etcd.status(&member.url, ANSWER_TIMEOUT).await.ok();
+        let usage = status.map(|status| status.usage.with_options(&self.options));
+        let (before, after) = (member.usage().size >> 20, usage.map(|usage| usage.size >> 20));
         tracing::info!(before, after, "defragmented {} (database sizes in MiB)", member.name);
-        Ok(())
+        Ok(usage)
     }
-}
-
-/// The compaction revision of the etcd at this client URL; `None` if it has never compacted, is still
-/// compacting, or does not report it.
-async fn compaction_revision(url: &str) -> Option<i64> {
-    let page = MetricsPage::read(url, METRICS_PORT, ANSWER_TIMEOUT).await.ok()?;
-    let compaction = page.last_compaction();
-    compaction.revision.filter(|_| !compaction.running)
 }

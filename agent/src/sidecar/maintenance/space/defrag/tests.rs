@@ -1,14 +1,17 @@
 //! Clusters of three, and whose turn it is.
 
-use muster_membership::{ClusterId, EtcdStatus, Identity};
+use muster_api::protocol::status_report::RoomReport;
+use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
+use super::super::members::Details;
 use super::*;
-use crate::etcd::EtcdVersion;
+use crate::etcd::{EtcdVersion, StatusAnswer};
+use crate::pod_metrics::LastCompaction;
 
 const MIB: u64 = 1 << 20;
 
 /// A member whose database has this size and so much data, in MiB. The first one leads; the quota is 2 GiB.
-fn member(id: u64, size: u64, used: u64) -> Candidate {
+fn member(id: u64, size: u64, used: u64) -> Member {
     let status = StatusAnswer {
         status: EtcdStatus {
             identity: Identity {
@@ -29,31 +32,67 @@ fn member(id: u64, size: u64, used: u64) -> Candidate {
             ..DatabaseUsage::default()
         },
     };
-    Candidate {
+    Member {
         id: MemberId(id),
         name: format!("db-{id}"),
         url: String::new(),
         status: Some(status),
-        rested: None,
-        compacted: false,
+        learner: false,
+        details: Some(Ok(Details {
+            free: 5_000 * MIB,
+            sends: 0,
+            compaction: LastCompaction {
+                revision: None,
+                running: false,
+                any_finished: false,
+            },
+            removed: 0,
+            keys: 1,
+            room: RoomReport::default(),
+        })),
     }
 }
 
-fn large(id: u64) -> Candidate {
+fn large(id: u64) -> Member {
     member(id, 1_000, 100)
 }
 
-fn small(id: u64) -> Candidate {
+fn small(id: u64) -> Member {
     member(id, 110, 100)
 }
 
-fn turn(members: &[Candidate]) -> DefragStep {
-    next(MemberId(1), Activity::default(), members, false)
+fn full(mut member: Member) -> Member {
+    member.status.as_mut().unwrap().usage.full = true;
+    member
+}
+
+fn scene(members: &[Member], minute: u64) -> Scene<'_> {
+    Scene {
+        me: MemberId(1),
+        members,
+        activity: Activity::default(),
+        closed_window: None,
+        now: Time(minute * 60_000),
+    }
+}
+
+fn turn(members: &[Member]) -> DefragStep {
+    Defragmenter::default().decide(&scene(members, 0))
+}
+
+fn defragment(id: u64) -> DefragStep {
+    DefragStep::Defragment(MemberId(id), format!("db-{id}"))
+}
+
+/// An agent whose defragmentation of db-2 has just ended, after a second.
+fn after_db_2(outcome: Result<Option<DatabaseUsage>, String>) -> Defragmenter {
+    let mut plan = Defragmenter::default();
+    plan.record(&scene(&[], 0), &defragment(2), outcome, Time(1_000));
+    plan
 }
 
 #[test]
 fn one_member_after_the_other_has_its_turn_and_the_leader_comes_last() {
-    let defragment = |id| DefragStep::Defragment(MemberId(id));
     assert_eq!(turn(&[large(1), large(2), large(3)]), defragment(2));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
     // Another member leads next, and its agent goes on.
@@ -63,15 +102,9 @@ fn one_member_after_the_other_has_its_turn_and_the_leader_comes_last() {
 
 #[test]
 fn a_leader_that_is_silent_for_a_moment_only_keeps_its_place() {
-    let turn = |members: &[Candidate]| next(MemberId(1), Activity::default(), members, true);
-    assert_eq!(
-        turn(&[large(1), small(2), small(3)]),
-        DefragStep::Defragment(MemberId(1))
-    );
-    assert_eq!(
-        turn(&[large(1), large(2), small(3)]),
-        DefragStep::Defragment(MemberId(2))
-    );
+    let turn = |members: &[Member]| after_db_2(Ok(None)).decide(&scene(members, 1));
+    assert_eq!(turn(&[large(1), small(2), small(3)]), defragment(1));
+    assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
 }
 
 #[test]
@@ -80,38 +113,25 @@ fn a_database_has_its_turn_when_it_gives_back_much_or_what_is_needed() {
     assert!(due(100, 50) && !due(100, 60) && !due(99, 1));
     // With less than a fifth of the quota left, a fifth of the file is enough.
     assert!(!due(1_600, 1_200) && due(1_700, 1_300) && !due(1_700, 1_400));
-    let mut full = member(2, 50, 30);
-    full.status.as_mut().unwrap().usage.full = true;
-    assert_eq!(turn(&[small(1), full, small(3)]), DefragStep::Defragment(MemberId(2)));
 }
 
 #[test]
 fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
-    let due = |size, used, full, hours: u64| {
-        let mut member = member(2, size, used);
-        member.rested = Some(Duration::from_secs(hours * 3_600));
-        member.status.as_mut().unwrap().usage.full = full;
-        turn(&[small(1), member, small(3)]) != DefragStep::Idle
+    let due = |member, hours: u64| {
+        after_db_2(Ok(None)).decide(&scene(&[small(1), member, small(3)], hours * 60 + 1)) != DefragStep::Idle
     };
-    assert!(!due(1_000, 100, false, 23) && due(1_000, 100, false, 24));
-    assert!(!due(1_700, 1_300, false, 0) && due(1_700, 1_300, false, 1));
-    assert!(due(1_000, 100, true, 0));
+    assert!(!due(large(2), 23) && due(large(2), 24));
+    assert!(!due(member(2, 1_700, 1_300), 0) && due(member(2, 1_700, 1_300), 1));
+    assert!(due(full(member(2, 2_048, 100)), 0));
 }
 
 #[test]
-fn a_full_database_that_forgot_is_due_whatever_it_says_and_the_leader_keeps_its_place() {
-    let full = |id, compacted| {
-        let mut member = member(id, 1_900, 1_890);
-        member.status.as_mut().unwrap().usage.full = true;
-        Candidate { compacted, ..member }
-    };
-    let defragment = |id| DefragStep::Defragment(MemberId(id));
-    assert_eq!(turn(&[full(1, true), full(2, true), full(3, true)]), defragment(2));
-    assert_eq!(turn(&[full(1, true), full(2, false), full(3, false)]), defragment(1));
-    assert_eq!(
-        turn(&[full(1, false), full(2, false), full(3, false)]),
-        DefragStep::Idle
-    );
+fn a_failure_postpones_a_full_database_for_a_minute_and_others_for_an_hour() {
+    let turn = |member, minute| after_db_2(Err("EIO".into())).decide(&scene(&[small(1), member, small(3)], minute));
+    assert!(turn(large(2), 59).message().contains("EIO"));
+    assert_eq!(turn(large(2), 61), defragment(2));
+    assert!(turn(full(member(2, 2_048, 100)), 0).message().contains("EIO"));
+    assert_eq!(turn(full(member(2, 2_048, 100)), 2), defragment(2));
 }
 
 #[test]
@@ -122,21 +142,20 @@ fn a_cluster_that_would_notice_is_left_alone() {
 
 #[test]
 fn one_or_two_members_are_defragmented_while_they_refuse_writes() {
-    let full = |mut member: Candidate| {
-        member.status.as_mut().unwrap().usage.full = true;
-        member
-    };
-    let defragment = |id| DefragStep::Defragment(MemberId(id));
-    assert_eq!(turn(&[full(large(1))]), defragment(1));
-    assert_eq!(turn(&[full(large(1)), full(large(2))]), defragment(2));
-    assert_eq!(turn(&[full(large(1)), full(small(2))]), defragment(1));
+    let [first, second] = [1, 2].map(|id| full(member(id, 2_048, 100)));
+    assert_eq!(turn(std::slice::from_ref(&first)), defragment(1));
+    assert_eq!(turn(&[first.clone(), second]), defragment(2));
+    assert_eq!(turn(&[first, full(small(2))]), DefragStep::TransferLeadership);
 }
 
 /// The sentence about a cluster that was changed so.
-fn why(change: impl FnOnce(&mut [Candidate; 3], &mut Activity)) -> String {
+fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
     change(&mut members, &mut activity);
-    match next(MemberId(1), activity, &members, false) {
+    match Defragmenter::default().decide(&Scene {
+        activity,
+        ..scene(&members, 0)
+    }) {
         DefragStep::Wait(why) => why,
         turn => panic!("{turn:?}"),
     }
@@ -159,7 +178,7 @@ fn members_that_are_not_whole_come_first() {
     }
     let message = why(|members, _| members[2].status = None);
     assert!(
-        message.contains("of db-2 is fragmented") && message.contains("db-3 is not responding"),
+        message.contains("of db-2 is postponed") && message.contains("db-3 is not responding"),
         "{message}"
     );
 }
@@ -167,9 +186,8 @@ fn members_that_are_not_whole_come_first() {
 #[test]
 fn a_cluster_that_is_changing_comes_first() {
     type Change = fn(&mut Activity);
-    let cases: [(Change, &str); 5] = [
-        (|it| it.corrupt = true, "CORRUPT"),
-        (|it| it.elsewhere = true, "external members"),
+    let cases: [(Change, &str); 4] = [
+        (|it| it.comes_first = Some("CORRUPT"), "CORRUPT"),
         (|it| it.resizes = true, "joining or leaving"),
         (|it| it.rolls = true, "rolling update"),
         (|it| it.downgrades = true, "downgrade"),
@@ -191,26 +209,27 @@ fn a_version_that_may_damage_its_data_is_left_alone() {
 
 #[test]
 fn the_volume_has_to_take_the_copy_and_no_snapshot_may_be_on_its_way() {
-    let usage = large(2).status.unwrap().usage;
-    let refusal = |free, sends| {
-        let free = free * MIB;
-        cramped(usage, VolumeStats { free, sends }).unwrap_or_default()
+    let turn = |mut member: Member, free, sends| {
+        let details = member.details.as_mut().unwrap().as_mut().unwrap();
+        (details.free, details.sends) = (free * MIB, sends);
+        turn(&[small(1), member, small(3)])
     };
-    assert_eq!(refusal(381, 0), "");
-    assert!(refusal(380, 0).contains("0.4 GiB"), "{}", refusal(380, 0));
-    assert!(refusal(5_000, 1).contains("snapshot"));
+    assert_eq!(turn(large(2), 381, 0), defragment(2));
+    assert!(turn(large(2), 380, 0).message().contains("spec.storage.size by 1Gi"));
+    assert!(turn(large(2), 5_000, 1).message().contains("snapshot"));
+    // A follower's own count is stale after the compaction of a full database.
+    assert_eq!(turn(full(member(2, 2_048, 2_040)), 190, 0), defragment(2));
 }
 
 #[test]
 fn only_a_full_database_is_defragmented_outside_of_the_window() {
-    let window = MaintenanceWindow {
-        schedule: "0 2 * * *".into(),
-        duration: "1h".into(),
+    let turn = |member| {
+        let (members, closed_window) = ([small(1), member, small(3)], Some("at night"));
+        Defragmenter::default().decide(&Scene {
+            closed_window,
+            ..scene(&members, 0)
+        })
     };
-    let waits = |member: &Candidate, now: &str| untimely(&window, member, now.parse().unwrap()).is_some();
-    let mut member = large(2);
-    assert!(!waits(&member, "2027-01-01T02:30:00Z"));
-    assert!(waits(&member, "2027-01-01T12:00:00Z"));
-    member.status.as_mut().unwrap().usage.full = true;
-    assert!(!waits(&member, "2027-01-01T12:00:00Z"));
+    assert!(turn(large(2)).message().contains("window (at night)"));
+    assert_eq!(turn(full(member(2, 2_048, 100))), defragment(2));
 }

@@ -1,0 +1,99 @@
+//! Decides the next step of defragmentation. No I/O and no clock. The rules are in [`super::routine`] for a cluster that
+//! takes writes, and in [`super::full`] for one that refuses them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use muster_api::values::version::defragmentation_defect;
+use muster_membership::{MemberId, Time};
+
+use super::super::members::Member;
+use super::full::Attempts;
+use super::routine;
+use super::step::{DefragStep, Scene, waits};
+use crate::etcd::DatabaseUsage;
+
+/// The delay after the local member has become the leader.
+pub(crate) const FIRST_PAUSE: Duration = Duration::from_secs(30);
+/// How long all clients can wait without failing. The clients of the Kubernetes API server allow 10 s or more.
+const BRIEF: Duration = Duration::from_secs(3);
+/// The backoff after a failure. With a full database it begins at a minute, and doubles.
+const FAILURE_PAUSE: Duration = Duration::from_secs(3_600);
+
+/// The state from one decision to the next.
+#[derive(Debug, Clone, Default)]
+pub(in super::super) struct Defragmenter {
+    /// When this agent last defragmented each member. For the local member, a leadership transfer counts too.
+    turns: BTreeMap<MemberId, Time>,
+    /// The end of the last defragmentation, and the time that it took.
+    last: Option<(Time, Duration)>,
+    /// The time and the error of the last step if it failed, and the number of failures before it.
+    failure: Option<(Time, String, u32)>,
+    attempts: Attempts,
+}
+
+impl Defragmenter {
+    pub(crate) fn decide(&mut self, scene: &Scene<'_>) -> DefragStep {
+        let full = scene.is_full();
+        let chosen = if full {
+            self.attempts.choose(scene)
+        } else {
+            self.attempts = Attempts::default();
+            routine::choose(scene, &self.turns)
+        };
+        let due = match chosen {
+            Ok(due) => due,
+            Err(step) => return step,
+        };
+        if let Some(defect) = (due.status.iter()).find_map(|it| defragmentation_defect(&it.release.version)) {
+            return waits(due, &format!("{defect}, so upgrade etcd"));
+        }
+        if let Some((at, error, before)) = &self.failure {
+            let pause = FAILURE_PAUSE.min(Duration::from_secs(60 << if full { (*before).min(6) } else { 6 }));
+            if scene.now.since(*at) < pause {
+                let minutes = pause.as_secs() / 60;
+                return waits(
+                    due,
+                    &format!("the last attempt failed, retrying after {minutes} min: {error}"),
+                );
+            }
+        }
+        // The followers have had their turn a moment ago, with the same data.
+        let brief = (self.last).is_some_and(|(end, took)| scene.now.since(end) < FAILURE_PAUSE && took <= BRIEF);
+        // Leases expire while the leader is blocked, and a full database grants no new ones.
+        let can_lead =
+            |it: &Member| it.id != scene.me && !it.learner && it.follows(scene.me) && it.usage().has_headroom();
+        let may_transfer = !full || self.failure.is_none() && scene.members.iter().any(can_lead);
+        match due.id == scene.me && !brief && may_transfer {
+            true => DefragStep::TransferLeadership,
+            false => DefragStep::Defragment(due.id, due.name.clone()),
+        }
+    }
+
+    /// Records the outcome of the step that was decided in `scene`: for a defragmentation, the database after it.
+    pub(crate) fn record(
+        &mut self,
+        scene: &Scene<'_>,
+        step: &DefragStep,
+        outcome: Result<Option<DatabaseUsage>, String>,
+        now: Time,
+    ) {
+        match (step, outcome) {
+            // If it failed, the bytes in use are too high, which is safe.
+            (DefragStep::Recount(revision), _) => self.attempts.recounted(*revision),
+            (_, Err(error)) => {
+                let before = self.failure.as_ref().map_or(0, |(.., before)| before + 1);
+                self.failure = Some((now, error, before));
+            }
+            (DefragStep::Defragment(member, _), Ok(after)) => {
+                self.turns.insert(*member, now);
+                (self.last, self.failure) = (Some((now, now.since(scene.now))), None);
+                if after.is_some_and(|after| after.full && !after.has_headroom()) {
+                    self.attempts.was_futile(scene, *member);
+                }
+            }
+            (DefragStep::TransferLeadership, Ok(_)) => _ = self.turns.insert(scene.me, now),
+            _ => {}
+        }
+    }
+}

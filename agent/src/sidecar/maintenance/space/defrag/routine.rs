@@ -1,0 +1,80 @@
+//! Chooses the next member to defragment in a cluster that takes writes. No I/O and no clock.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use muster_membership::{MemberId, Time};
+
+use super::super::members::Member;
+use super::step::{Activity, DefragStep, Scene, details, ensure_copy, waits};
+use crate::etcd::DatabaseUsage;
+
+/// The database size from which defragmentation is worthwhile, and the percentage that must be free. OpenShift's
+/// operator has used these values for years (`minDefragBytes`, `maxFragmentedPercentage`).
+const LARGE: u64 = 100 << 20;
+const MOSTLY_FREE: u64 = 45;
+/// The percentage that is enough when the quota is nearly reached.
+const ENOUGH_IF_SCARCE: u64 = 20;
+/// The minimum time between two defragmentations of a member, normally and when the quota is nearly reached. With many
+/// writes and compactions, a database soon grows back.
+const REST: Duration = Duration::from_secs(24 * 3_600);
+const REST_IF_SCARCE: Duration = Duration::from_secs(3_600);
+/// The size of the smallest cluster that tolerates one unresponsive voter.
+const FEWEST: usize = 3;
+/// The number of entries by which a member may lag and still count as caught up.
+const MOST_LAG: u64 = 1_000;
+/// Bytes that must stay free next to the copy, for the WAL and snapshots.
+const MARGIN: u64 = 256 << 20;
+
+/// The member that is due, or the step to take instead. `turns` has the times of the last defragmentations.
+pub(super) fn choose<'a>(scene: &Scene<'a>, turns: &BTreeMap<MemberId, Time>) -> Result<&'a Member, DefragStep> {
+    let rested = |member: &Member| turns.get(&member.id).map(|at| scene.now.since(*at));
+    let due = scene.members.iter().filter(|it| is_due(it.usage(), rested(it)));
+    let due = due.min_by_key(|member| member.id == scene.me);
+    let due = due.filter(|_| scene.members.len() >= FEWEST).ok_or(DefragStep::Idle)?;
+    let window = scene
+        .closed_window
+        .map(|it| format!("waiting for the maintenance window ({it})"));
+    let why = busy(scene.activity).map(str::to_owned);
+    if let Some(why) = why.or_else(|| unrest(scene.me, scene.members)).or(window) {
+        return Err(waits(due, &why));
+    }
+    for member in scene.members {
+        details(member, due)?;
+    }
+    ensure_copy(due, due.usage().used, MARGIN).map(|()| due)
+}
+
+/// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago.
+fn is_due(usage: DatabaseUsage, rested: Option<Duration>) -> bool {
+    let free = |percent| usage.size.saturating_sub(usage.used) > usage.size / 100 * percent;
+    let after = |rest| rested.is_none_or(|rested| rested >= rest);
+    let needs_it = usage.is_nearly_full(false) && free(ENOUGH_IF_SCARCE) && after(REST_IF_SCARCE);
+    needs_it || (usage.size >= LARGE && free(MOSTLY_FREE) && after(REST))
+}
+
+/// The change in progress that postpones defragmentation, if any.
+fn busy(activity: Activity) -> Option<&'static str> {
+    let reasons = [
+        (activity.resizes, "a member is joining or leaving"),
+        (activity.rolls, "a rolling update is in progress"),
+        (activity.downgrades, "an etcd downgrade is in progress"),
+    ];
+    let reason = reasons.into_iter().find_map(|(holds, why)| holds.then_some(why));
+    activity.comes_first.or(reason)
+}
+
+/// The reason why the cluster cannot spare a member now, if any.
+fn unrest(me: MemberId, members: &[Member]) -> Option<String> {
+    let answers = members.iter().filter_map(|member| member.status.as_ref());
+    let newest = answers.map(|status| status.status.applied).max().unwrap_or(0);
+    members.iter().find_map(
+        |Member { name, status, .. }| match status.as_ref().map(|answer| &answer.status) {
+            None => Some(format!("{name} is not responding")),
+            Some(status) if status.learner => Some(format!("{name} is still a learner")),
+            Some(status) if status.leader != Some(me) => Some(format!("{name} does not follow the same leader")),
+            Some(status) if status.applied + MOST_LAG < newest => Some(format!("{name} is lagging behind")),
+            Some(_) => None,
+        },
+    )
+}

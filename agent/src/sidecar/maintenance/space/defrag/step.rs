@@ -1,0 +1,135 @@
+//! The input and the result of a decision about defragmentation, and the checks that all its rules share.
+
+use std::time::Duration;
+
+use muster_membership::{MemberId, Time};
+
+use super::super::members::{Details, Member};
+use super::super::room::message::gibibytes;
+
+/// The interval between checks.
+pub(super) const PAUSE: Duration = Duration::from_secs(15);
+/// The number of revisions that a defragmentation copies in one transaction. bbolt holds them in memory twice.
+const BATCH: u64 = 10_000;
+
+/// What the cluster is busy with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) struct Activity {
+    /// What comes before even a full database, such as a rollback.
+    pub(crate) comes_first: Option<&'static str>,
+    /// A wanted seat has no vote, or an unwanted one is still a member.
+    pub(crate) resizes: bool,
+    /// A rolling update is in progress.
+    pub(crate) rolls: bool,
+    /// A downgrade is in progress.
+    pub(crate) downgrades: bool,
+    /// This agent has yet to compact the history of a full database.
+    pub(crate) compacts: bool,
+}
+
+/// What the leader's agent sees.
+#[derive(Debug, Clone, Copy)]
+pub(in super::super) struct Scene<'a> {
+    pub(crate) me: MemberId,
+    pub(crate) members: &'a [Member],
+    pub(crate) activity: Activity,
+    /// The maintenance window, if it is closed.
+    pub(crate) closed_window: Option<&'a str>,
+    pub(crate) now: Time,
+}
+
+/// The next step.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) enum DefragStep {
+    /// No database has much space to reclaim.
+    #[default]
+    Idle,
+    /// Read the members' details, and decide again.
+    Inspect,
+    /// Have the leader count the pages that the compaction of this revision has freed.
+    Recount(i64),
+    /// A member is due and has to wait. The message has no changing figures, because each new one is logged.
+    Wait(String),
+    /// The database is full, and would still be after a defragmentation.
+    Futile,
+    /// Defragment the member with this ID and name.
+    Defragment(MemberId, String),
+    /// Only the leader is left, and would block for long: transfer leadership first.
+    TransferLeadership,
+}
+
+impl DefragStep {
+    /// Describes the running or postponed defragmentation; empty if there is none.
+    pub(crate) fn message(&self) -> String {
+        match self {
+            Self::Wait(why) => why.clone(),
+            Self::Defragment(_, name) => format!("defragmenting the database of {name}"),
+            _ => String::new(),
+        }
+    }
+
+    /// The time from the end of this step to the next decision.
+    pub(crate) fn pause(&self, full: bool) -> Duration {
+        match self {
+            Self::Recount(_) | Self::Defragment(..) if full => Duration::from_secs(1),
+            Self::Idle | Self::Wait(_) if full => Duration::from_secs(5),
+            // The member has to catch up.
+            Self::Defragment(..) | Self::TransferLeadership => Duration::from_secs(10),
+            _ => PAUSE,
+        }
+    }
+}
+
+impl Scene<'_> {
+    pub(super) fn own(&self) -> Option<&Member> {
+        self.members.iter().find(|member| member.id == self.me)
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.members.iter().any(|it| it.follows(self.me) && it.usage().full)
+    }
+}
+
+pub(super) fn waits(due: &Member, why: &str) -> DefragStep {
+    DefragStep::Wait(format!("the defragmentation of {} is postponed: {why}", due.name))
+}
+
+/// The details of `member`, or the step to take instead of defragmenting `due`.
+pub(super) fn details<'a>(member: &'a Member, due: &Member) -> Result<&'a Details, DefragStep> {
+    let details = member.details.as_ref().ok_or(DefragStep::Inspect)?;
+    details.as_ref().map_err(|why| waits(due, why))
+}
+
+/// Checks that the member has the memory to copy `live` bytes now, and that its volume then still has `margin` bytes free.
+pub(super) fn ensure_copy(member: &Member, live: u64, margin: u64) -> Result<(), DefragStep> {
+    let details = details(member, member)?;
+    // A defragmentation would wait for the snapshot, and block all requests meanwhile.
+    if details.sends > 0 {
+        return Err(waits(member, "it is sending a snapshot, for example for a backup"));
+    }
+    let compacted = details.compaction.revision.map_or(0, i64::unsigned_abs);
+    let revisions = details.keys + member.usage().revision.saturating_sub(compacted);
+    let memory = 2 * live / revisions.max(BATCH) * BATCH;
+    if let Some(lacks) = details
+        .room
+        .spare_memory_bytes
+        .and_then(|spare| memory.checked_sub(spare))
+    {
+        let cure = format!("raise etcd's memory limit by {}", gibibytes(2 * lacks));
+        return Err(waits(
+            member,
+            &format!("it has too little memory for the copy, so {cure}"),
+        ));
+    }
+    // The pages of the copy are less full than those that were written one by one.
+    match (live + live / 4 + margin).saturating_sub(details.free) {
+        0 => Ok(()),
+        lacks => {
+            let cure = format!("raise spec.storage.size by {}", gibibytes(lacks));
+            Err(waits(
+                member,
+                &format!("its volume has no space for the copy, so {cure}"),
+            ))
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! Explains a finding about the database, with the next step. Messages have no changing figures, because each new one is
+//! written to the EtcdCluster's status.
+
+use super::compaction::plan::Finding;
+use super::defrag::step::DefragStep;
+
+/// What the leader's agent knows.
+#[derive(Debug, Clone)]
+pub(super) struct State<'a> {
+    pub(super) finding: Finding,
+    /// `None` if defragmentation is manual.
+    pub(super) defrag: Option<DefragStep>,
+    /// Why a member's Raft log cannot take more writes, with the cure.
+    pub(super) shortage: Option<&'a str>,
+}
+
+impl State<'_> {
+    /// The message about the cluster `name`, which includes its namespace flag.
+    pub(super) fn message(&self, name: &str) -> String {
+        let usage = format!("`kubectl muster usage {name}`");
+        let defrag = format!("`kubectl muster defrag {name}`");
+        let live = format!(
+            "Find the keys with {usage} and delete some, or raise spec.storage.quota. Deleted keys count as live data \
+             until the next compaction."
+        );
+        let early = "History is compacted early to stay within the space quota.";
+        let writers = format!("To keep more, find the writers with {usage}, or raise spec.storage.quota.");
+        match (self.finding, &self.defrag, self.shortage) {
+            (Finding::Full, ..) => "The leader's agent is compacting the history.".to_owned(),
+            (Finding::FullWithoutHistory, Some(DefragStep::Futile), shortage) => {
+                let also = shortage.map(|it| format!(" With more writes, {it}.")).unwrap_or_default();
+                format!("The history is compacted, so live data fills the database. {live}{also}")
+            }
+            (Finding::FullWithoutHistory, Some(DefragStep::Wait(why)), _) => {
+                format!("The history is compacted, but {why}.")
+            }
+            (Finding::FullWithoutHistory, Some(_), None) => {
+                "The history is compacted. If the live data fits, the agents defragment the members and clear the alarm.".to_owned()
+            }
+            (Finding::FullWithoutHistory, None, None) => format!(
+                "The history is compacted, but defragmentation is manual: run {defrag}. If the database is still full \
+                 then, live data fills it. {live}"
+            ),
+            (_, _, Some(shortage)) => {
+                format!("The agents have stopped making room, so that the quota limits the writes: {shortage}.")
+            }
+            (Finding::NoRoom, ..) => String::new(),
+            (Finding::Shortened, ..) => format!("{early} At least 5 minutes are kept. {writers}"),
+            (Finding::BelowMinimum, ..) => format!(
+                "{early} Less than 5 minutes may be left, so slow watchers and paginated lists may have to restart. {writers}"
+            ),
+            (Finding::LiveData, ..) => {
+                format!("Live data takes more than half of the space quota, and compaction cannot free it. {live}")
+            }
+            (Finding::FreeSpace, ..) => {
+                format!("Much of the database file is free space, which etcd reuses. Reclaim it with {defrag}.")
+            }
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Decides whether a member's Raft log will fit on its volume and in its memory. No I/O and no clock.
+//!
+//! etcd keeps a number of entries, whatever their size, and no compaction frees them. Only the quota keeps large values from
+//! filling the disk or the memory. So the agents make room in the database only if the log fits at its full length, or if it
+//! can take another quota of writes.
+
+use std::time::Duration;
+
+use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, MAX_WALS, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
+use muster_api::values::version::MinorVersion;
+
+use crate::etcd::DatabaseUsage;
+use crate::volume::wal::Segment;
+
+/// The size of a WAL file.
+pub(crate) const WAL_FILE: u64 = 64_000_000;
+/// The interval at which etcd deletes the WAL files that it has released.
+const PURGE: Duration = Duration::from_secs(30);
+/// The time from the first defragmentation of a full database until its alarm is cleared. Refused writes reach the log
+/// meanwhile, because etcd refuses them before Raft only if its own file is at the quota.
+const RECOVERY: Duration = Duration::from_secs(30);
+
+/// How much of its log etcd keeps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Retention {
+    /// The entries from one Raft snapshot to the next. They stay in the WAL, and are read into memory at a start.
+    pub(crate) snapshot_count: u64,
+    /// The entries that stay in memory for slow followers.
+    pub(crate) catch_up: u64,
+    /// The WAL files that stay in any case.
+    pub(crate) files: u64,
+    /// etcd 3.5 frees memory only at a snapshot, and later versions every 100 entries.
+    pub(crate) is_3_5: bool,
+}
+
+impl Retention {
+    pub(crate) fn of(options: &[String], version: Option<MinorVersion>) -> Self {
+        let is_old = options.iter().any(|it| it.starts_with(OLD_CATCH_UP_ENTRIES.flag));
+        // The bound keeps products within 64 bits. For each of these flags, 0 is the default or no limit.
+        let number = |value: u64, if_zero: u64| if value == 0 { if_zero } else { value.min(1 << 30) };
+        let is_3_5 = version < Some(MinorVersion(3, 6));
+        let catch_up = if is_old { OLD_CATCH_UP_ENTRIES } else { CATCH_UP_ENTRIES };
+        Self {
+            snapshot_count: number(SNAPSHOT_COUNT.of(options), if is_3_5 { 100_000 } else { 10_000 }),
+            catch_up: number(catch_up.of(options), catch_up.of(&[])),
+            files: number(MAX_WALS.of(options), 1 << 30),
+            is_3_5,
+        }
+    }
+
+    /// The most entries in memory.
+    fn entries(self) -> u64 {
+        match self.is_3_5 {
+            true => self.snapshot_count + self.catch_up,
+            false => self.snapshot_count.max(self.catch_up + 100),
+        }
+    }
+}
+
+/// What an agent has measured of its own member.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Measured<'a> {
+    /// The WAL files, oldest first. Their names and times show the size and the rate of the writes, also to a new agent.
+    pub(crate) segments: &'a [Segment],
+    /// The applied Raft index.
+    pub(crate) index: u64,
+    pub(crate) usage: DatabaseUsage,
+    /// The free bytes on the volume.
+    pub(crate) free: u64,
+    /// The memory limit, in bytes. The log may take half of it.
+    pub(crate) memory: u64,
+    pub(crate) retention: Retention,
+}
+
+/// What a log at its full length lacks, in bytes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Lack {
+    /// By how much the volume has to grow.
+    pub(crate) volume: Option<u64>,
+    /// The memory limit that is needed.
+    pub(crate) memory: Option<u64>,
+}
+
+/// Why no more room may be made, with the cures.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Shortage {
+    pub(crate) lack: Lack,
+    /// A shorter log, if that helps, and what it still lacks.
+    pub(crate) shorter: Option<(Retention, Lack)>,
+}
+
+/// The verdict on one member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Budget {
+    pub(crate) shortage: Option<Shortage>,
+    /// Whether the log fits at its full length, however much is written.
+    pub(crate) fits: bool,
+    /// The bytes of memory that a defragmentation may take.
+    pub(crate) spare_memory: u64,
+}
+
+/// The recent writes. Each figure is the worst among the files that count.
+#[derive(Debug, Clone, Copy, Default)]
+struct Writes {
+    bytes_per_entry: u64,
+    bytes_per_second: u64,
+    /// The complete files with entries that may be in memory.
+    files_in_memory: u64,
+}
+
+impl Measured<'_> {
+    pub(crate) fn budget(&self) -> Budget {
+        let (usage, writes) = (self.usage, self.writes());
+        let quota = usage.share(100);
+        // The bytes that can still be written if the agents make room once more, and if they do not.
+        let (with_room, without) = match usage.full {
+            true => (quota.saturating_add(writes.bytes_per_second * RECOVERY.as_secs()), 0),
+            false => (quota, quota.saturating_sub(usage.used)),
+        };
+
+        let growth = self.wal_growth(writes, self.retention);
+        let fills_volume = |written: u64| growth.min(written.saturating_add(WAL_FILE)) > self.free_at_quota();
+        // On a volume that is too small for the quota, it is compaction that protects the disk.
+        let needs_small_file = fills_volume(without) && growth <= self.free;
+        let lacks_volume = fills_volume(with_room) && !needs_small_file;
+
+        let longest = writes.bytes_per_entry * self.retention.entries();
+        let at_most = longest.min((writes.files_in_memory + 1) * WAL_FILE);
+        let at_least = writes.files_in_memory.saturating_sub(1) * WAL_FILE;
+        let stopping_helps = at_least.saturating_add(without) < longest;
+        let lacks_memory = longest.min(at_most.saturating_add(with_room)) > self.memory / 2 && stopping_helps;
+
+        let lack = self.lack(writes, self.retention);
+        let shorter = self.shorter(writes).map(|it| (it, self.lack(writes, it)));
+        let shorter = shorter.filter(|(_, rest)| *rest != lack);
+        Budget {
+            shortage: (lacks_volume || lacks_memory).then_some(Shortage { lack, shorter }),
+            fits: lack == Lack::default(),
+            spare_memory: (self.memory / 4 * 3).saturating_sub(at_most),
+        }
+    }
+
+    /// The last two complete files always count: refused writes are tiny entries, and must not hide the large ones before them.
+    fn writes(&self) -> Writes {
+        let oldest = self.index.saturating_sub(self.retention.entries());
+        let mut writes = Writes::default();
+        for (age, pair) in self.segments.windows(2).rev().enumerate() {
+            let (file, end) = (pair[0], pair[1].first_index);
+            if end <= oldest && age >= 2 {
+                break;
+            }
+            let entries = end.saturating_sub(file.first_index).max(1);
+            let rate = WAL_FILE as f64 / file.fill_time.as_secs_f64().max(0.1);
+            writes.bytes_per_entry = writes.bytes_per_entry.max(WAL_FILE / entries);
+            writes.bytes_per_second = writes.bytes_per_second.max(rate as u64);
+            writes.files_in_memory += u64::from(end > oldest);
+        }
+        writes
+    }
+
+    /// The bytes by which the WAL grows until it has its full length.
+    fn wal_growth(&self, writes: Writes, retention: Retention) -> u64 {
+        let bytes = writes.bytes_per_entry * retention.snapshot_count + writes.bytes_per_second * PURGE.as_secs();
+        let files = (bytes.div_ceil(WAL_FILE) + 1).max(retention.files + 1);
+        files.saturating_sub(self.segments.len() as u64) * WAL_FILE
+    }
+
+    /// The free bytes once the database has reached its quota.
+    fn free_at_quota(&self) -> u64 {
+        let growth = self.usage.share(100).saturating_sub(self.usage.size);
+        self.free.saturating_sub(growth)
+    }
+
+    fn lack(&self, writes: Writes, retention: Retention) -> Lack {
+        let growth = self.wal_growth(writes, retention);
+        Lack {
+            volume: (growth > self.free_at_quota()).then(|| growth.saturating_add(self.usage.share(100)) - self.free),
+            memory: Some(2 * writes.bytes_per_entry * retention.entries()).filter(|needed| *needed > self.memory),
+        }
+    }
+
+    /// A round number of entries that take two WAL files, or an eighth of the memory.
+    fn shorter(&self, writes: Writes) -> Option<Retention> {
+        let entries = (2 * WAL_FILE)
+            .min(self.memory / 8)
+            .checked_div(writes.bytes_per_entry)?;
+        let entries = 10_u64.pow(entries.checked_ilog10()?);
+        Some(Retention {
+            snapshot_count: entries.min(self.retention.snapshot_count),
+            catch_up: entries.min(self.retention.catch_up),
+            ..self.retention
+        })
+    }
+}

@@ -1,0 +1,49 @@
+//! Words a member's budget for the leader's agent, which puts it into the status. Sizes are rounded up generously, so that
+//! the message seldom changes.
+
+use muster_api::protocol::status_report::RoomReport;
+use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
+
+use super::budget::{Budget, Lack, Shortage};
+
+/// The report about `pod`. `size_field` is the field of the spec that sets its volume's size.
+pub(crate) fn report(budget: Budget, pod: &str, size_field: &str) -> RoomReport {
+    RoomReport {
+        shortage: budget.shortage.map(|shortage| message(shortage, pod, size_field)),
+        log_is_too_long: !budget.fits,
+        spare_memory_bytes: Some(budget.spare_memory),
+    }
+}
+
+fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) -> String {
+    let raise = |lack: Lack| {
+        let volume = lack.volume.map(|it| format!("raise {size_field} by {}", gibibytes(it)));
+        let memory = (lack.memory).map(|it| format!("raise etcd's memory limit to {}", gibibytes(it)));
+        volume.into_iter().chain(memory)
+    };
+    let what = match (lack.volume, lack.memory) {
+        (Some(_), Some(_)) => "volume and the memory",
+        (Some(_), None) => "volume",
+        (None, _) => "memory",
+    };
+    let mut cure = Vec::from_iter(raise(lack)).join(" and ");
+    if let Some((it, rest)) = shorter {
+        let catch_up = if it.is_3_5 {
+            OLD_CATCH_UP_ENTRIES
+        } else {
+            CATCH_UP_ENTRIES
+        };
+        let flags = format!(
+            "set {}={} and {}={} in spec.etcdOptions",
+            SNAPSHOT_COUNT.flag, it.snapshot_count, catch_up.flag, it.catch_up
+        );
+        let steps = Vec::from_iter([flags].into_iter().chain(raise(rest))).join(" and ");
+        cure = format!("{steps}. Alternatively, {cure}");
+    }
+    format!("etcd's Raft log (WAL) would outgrow the {what} of {pod}. To make it fit, {cure}")
+}
+
+/// A quantity of at least so many bytes.
+pub(crate) fn gibibytes(bytes: u64) -> String {
+    format!("{}Gi", bytes.div_ceil(1 << 30).next_power_of_two())
+}

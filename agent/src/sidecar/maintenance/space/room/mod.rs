@@ -1,0 +1,76 @@
+//! Measures how much room the local member has for its Raft log. Every agent does this, and the leader's agent reads the
+//! results before it makes room in the database.
+
+pub(super) mod budget;
+pub(super) mod message;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_api::protocol::status_report::RoomReport;
+use muster_membership::Time;
+
+use self::budget::{Measured, Retention, WAL_FILE};
+use crate::etcd::DatabaseUsage;
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
+use crate::volume::{archive, wal};
+
+/// The shortest interval between two measurements.
+const PAUSE: Duration = Duration::from_millis(900);
+
+/// The local member's room.
+#[derive(Debug)]
+pub(super) struct Room {
+    ctx: Arc<Context>,
+    options: Vec<String>,
+    last: Option<(Time, RoomReport)>,
+}
+
+impl Room {
+    /// # Errors
+    /// The etcd options cannot be parsed.
+    pub(super) fn new(ctx: &Arc<Context>) -> anyhow::Result<Self> {
+        Ok(Self {
+            ctx: ctx.clone(),
+            options: ctx.config.options()?,
+            last: None,
+        })
+    }
+
+    /// Measures, unless the database is so small that nobody will ask.
+    pub(super) fn update(&mut self, view: &MemberView<'_>) {
+        let usage = view.usage.with_options(&self.options);
+        if !usage.full && usage.size < usage.share(25).min(WAL_FILE) {
+            self.last = None;
+        } else if self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= PAUSE) {
+            match self.measure(view, usage) {
+                Ok(report) => self.last = Some((view.now, report)),
+                Err(error) => tracing::debug!(%error, "cannot measure the WAL"),
+            }
+        }
+    }
+
+    /// The last result.
+    pub(super) fn report(&self) -> Option<&RoomReport> {
+        self.last.as_ref().map(|(_, report)| report)
+    }
+
+    fn measure(&self, view: &MemberView<'_>, usage: DatabaseUsage) -> anyhow::Result<RoomReport> {
+        let data = self.ctx.config.data_dir();
+        let segments = wal::list(&data)?;
+        // The file system of an emptyDir is the node's, but the kubelet evicts the pod at the limit.
+        let limit = self.ctx.workload.size_limit();
+        let taken = usage.size + (segments.len() as u64 + 1) * WAL_FILE;
+        let measured = Measured {
+            segments: &segments,
+            index: view.observed.local.seen.as_ref().map_or(0, |(_, it)| it.applied),
+            usage,
+            free: archive::free(&data)?.min(limit.unwrap_or(u64::MAX).saturating_sub(taken)),
+            memory: self.ctx.launcher.state().memory.unwrap_or(u64::MAX),
+            retention: Retention::of(&self.options, view.release.minor()),
+        };
+        let field = limit.map_or("spec.storage.size", |_| "spec.storage.ephemeral.sizeLimit");
+        Ok(message::report(measured.budget(), &self.ctx.config.pod, field))
+    }
+}
