@@ -61,37 +61,39 @@ spec:
       oldObject.spec.imagePullSecrets) && has(object.spec.inheritedMetadata) ==
       has(oldObject.spec.inheritedMetadata) && (!has(object.spec.inheritedMetadata) ||
       object.spec.inheritedMetadata == oldObject.spec.inheritedMetadata) &&
-      has(object.spec.network) == has(oldObject.spec.network) && (!has(object.spec.network) ||
-      object.spec.network == oldObject.spec.network) && has(object.spec.paused) ==
-      has(oldObject.spec.paused) && (!has(object.spec.paused) || object.spec.paused ==
-      oldObject.spec.paused) && has(object.spec.podDisruptionBudget) ==
-      has(oldObject.spec.podDisruptionBudget) && (!has(object.spec.podDisruptionBudget) ||
-      object.spec.podDisruptionBudget == oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
-      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) ||
-      object.spec.podTemplate == oldObject.spec.podTemplate) && has(object.spec.repository) ==
-      has(oldObject.spec.repository) && (!has(object.spec.repository) ||
-      object.spec.repository == oldObject.spec.repository) && has(object.spec.resources) ==
+      has(object.spec.logFormat) == has(oldObject.spec.logFormat) && (!has(object.spec.logFormat) ||
+      object.spec.logFormat == oldObject.spec.logFormat) && has(object.spec.network) ==
+      has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
+      oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused)
+      && (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
+      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
+      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
+      oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
+      oldObject.spec.podTemplate) && has(object.spec.repository) ==
+      has(oldObject.spec.repository) && (!has(object.spec.repository) || object.spec.repository ==
+      oldObject.spec.repository) && has(object.spec.resources) ==
       has(oldObject.spec.resources) && (!has(object.spec.resources) || object.spec.resources ==
-      oldObject.spec.resources) && has(object.spec.revisionScale) ==
-      has(oldObject.spec.revisionScale) && (!has(object.spec.revisionScale) || object.spec.revisionScale ==
-      oldObject.spec.revisionScale) && has(object.spec.scheduling) ==
-      has(oldObject.spec.scheduling) && (!has(object.spec.scheduling) || object.spec.scheduling ==
+      oldObject.spec.resources) && has(object.spec.revisionScale) == has(oldObject.spec.revisionScale) &&
+      (!has(object.spec.revisionScale) || object.spec.revisionScale ==
+      oldObject.spec.revisionScale) && has(object.spec.scheduling) == has(oldObject.spec.scheduling)
+      && (!has(object.spec.scheduling) || object.spec.scheduling ==
       oldObject.spec.scheduling) && has(object.spec.service) == has(oldObject.spec.service) &&
       (!has(object.spec.service) || object.spec.service == oldObject.spec.service) &&
       has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) &&
-      (!has(object.spec.serviceAccount) || object.spec.serviceAccount ==
-      oldObject.spec.serviceAccount) && has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy)
-      && (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy ==
+      (!has(object.spec.serviceAccount) || object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
+      has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy) &&
+      (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy ==
       oldObject.spec.slowDiskPolicy) && has(object.spec.statefulSetScalePolicy) ==
       has(oldObject.spec.statefulSetScalePolicy) && (!has(object.spec.statefulSetScalePolicy) ||
       object.spec.statefulSetScalePolicy == oldObject.spec.statefulSetScalePolicy) &&
-      has(object.spec.storage) == has(oldObject.spec.storage) && (!has(object.spec.storage)
-      || object.spec.storage == oldObject.spec.storage) && has(object.spec.tls) ==
-      has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls ==
-      oldObject.spec.tls) && has(object.spec.users) == has(oldObject.spec.users) &&
-      (!has(object.spec.users) || object.spec.users == oldObject.spec.users) &&
-      has(object.spec.version) == has(oldObject.spec.version) && (!has(object.spec.version) ||
-      object.spec.version == oldObject.spec.version)
+      has(object.spec.storage) == has(oldObject.spec.storage) && (!has(object.spec.storage) ||
+      object.spec.storage == oldObject.spec.storage) && has(object.spec.tls) ==
+      has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) &&
+      has(object.spec.users) == has(oldObject.spec.users) && (!has(object.spec.users) ||
+      object.spec.users == oldObject.spec.users) && has(object.spec.version) ==
+      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
+      oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
   - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
     message: >-

@@ -51,11 +51,13 @@ pub use cli::Options;
 pub use launcher::program::run_beside_etcd;
 
 /// Plays the role that the command line names, to its end.
-///
-/// # Errors
-/// A role that cannot be played: the settings, the socket, a port.
-pub fn run(options: Options) -> anyhow::Result<ExitCode> {
+#[must_use]
+pub fn run(options: Options) -> ExitCode {
     logs::install(&options.log, options.log_format);
+    logs::exit_code(start(options))
+}
+
+fn start(options: Options) -> anyhow::Result<ExitCode> {
     // Before any runtime: the parent stays as small as it can.
     if matches!(options.command, Command::Serve) {
         sidecar::supervise::supervise(&["serve-worker".into()])?;

@@ -1,6 +1,7 @@
 //! Log lines, to standard error: one form for all programs in a pod.
 
 use std::io;
+use std::process::ExitCode;
 
 use clap::ValueEnum;
 use tracing_subscriber::filter::{LevelFilter, Targets};
@@ -17,28 +18,23 @@ pub(crate) enum LogFormat {
     Json,
 }
 
-/// Sends log lines of this form from now on; `filter` as for [`install_text`].
+/// Sends log lines of this form from now on. `filter` has a level, or levels of modules: `info,muster_agent=debug`. An empty one,
+/// or one that cannot be read, counts as `info`.
 pub(crate) fn install(filter: &str, format: LogFormat) {
+    let lines = fmt::layer().with_ansi(false).with_target(false).with_writer(io::stderr);
+    let registry = registry().with(levels(filter));
     match format {
-        LogFormat::Text => install_text(filter),
-        LogFormat::Json => {
-            let lines = fmt::layer().json().flatten_event(true).with_target(false);
-            registry()
-                .with(levels(filter))
-                .with(lines.with_writer(io::stderr))
-                .init();
-        }
+        LogFormat::Text => registry.with(lines).init(),
+        LogFormat::Json => registry.with(lines.json().flatten_event(true)).init(),
     }
 }
 
-/// Sends log lines for people from now on. `filter` has a level, or levels of modules: `info,muster_agent=debug`. An empty one,
-/// or one that cannot be read, counts as `info`.
-pub(crate) fn install_text(filter: &str) {
-    let lines = fmt::layer().with_ansi(false).with_target(false);
-    registry()
-        .with(levels(filter))
-        .with(lines.with_writer(io::stderr))
-        .init();
+/// Logs the error with which a program exits, so that its last line has the format of the others.
+pub(crate) fn exit_code(result: anyhow::Result<ExitCode>) -> ExitCode {
+    result.unwrap_or_else(|error| {
+        tracing::error!("{error:#}");
+        ExitCode::FAILURE
+    })
 }
 
 fn levels(filter: &str) -> Targets {

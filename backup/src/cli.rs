@@ -25,6 +25,9 @@ pub(crate) struct Invocation {
     /// Log filter, as tracing directives
     #[arg(long, env = "MUSTER_LOG", default_value = "info,object_store=warn", global = true)]
     pub(crate) log: String,
+    /// Log format
+    #[arg(long, env = "MUSTER_LOG_FORMAT", default_value = "text", value_parser = ["text", "json"], global = true)]
+    pub(crate) log_format: String,
     /// Timeout in seconds for a store or an etcd member that does not respond
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..), global = true)]
     pub(crate) patience: u64,

@@ -50,7 +50,7 @@ fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    install_logs(&options.log);
+    install_logs(&options.log, options.log_format == "json");
     // The kubelet puts a probe's output into an Event, where a log line's time would make each one differ.
     let is_probe = matches!(options.command, BackupCommand::Probe { .. });
     let done = start(options);
@@ -141,13 +141,17 @@ fn write_result(file: &Path, result: &BackupResult) {
     }
 }
 
-fn install_logs(filter: &str) {
+fn install_logs(filter: &str, is_json: bool) {
     let levels = filter
         .parse()
         .unwrap_or_else(|_| Targets::new().with_default(LevelFilter::INFO));
     let lines = tracing_subscriber::fmt::layer().with_ansi(false).with_target(false);
-    tracing_subscriber::registry()
-        .with(levels)
-        .with(lines.with_writer(io::stderr))
-        .init();
+    let (lines, registry) = (
+        lines.with_writer(io::stderr),
+        tracing_subscriber::registry().with(levels),
+    );
+    match is_json {
+        true => registry.with(lines.json().flatten_event(true)).init(),
+        false => registry.with(lines).init(),
+    }
 }

@@ -53,6 +53,9 @@ agentImage: ""
 # tag and digest under backup.image.
 backupImage: ""
 
+# Mirror of gcr.io/etcd-development/etcd, for EtcdClusters that name no image. It replaces no pods.
+etcdRepository: ""
+
 # Pull secrets for the operator image, in the release namespace, for example [{name: SECRET}]. For
 # etcd pods, set spec.imagePullSecrets in the EtcdCluster.
 imagePullSecrets: []

@@ -42,6 +42,9 @@ earlyCompaction: true
 # Log level of etcd. Empty means info.
 logLevel: ""
 
+# Log format of the agent, the launcher and the upgrade check: text or json. etcd always logs JSON.
+logFormat: text
+
 # Environment variables of etcd. Each ETCD_* variable needs a value, and becomes a flag.
 extraEnvVars: []
 

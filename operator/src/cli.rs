@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use muster_api::protocol::names;
+use muster_api::values::version::{DEFAULT_REPOSITORY, is_repository};
 
 use crate::runtime::logs::LogStyle;
 
@@ -66,6 +67,9 @@ pub struct Settings {
     /// Image for backup and restore Jobs.
     #[arg(long, env = "MUSTER_BACKUP_IMAGE", default_value = BACKUP_IMAGE)]
     pub backup_image: String,
+    /// Mirror of etcd's image repository, for clusters that set neither spec.repository nor spec.image. Running pods keep theirs.
+    #[arg(long, env = "MUSTER_ETCD_REPOSITORY", default_value = DEFAULT_REPOSITORY, value_parser = repository)]
+    pub etcd_repository: String,
     /// Comma-separated list of namespaces to watch. Default: all namespaces.
     #[arg(long = "namespaces", env = "MUSTER_NAMESPACES", value_delimiter = ',')]
     named_namespaces: Vec<String>,
@@ -93,6 +97,11 @@ pub struct Settings {
     /// Log format.
     #[arg(long, env = "MUSTER_LOG_FORMAT", value_enum, default_value_t)]
     pub log_format: LogStyle,
+}
+
+fn repository(text: &str) -> Result<String, &'static str> {
+    let fix = "write a repository without tag, digest or scheme, such as registry.example/etcd";
+    is_repository(text).then(|| text.to_owned()).ok_or(fix)
 }
 
 impl Settings {

@@ -174,6 +174,7 @@ async fn lead(
             events: EventRecorder::new(clients.requests.clone(), &settings.identity),
             client: clients.requests.clone(),
             agent_image: settings.agent_image.clone(),
+            etcd_repository: settings.etcd_repository.clone(),
             backup_image: settings.backup_image.clone(),
             users,
             domain: settings.cluster_domain(),

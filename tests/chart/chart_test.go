@@ -151,17 +151,18 @@ func TestANetworkPolicyLetsThoseInWhoAreNamed(t *testing.T) {
 
 func TestThePodHasWhatIsAskedFor(t *testing.T) {
 	found, _ := withoutCRDs(t, older, tree{
-		"podLabels":     tree{"team": "storage", "app.kubernetes.io/name": "other"},
-		"log.level":     "debug",
-		"log.format":    "json",
-		"clusterDomain": "example.com",
-		"extraArgs":     []any{"--listen=[::]:8080"},
-		"extraEnv":      []any{tree{"name": "A", "value": "1"}},
+		"podLabels":      tree{"team": "storage", "app.kubernetes.io/name": "other"},
+		"log.level":      "debug",
+		"log.format":     "json",
+		"etcdRepository": "mirror/etcd",
+		"clusterDomain":  "example.com",
+		"extraArgs":      []any{"--listen=[::]:8080"},
+		"extraEnv":       []any{tree{"name": "A", "value": "1"}},
 	})
 	equal(t, "labels", get(found[deployment], "spec.template.metadata.labels"),
 		tree{"team": "storage", "app.kubernetes.io/name": "muster-operator"})
 	equal(t, "args", get(found[deployment], container+"args"),
-		[]any{"run", "--log=debug", "--log-format=json", "--cluster-domain=example.com", "--listen=[::]:8080"})
+		[]any{"run", "--log=debug", "--log-format=json", "--etcd-repository=mirror/etcd", "--cluster-domain=example.com", "--listen=[::]:8080"})
 	equal(t, "env", env(found, "A"), "1")
 }
 

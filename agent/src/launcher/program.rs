@@ -16,11 +16,18 @@ const USAGE: u8 = 2;
 const NOT_FOUND: u8 = 127;
 
 /// Plays the role that the command line names, to its end.
-///
-/// # Errors
-/// The role cannot be played.
-pub fn run_beside_etcd() -> anyhow::Result<ExitCode> {
-    logs::install_text(&std::env::var("MUSTER_LOG").unwrap_or_default());
+#[must_use]
+pub fn run_beside_etcd() -> ExitCode {
+    let variable = |name: &str| std::env::var(name).unwrap_or_default();
+    let format = match variable("MUSTER_LOG_FORMAT").as_str() {
+        "json" => logs::LogFormat::Json,
+        _ => logs::LogFormat::Text,
+    };
+    logs::install(&variable("MUSTER_LOG"), format);
+    logs::exit_code(run())
+}
+
+fn run() -> anyhow::Result<ExitCode> {
     let config = LaunchConfig::from_env();
     match std::env::args().nth(1).as_deref() {
         Some("launch") => return Ok(runtime::run(launch(config))??.into()),

@@ -52,7 +52,7 @@ impl UpgradeCheck {
             };
             match verdict {
                 Ok(()) => {
-                    println!("etcd cluster {names} can take the change.");
+                    tracing::info!("etcd cluster {names} can take the change.");
                     return Ok(ExitCode::SUCCESS);
                 }
                 Err(Refusal::Unhealthy(_)) if Instant::now() < deadline => tokio::time::sleep(POLL).await,
@@ -61,10 +61,10 @@ impl UpgradeCheck {
         };
         match refusal {
             Refusal::Unhealthy(cause) => {
-                eprintln!("Refused: etcd cluster {names} is not healthy: {cause}. Repair it first. {OVERRIDE}");
+                tracing::error!("Refused: etcd cluster {names} is not healthy: {cause}. Repair it first. {OVERRIDE}");
             }
-            Refusal::Risky(cause) => eprintln!("Refused: {cause}. {OVERRIDE}"),
-            Refusal::Impossible(cause) => eprintln!("Refused: {cause}."),
+            Refusal::Risky(cause) => tracing::error!("Refused: {cause}. {OVERRIDE}"),
+            Refusal::Impossible(cause) => tracing::error!("Refused: {cause}."),
         }
         Ok(ExitCode::FAILURE)
     }

@@ -1370,6 +1370,15 @@ spec:
                         "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
                         "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
                 type: object
+              logFormat:
+                description: |-
+                  Format of the logs of Muster's programs in the cluster's pods, Jobs and archiver. etcd always logs JSON. Changing this
+                  replaces the pods. Default: Text.
+                enum:
+                - Text
+                - JSON
+                nullable: true
+                type: string
               network:
                 description: |-
                   The port of etcd's HTTP API, and the NetworkPolicy that restricts ingress to the
@@ -4540,7 +4549,7 @@ spec:
               repository:
                 description: |-
                   Repository of the etcd image. The tag is the version with a leading v.
-                  Default: gcr.io/etcd-development/etcd.
+                  Default: the operator's --etcd-repository, or gcr.io/etcd-development/etcd.
                 maxLength: 512
                 minLength: 1
                 nullable: true

@@ -137,6 +137,9 @@ spec:
             {{- with .Values.log.format }}
             - "--log-format={{ . }}"
             {{- end }}
+            {{- with .Values.etcdRepository }}
+            - "--etcd-repository={{ . }}"
+            {{- end }}
             {{- with .Values.clusterDomain }}
             - "--cluster-domain={{ . }}"
             {{- end }}

@@ -56,6 +56,11 @@ The pod template, as JSON.
 {{- if ne .Values.image.pullPolicy "IfNotPresent" }}{{ $_ := set $etcd "imagePullPolicy" .Values.image.pullPolicy }}{{ end }}
 {{- with .Values.resources }}{{ $_ := set $etcd "resources" . }}{{ end }}
 {{- $env := $etcd.env | default list }}
+{{- if eq (toString .Values.logFormat) "json" }}
+{{- $format := dict "name" "MUSTER_LOG_FORMAT" "value" "json" }}
+{{- $_ := set $agent "env" (append $agent.env $format) }}
+{{- $env = append $env $format }}
+{{- end }}
 {{- $kept := list }}
 {{- range $own.env }}
 {{- if regexMatch "^(ETCD(CTL|UTL)_.*|(?i:(https?|all)_proxy))$" .name }}{{ $kept = append $kept .name }}{{ end }}

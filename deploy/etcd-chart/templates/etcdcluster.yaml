@@ -20,6 +20,9 @@ spec:
   imagePullSecrets: {{ include "muster-etcd.pullSecrets" . }}
   etcdOptions: {{ toJson $etcd.options }}
   earlyCompaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
+  {{- if eq (toString .Values.logFormat) "json" }}
+  logFormat: JSON
+  {{- end }}
   {{- with .Values.resources }}
   resources: {{ toJson . }}
   {{- end }}

@@ -78,6 +78,9 @@ spec:
           image: {{ quote $agent.image }}
           args:
             - check-upgrade
+            {{- if eq (toString .Values.logFormat) "json" }}
+            - --log-format=json
+            {{- end }}
             - --cluster={{ $name }}
             - --timeout={{ int .Values.upgradeCheck.timeoutSeconds }}
             - --replicas={{ int .Values.replicaCount }}

@@ -106,6 +106,7 @@ impl ControllerState {
     pub(crate) fn pod_defaults(&self) -> PodDefaults<'_> {
         PodDefaults {
             agent_image: &self.context.agent_image,
+            etcd_repository: &self.context.etcd_repository,
             users: self.context.users,
         }
     }

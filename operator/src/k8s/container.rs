@@ -91,3 +91,8 @@ pub(crate) fn field_selector(path: &str) -> ObjectFieldSelector {
         api_version: Some("v1".into()),
     }
 }
+
+/// The variable with which each of Muster's programs logs JSON, if that is wanted.
+pub(crate) fn json_logs(is_wanted: bool) -> Option<EnvVar> {
+    is_wanted.then(|| value("MUSTER_LOG_FORMAT", "json"))
+}

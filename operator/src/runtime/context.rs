@@ -15,6 +15,8 @@ pub(crate) struct Context {
     pub(crate) agent_image: String,
     /// The image of backup and restore Jobs.
     pub(crate) backup_image: String,
+    /// The repository from which new pods pull upstream's etcd.
+    pub(crate) etcd_repository: String,
     /// Who chooses the UID of new pods.
     pub(crate) users: Users,
     /// The cluster domain for certificates; `None` if neither a flag nor the resolver's configuration names it.

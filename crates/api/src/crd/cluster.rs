@@ -10,6 +10,7 @@ use kube::{CustomResource, KubeSchema, Resource};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::logs::{LogFormat, LogLevel};
 use crate::crd::auth::Auth;
 use crate::crd::backup::restore::Bootstrap;
 use crate::crd::backup::rules::{one_origin, same_bootstrap};
@@ -100,7 +101,7 @@ pub struct EtcdClusterSpec {
     pub version: Option<String>,
 
     /// Repository of the etcd image. The tag is the version with a leading v.
-    /// Default: gcr.io/etcd-development/etcd.
+    /// Default: the operator's --etcd-repository, or gcr.io/etcd-development/etcd.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub repository: Option<String>,
@@ -234,6 +235,10 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision_scale: Option<RevisionScale>,
 
+    /// Format of the logs of Muster's programs. Default: Text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_format: Option<LogFormat>,
+
     /// Source of a new cluster's initial data. Immutable, except for join.retire and
     /// restore.job. You can remove it once status.bootstrapped is true. Default: the
     /// cluster starts empty.
@@ -291,35 +296,6 @@ pub struct AgentSettings {
     /// Log level of the agent. Default: Info.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_level: Option<LogLevel>,
-}
-
-/// Log level of the agent. Each level includes the ones before it. Default: Info.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum LogLevel {
-    /// Errors that need an administrator.
-    Error,
-    /// Also logs warnings.
-    Warn,
-    /// Also logs each change.
-    Info,
-    /// Also logs each step.
-    Debug,
-    /// Also logs each request.
-    Trace,
-}
-
-impl LogLevel {
-    /// The level, as the agent's variable `MUSTER_LOG` takes it.
-    #[must_use]
-    pub fn filter(self) -> &'static str {
-        match self {
-            Self::Error => "error",
-            Self::Warn => "warn",
-            Self::Info => "info",
-            Self::Debug => "debug",
-            Self::Trace => "trace",
-        }
-    }
 }
 
 /// Storage for the members' data: one PVC per seat (pod ordinal), or an emptyDir
@@ -478,6 +454,7 @@ impl EtcdClusterSpec {
             slow_disk_policy: None,
             healing: None,
             revision_scale: None,
+            log_format: None,
             bootstrap: None,
         }
     }

@@ -244,6 +244,13 @@ impl FromStr for MinorVersion {
     }
 }
 
+/// Whether appending a tag gives an image reference. Only a registry's host may be followed by a colon, for its port.
+#[must_use]
+pub fn is_repository(text: &str) -> bool {
+    let name = text.rsplit('/').next().unwrap_or_default();
+    !name.is_empty() && !name.contains([':', '@']) && !text.contains("://") && !text.contains(char::is_whitespace)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

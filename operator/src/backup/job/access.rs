@@ -6,6 +6,7 @@ use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
+use muster_api::crd::logs::LogFormat;
 use muster_api::protocol::birth::rollback::Request;
 use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
 use muster_api::protocol::workload::replicas;
@@ -44,6 +45,7 @@ pub(crate) struct Access {
     pub(crate) pull_secrets: Vec<LocalObjectReference>,
     /// The cluster's `spec.inheritedMetadata`.
     pub(crate) inherited: InheritedMetadata,
+    pub(crate) json_logs: bool,
 }
 
 impl Access {
@@ -69,6 +71,7 @@ impl Access {
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),
             inherited: cluster.spec.inherited_metadata.clone(),
+            json_logs: cluster.spec.log_format == Some(LogFormat::Json),
             names,
             namespace,
         }

@@ -16,7 +16,7 @@ use muster_api::protocol::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Cer
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
 use super::colocation;
 use super::resources::{Load, ResourceBounds};
-use crate::k8s::container::{confined, field, mount, unprivileged, value};
+use crate::k8s::container::{confined, field, json_logs, mount, unprivileged, value};
 use crate::k8s::platform::Users;
 use crate::pki::key;
 
@@ -109,6 +109,7 @@ impl JobSettings<'_> {
             name: "install".into(),
             image: Some(self.image.to_owned()),
             args: Some(vec!["install".into(), TRIAL_DIR.into()]),
+            env: json_logs(self.access.json_logs).map(|it| vec![it]),
             resources: Some(work.resources(&self.bounds)),
             security_context: Some(work.security()),
             volume_mounts: Some(vec![mount("trial", TRIAL_DIR, None)]),
@@ -149,6 +150,9 @@ impl JobSettings<'_> {
         let added = work.settings.env.iter().map(|added| value(&added.name, &added.value));
         let variables = added.chain(work.store.settings.iter().map(|(name, text)| value(name, text)));
         let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
+        // An apply with two variables of one name is refused.
+        let format =
+            json_logs(self.access.json_logs).filter(|own| work.settings.env.iter().all(|it| it.name != own.name));
         // Only etcd's image has the programs that verify a snapshot.
         let etcd_image = (work.load == Load::Verify).then_some(self.access.etcd_image.as_str());
         let install = etcd_image.map(|_| self.install(&work));
@@ -157,7 +161,7 @@ impl JobSettings<'_> {
             image: Some(etcd_image.unwrap_or(self.image).to_owned()),
             command: etcd_image.map(|_| vec![format!("{TRIAL_DIR}/muster-backup")]),
             args: Some(arguments),
-            env: Some(variables.collect()),
+            env: Some(variables.chain(format).collect()),
             resources: Some(work.resources(&self.bounds)),
             security_context: Some(work.security()),
             volume_mounts: Some(mounts),

@@ -16,7 +16,7 @@ use muster_api::protocol::names::{
 };
 
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::{confined, field, mount, quantities, unprivileged, value};
+use crate::k8s::container::{confined, field, json_logs, mount, quantities, unprivileged, value};
 use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
 
 mod environment;
@@ -144,6 +144,7 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
     if let Some(level) = cluster.spec.pods.agent_log {
         env.push(value("MUSTER_LOG", level.filter()));
     }
+    env.extend(json_logs(cluster.spec.pods.json_logs));
     if let Some(domain) = &cluster.spec.pods.domain {
         env.push(value("MUSTER_DOMAIN", domain));
     }
@@ -229,10 +230,11 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         env.extend(optional(cluster));
         ports.push(port("peer-transit", TRANSIT_PORT));
     }
+    env.extend(json_logs(cluster.spec.pods.json_logs));
     env.extend(environment::kept(&cluster.spec.pods.settings));
     Container {
         name: "etcd".into(),
-        image: Some(cluster.spec.pods.image.clone()),
+        image: Some(cluster.etcd_image()),
         command: Some(vec![LAUNCHER.into(), "launch".into()]),
         ports: Some(ports),
         lifecycle: Some(Lifecycle {

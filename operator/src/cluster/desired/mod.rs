@@ -15,7 +15,7 @@ use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::protocol::transport::Transport;
 use muster_api::protocol::workload::AuthWish;
-use muster_api::values::version::Version;
+use muster_api::values::version::{DEFAULT_REPOSITORY, Version};
 use serde::Serialize;
 
 use self::downgrade::VersionPlan;
@@ -46,6 +46,8 @@ pub(crate) struct DesiredCluster {
     pub(crate) spec: ValidSpec,
     /// The agent image of new pods.
     pub(crate) agent_image: String,
+    /// The operator's repository for etcd, unless the spec names an image or a repository.
+    etcd_repository: Option<String>,
     /// Who chooses the UID of new pods. It is not part of the pod fingerprint, so running pods keep theirs.
     pub(crate) users: Users,
     /// Whether the pods are selected by the labels of format version 1.
@@ -102,6 +104,7 @@ pub(crate) enum UpgradeBackup {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PodDefaults<'a> {
     pub(crate) agent_image: &'a str,
+    pub(crate) etcd_repository: &'a str,
     pub(crate) users: Users,
 }
 
@@ -142,8 +145,10 @@ impl DesiredCluster {
         let switch = tls::plan(&input, observed, published);
         let trust = certificates.as_ref().map(|state| state.trust.clone());
         let trust = trust.or_else(|| certificates::trusted_by_template(observed));
+        let is_upstream = observed.cluster.spec.image.is_none() && observed.cluster.spec.repository.is_none();
         Self {
             agent_image: defaults.agent_image.to_owned(),
+            etcd_repository: is_upstream.then(|| defaults.etcd_repository.to_owned()),
             users: defaults.users,
             legacy_selector: observed.legacy_selector,
             migrating: existing.migration.in_progress,
@@ -170,6 +175,7 @@ impl DesiredCluster {
         let spec = validate(&EtcdCluster::new(name, spec.clone()), spec)?;
         Ok(Self {
             agent_image: agent_image.to_owned(),
+            etcd_repository: None,
             users: Users::default(),
             legacy_selector: false,
             migrating: false,
@@ -212,6 +218,16 @@ impl DesiredCluster {
             self.spec.names,
             self.spec.namespace_flag()
         ))
+    }
+
+    /// The image that new pods pull. Everything else, including the pod fingerprint, has upstream's name for a mirrored image,
+    /// so a change of the operator's repository replaces no pod.
+    pub(crate) fn etcd_image(&self) -> String {
+        let image = &self.spec.pods.image;
+        match (&self.etcd_repository, image.rsplit_once(':')) {
+            (Some(mirror), Some((DEFAULT_REPOSITORY, tag))) => format!("{mirror}:{tag}"),
+            _ => image.clone(),
+        }
     }
 
     /// Whether new pods accept plain text besides TLS.

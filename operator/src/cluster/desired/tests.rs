@@ -52,6 +52,7 @@ impl ObservedCluster {
 pub(crate) fn defaults(agent_image: &str) -> PodDefaults<'_> {
     PodDefaults {
         agent_image,
+        etcd_repository: DEFAULT_REPOSITORY,
         users: Users::default(),
     }
 }
@@ -79,4 +80,37 @@ fn the_input_of_the_pod_fingerprint_keeps_its_released_form() {
             r#""settings":{},"metadata":{},"ephemeral":{},"trust":"","tlsOptional":true}"#
         )
     );
+}
+
+#[test]
+fn the_operators_repository_changes_the_image_of_new_pods_and_no_fingerprint() {
+    let with = |spec: serde_json::Value, etcd_repository| {
+        let cluster = serde_json::json!({ "metadata": { "name": "db", "namespace": "ns", "uid": "u" }, "spec": spec });
+        let (observed, existing) = (
+            ObservedCluster::alone(serde_json::from_value(cluster).unwrap()),
+            ExistingData::default(),
+        );
+        let resolved = existing.resolve(&observed.cluster, None).unwrap();
+        let defaults = PodDefaults {
+            etcd_repository,
+            ..defaults("a:1")
+        };
+        let desired = DesiredCluster::new(
+            &observed,
+            &observed.published(),
+            &existing,
+            resolved,
+            Prerequisites::default(),
+            defaults,
+        );
+        (desired.etcd_image(), desired.pod_fingerprint())
+    };
+    let mut spec = serde_json::json!({ "size": 3, "version": "3.6.16" });
+    let (upstream, fingerprint) = with(spec.clone(), DEFAULT_REPOSITORY);
+    assert_eq!(
+        with(spec.clone(), "mirror:5000/etcd"),
+        ("mirror:5000/etcd:v3.6.16".into(), fingerprint)
+    );
+    spec["repository"] = DEFAULT_REPOSITORY.into();
+    assert_eq!(with(spec, "mirror:5000/etcd").0, upstream);
 }

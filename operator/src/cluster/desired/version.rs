@@ -158,8 +158,13 @@ impl DataVersion {
         if let Some(name) = &self.silent {
             return Err(Invalid::UnknownVersion(name.clone()));
         }
+        // The container may pull the planned image from a mirror.
+        let is_planned = self
+            .planned
+            .as_ref()
+            .is_some_and(|(_, image, _)| *image == wanted.pods.image);
         let same = |(version, image): &(Version, Option<String>)| {
-            *version == wanted.version && image.as_ref().is_none_or(|image| *image == wanted.pods.image)
+            *version == wanted.version && (is_planned || image.as_ref().is_none_or(|image| *image == wanted.pods.image))
         };
         let has_image = |(_, image): &(Version, Option<String>)| image.as_ref() == Some(&wanted.pods.image);
         let tagged = Version::of_image(&wanted.pods.image).filter(|tagged| *tagged != wanted.version);

@@ -49,6 +49,7 @@ async fn writes(spec: Value) -> Vec<Write> {
 /// The state of a controller that no longer waits for the initial lists.
 pub(crate) fn context(client: Client) -> ControllerState {
     let context = Context {
+        etcd_repository: muster_api::values::version::DEFAULT_REPOSITORY.into(),
         events: EventRecorder::new(client.clone(), "me"),
         client,
         agent_image: "agent:1".into(),

@@ -6,12 +6,13 @@ use k8s_openapi::api::core::v1::{LocalObjectReference, ResourceRequirements};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::{
-    AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, LogLevel, Retention, StatefulSetScalePolicy, Storage,
+    AgentUpdate, Ephemeral, EtcdCluster, EtcdClusterSpec, Retention, StatefulSetScalePolicy, Storage,
 };
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::crd::healing::HealingSettings;
 use muster_api::crd::inherited::InheritedMetadata;
+use muster_api::crd::logs::{LogFormat, LogLevel};
 use muster_api::crd::migration::Migration;
 use muster_api::crd::network::Network;
 use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
@@ -144,6 +145,8 @@ pub(crate) struct PodOptions {
     /// The source of the root password, if that is not the cluster's own Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) root_password: Option<SecretEntry>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) json_logs: bool,
 }
 
 /// The size and StorageClass of each seat's PVC.
@@ -232,6 +235,7 @@ fn pod_options(spec: &EtcdClusterSpec, version: Version) -> Result<PodOptions, I
         resources: spec.resources.clone(),
         agent_resources: agent.resources,
         agent_log: agent.log_level,
+        json_logs: spec.log_format == Some(LogFormat::Json),
         domain: spec.cluster_domain.clone(),
         settings: spec.pod_settings(),
         metadata: template.metadata,
@@ -333,18 +337,12 @@ fn image(spec: &EtcdClusterSpec, version: Version) -> Result<String, Invalid> {
     match (&spec.image, &spec.repository) {
         (Some(_), Some(_)) => Err(Invalid::TwoImages),
         (Some(image), None) => Ok(image.clone()),
-        (None, Some(repository)) if !is_repository(repository) => Err(Invalid::Repository(repository.clone())),
+        (None, Some(repository)) if !version::is_repository(repository) => Err(Invalid::Repository(repository.clone())),
         (None, repository) => {
             let repository = repository.as_deref().unwrap_or(version::DEFAULT_REPOSITORY);
             Ok(format!("{repository}:v{version}"))
         }
     }
-}
-
-/// Whether appending a tag gives an image reference. Only a registry's host may be followed by a colon, for its port.
-fn is_repository(text: &str) -> bool {
-    let name = text.rsplit('/').next().unwrap_or_default();
-    !name.is_empty() && !name.contains([':', '@']) && !text.contains("://") && !text.contains(char::is_whitespace)
 }
 
 fn pvc(storage: &Storage) -> Result<Option<PvcPlan>, Invalid> {

@@ -65,6 +65,7 @@ const KEPT: &[&str] = &[
     "update",
     "updateStrategy",
     "logLevel",
+    "logFormat",
     "policy",
     "clusterDomain",
     "certificateDuration",
