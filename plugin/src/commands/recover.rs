@@ -20,7 +20,7 @@ use crate::forward::{LogProgress, progress};
 use crate::gate;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
-use crate::objects::cluster;
+use crate::objects::{cluster, long_revisions};
 use crate::output::{print, tell};
 use crate::text::{row, table};
 use crate::view::detail::ClusterDetail;
@@ -148,6 +148,14 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
         look.cluster.status.iter().flat_map(|status| &status.seats),
         &chosen.seat,
     )?;
+    if let Some(warning) = long_revisions(&look.cluster, |seat| seat == chosen.seat) {
+        let may_ignore = look.cluster.spec.revision_scale.is_none();
+        ensure!(
+            may_ignore,
+            "cannot recover {name}: {warning}. To accept it, remove that field"
+        );
+        show(&format!("\nWarning: {warning}.\n"))?;
+    }
     let revision = chosen.progress.map(|progress| progress.revision);
     if let Some(warning) = backups::newer_than(kubernetes, &look, &chosen.seat, revision).await? {
         ensure!(arguments.force, "cannot recover {name}: {warning}");

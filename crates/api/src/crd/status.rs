@@ -15,6 +15,7 @@ use crate::protocol::orders::rollback::RollbackStatus;
 use crate::protocol::snapshot_source::SnapshotSource;
 pub use crate::protocol::status_report::{Quorum, SeatPhase};
 use crate::values::id::HexId;
+use crate::values::version::Version;
 
 /// The observed state of an etcd cluster.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
@@ -308,6 +309,19 @@ pub struct SeatStatus {
 }
 
 impl SeatStatus {
+    /// Whether the agent is older than `release`. Those of format version 1 report no version.
+    #[must_use]
+    pub fn agent_predates(&self, release: Version) -> bool {
+        let reported = self.agent_version.as_ref();
+        reported.is_none_or(|text| text.parse::<Version>().is_ok_and(|own| own < release))
+    }
+
+    /// Whether the agent gives a recovered or rolled back cluster 16-digit revisions, whatever the scale in the spec.
+    #[must_use]
+    pub fn has_only_long_revisions(&self) -> bool {
+        self.agent_predates(Version::new(0, 2, 0))
+    }
+
     /// Whether the agent reports that the pod's etcd image lacks `program`.
     #[must_use]
     pub fn lacks(&self, program: &str) -> bool {

@@ -233,6 +233,13 @@ const REFUSALS: &[(Change, &str)] = &[
         "agents of db-2",
     ),
     (
+        |case| {
+            case.observed.cluster.spec.revision_scale = Some(muster_api::values::revision::RevisionScale::Short);
+            case.status().seats[2].agent_version = Some("0.1.0".into());
+        },
+        "without spec.revisionScale",
+    ),
+    (
         |case| case.status().seats[2].version = Some("3.7.0".into()),
         "minor version",
     ),

@@ -20,6 +20,17 @@ fn agents_of_an_earlier_release_are_named() {
 }
 
 #[test]
+fn a_field_is_named_while_an_agent_ignores_it() {
+    let mut case = at_rest(3);
+    case.cluster.spec.revision_scale = Some(muster_api::values::revision::RevisionScale::Short);
+    for (release, is_named) in [("0.1.0", true), ("0.2.0", false)] {
+        case.status.seats[1].agent_version = Some(release.into());
+        let message = case.assess().finding(AGENTS_OUTDATED).unwrap().message.clone();
+        assert_eq!(message.contains("ignore spec.revisionScale."), is_named, "{message}");
+    }
+}
+
+#[test]
 fn a_node_with_another_time_is_named() {
     let mut case = at_rest(3);
     assert_eq!(case.assess().holds(CLOCK_SKEW), None);
