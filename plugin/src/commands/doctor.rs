@@ -1,6 +1,7 @@
 //! `doctor`: checks a cluster for known problems. The exit code reflects the worst finding.
 
 mod checks;
+mod services;
 mod suggestions;
 mod zones;
 
@@ -50,13 +51,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
     let mut look = look(kubernetes, &arguments.name).await?;
     let unreported = zones::unreported(kubernetes, &look).await;
     look.detail.conditions.extend(unreported);
-    let found = examine(&Examined {
+    let mut found = services::examine(kubernetes, &look).await;
+    found.extend(examine(&Examined {
         detail: &look.detail,
         cluster: &look.cluster,
         budgets: budgets(kubernetes, &look).await?,
         kubectl: &look.kubectl,
         now: Timestamp::now(),
-    });
+    }));
     let for_people = || text(&look.detail, &found) + &suggestions::text(&look.cluster, &look.detail);
     print(&for_programs(arguments.output, &found)?.unwrap_or_else(for_people))?;
     Ok(exit_code(&found))

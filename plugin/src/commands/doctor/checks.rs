@@ -57,7 +57,7 @@ impl Diagnosis {
         message.unwrap_or(&self.sentence)
     }
 
-    fn problem(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
+    pub(super) fn problem(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
         Self {
             severity: Severity::Problem,
             sentence: sentence.into(),
@@ -211,9 +211,8 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
         let advice = match (alarm.kind.as_str(), seat) {
             (NOSPACE, _) => format!("{} If the alarm stays, run {disarm}.", making_room(examined)),
             (CORRUPT, Some(seat)) if corrupt.contains(&alarm.member) => format!(
-                "Its data differs from the other members'. Replace its volume, but only while the others have a quorum: delete \
-                 PVC data-{0} and pod {0}. When the seat is a voter again, run {disarm}.",
-                seat.name
+                "Its data differs from the other members'. Run {}, after which the agents clear the alarm.",
+                muster("replace", &format!(" {}", seat.name))
             ),
             _ => format!(
                 "It is unclear which members have correct data, so do not replace any volume yet. Compare \
@@ -429,7 +428,7 @@ pub(super) mod tests {
         let [first, last] = ["memberID:160 alarm:CORRUPT ", "memberID:162 alarm:CORRUPT "];
         let clear = told(&[last]);
         assert!(
-            clear.contains("CORRUPT alarm for db-2") && clear.contains("PVC data-db-2"),
+            clear.contains("CORRUPT alarm for db-2") && clear.contains("replace db db-2"),
             "{clear}"
         );
         for alarms in [&["alarm:CORRUPT "][..], &["memberID:7 alarm:CORRUPT "], &[first, last]] {

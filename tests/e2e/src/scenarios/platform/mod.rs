@@ -4,6 +4,7 @@ mod assigned_user_ids;
 mod connection_flood;
 mod dashboards;
 mod deleted_objects;
+mod diagnostics;
 mod etcd_chart;
 mod etcd_start_errors;
 mod foreign_objects;
@@ -44,6 +45,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     owner_references::SCENARIOS,
     assigned_user_ids::SCENARIOS,
     dashboards::SCENARIOS,
+    diagnostics::SCENARIOS,
     helm::SCENARIOS,
     etcd_chart::SCENARIOS,
     network_policy::SCENARIOS,
