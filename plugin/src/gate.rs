@@ -34,6 +34,7 @@ pub(crate) fn permit(
             ready: is_ready(pod),
             terminating: pod.metadata.deletion_timestamp.is_some(),
             has_leader: figures.is_some_and(|figures| figures.leader != HexId(0) && !figures.learner),
+            sound: look.detail.is_sound(&pod.name_any()),
         }
     };
     let pvc = |pvc: &PersistentVolumeClaim| PvcFacts {

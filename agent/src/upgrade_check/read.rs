@@ -81,6 +81,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
             ready: conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True"),
             terminating: pod.metadata.deletion_timestamp.is_some(),
             has_leader: false,
+            sound: None,
         },
         revision: pod.labels().get("controller-revision-hash").cloned(),
         report: report(pod).await,

@@ -65,6 +65,9 @@ pub struct PodFacts {
     pub terminating: bool,
     /// Whether etcd itself was just seen to follow a leader, which is newer than the agent's report.
     pub has_leader: bool,
+    /// While a `CORRUPT` alarm is raised, whether etcd has just said that only other members are at fault. That counts in place
+    /// of `ready`, because the alarm makes every pod unready.
+    pub sound: Option<bool>,
 }
 
 /// A seat's PVC.
@@ -236,7 +239,7 @@ impl Facts<'_> {
         let presumed = members.is_empty() && (seat < self.replicas || pod.is_some());
         Seat {
             serves: votes
-                && pod.is_some_and(|pod| pod.ready && !pod.terminating && has_quorum(pod))
+                && pod.is_some_and(|pod| pod.sound.unwrap_or(pod.ready) && !pod.terminating && has_quorum(pod))
                 && entry.is_none_or(|entry| entry.differs_at.is_none()),
             may_vote: presumed || own().any(may_vote),
             is_learner: own().next().is_some() && own().all(|member| member.role == Role::Learner),

@@ -7,11 +7,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use muster_api::crd::status::Role;
 use muster_api::values::version::defragmentation_defect;
 use muster_membership::MemberId;
 use muster_membership::transferee::{self, Transferee};
 
 use super::promote_leader::{hand_on, leader};
+use crate::alarm::{NOSPACE, raised};
 use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
 use crate::output::tell;
@@ -32,7 +34,7 @@ const MOST_LAG: u64 = 1_000;
 /// Defragment all members, one at a time, the leader last
 ///
 /// A member serves no requests during its defragmentation, so a single-member cluster is unavailable for that time. The
-/// command refuses to run while a member is down, joining or lagging.
+/// command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -49,7 +51,13 @@ pub(crate) struct DefragArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> Result<()> {
     let name = &arguments.name;
     let mut look = look(kubernetes, name).await?;
-    ensure_whole(&look.detail).with_context(|| format!("cannot defragment {name}"))?;
+    let only = quorum_if_full(&look);
+    let is_included = |seat: &SeatLine| only.as_ref().is_none_or(|names| names.contains(&seat.name));
+    let check = |shown: &ClusterDetail| match only {
+        Some(_) => ensure_serving(shown, is_included, true),
+        None => ensure_whole(shown),
+    };
+    check(&look.detail).with_context(|| format!("cannot defragment {name}"))?;
     let versions = look.detail.seats.iter().filter_map(|seat| seat.version.as_deref());
     if let Some(defect) = versions.filter_map(defragmentation_defect).next() {
         ensure!(
@@ -57,13 +65,22 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
             "cannot defragment {name}: {defect}. Upgrade etcd first, or pass --force to accept the risk"
         );
     }
-    let mut left: Vec<String> = look.detail.seats.iter().map(|seat| seat.name.clone()).collect();
+    for seat in look.detail.seats.iter().filter(|seat| !is_included(seat)) {
+        tell(&format!("{}: skipped, because it is not a ready voter", seat.name));
+    }
+    let mut left: Vec<String> = look
+        .detail
+        .seats
+        .iter()
+        .filter(|seat| is_included(seat))
+        .map(|seat| seat.name.clone())
+        .collect();
     while !left.is_empty() {
         let stopped = |left: &[String]| format!("stopped before defragmenting {}", left.join(", "));
         let seat = next(kubernetes, &look, &left).await.with_context(|| stopped(&left))?;
         defragment(kubernetes, &seat).await.with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
-        look = whole_again(kubernetes, name)
+        look = whole_again(kubernetes, name, check)
             .await
             .with_context(|| match left.is_empty() {
                 true => {
@@ -73,6 +90,18 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
             })?;
     }
     Ok(())
+}
+
+/// The ready voters, if they are a quorum and the database is full. Waiting for the others would only keep writes refused.
+fn quorum_if_full(look: &ClusterLook) -> Option<Vec<String>> {
+    let (seats, status) = (&look.detail.seats, look.cluster.status.as_ref()?);
+    let alarms = raised(&Vec::from_iter(seats.iter().filter_map(|seat| seat.etcd.as_ref())));
+    let is_full = !alarms.is_empty() && alarms.iter().all(|alarm| alarm.kind == NOSPACE);
+    let rolls_back = status.rollback.as_ref().is_some_and(|it| it.phase.is_under_way());
+    let serves = |seat: &&SeatLine| ensure_serving(&look.detail, |it| it.name == seat.name, true).is_ok();
+    let ready = Vec::from_iter(seats.iter().filter(serves).map(|seat| seat.name.clone()));
+    let voters = status.members.iter().filter(|it| it.role != Role::Learner).count();
+    (is_full && !rolls_back && 2 * ready.len() > voters).then_some(ready)
 }
 
 /// Picks the next member to defragment. The leader goes last, after a leadership transfer.
@@ -103,6 +132,7 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
     let answers = || shown.seats.iter().filter_map(|seat| Some((seat, seat.etcd.as_ref()?)));
     let (_, leader) = answers().find(|(_, figures)| figures.leads())?;
     let voters = answers().filter(|(_, figures)| !figures.learner && figures.member_id != leader.member_id);
+    let voters = voters.filter(|(seat, _)| shown.is_sound(&seat.name) != Some(false));
     // The members are read through the API server, too far apart in time for their indexes to show a small lag.
     let furthest = answers().map(|(_, figures)| figures.raft_applied_index).max()?;
     let candidates = voters.map(|(seat, figures)| Transferee {
@@ -122,11 +152,15 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
 }
 
 /// Polls until the cluster is healthy.
-async fn whole_again(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> {
+async fn whole_again(
+    kubernetes: &ApiAccess,
+    name: &str,
+    check: impl Fn(&ClusterDetail) -> Result<()>,
+) -> Result<ClusterLook> {
     let start = Instant::now();
     loop {
         let look = look(kubernetes, name).await?;
-        match ensure_whole(&look.detail) {
+        match check(&look.detail) {
             Ok(()) => return Ok(look),
             Err(missing) if start.elapsed() >= RECOVERY => return Err(missing),
             Err(_) => tokio::time::sleep(PAUSE).await,
@@ -148,6 +182,14 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail) -> Result<()> {
 /// # Errors
 /// The message names each unhealthy seat and the cause.
 pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String]) -> Result<()> {
+    if let Some(is_sound) = shown.is_sound(spared) {
+        // No pod is ready under this alarm. The gate checks that the sound members are a quorum.
+        ensure!(
+            !is_sound,
+            "etcd's CORRUPT alarm names another member: replace that one first"
+        );
+        return Ok(());
+    }
     let is_up = |seat: &SeatLine| seat.name == spared && seat.pod == "Ready";
     let only_voters = !voters.is_empty() && !shown.seats.iter().any(is_up);
     let counts = |seat: &SeatLine| seat.name != spared && (!only_voters || voters.contains(&seat.name));

@@ -12,7 +12,7 @@ use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
 use super::defrag::{ensure_spare, successor};
-use super::promote_leader::hand_on;
+use super::promote_leader::{hand_on, leader};
 use super::why::seat_name;
 use crate::confirm::confirm;
 use crate::gate;
@@ -160,12 +160,12 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
 
 /// Deletes the seat's PVC and pod. The next pod replaces the member itself.
 async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, permits: &Permits) -> Result<()> {
-    let leads =
-        |line: &&crate::view::seat::SeatLine| line.name == seat && line.etcd.as_ref().is_some_and(|etcd| etcd.leads());
-    if look.detail.seats.iter().any(|line| leads(&line))
+    // The new member gets the leader's data, so a corrupt one must not lead.
+    let must_yield = |name: &str| name == seat || look.detail.is_sound(name) == Some(false);
+    if let Some(leader) = leader(look).ok().filter(|leader| must_yield(&leader.name))
         && let Some(next) = successor(&look.detail)
     {
-        tell(&format!("Transferring leadership from {seat} to {next}"));
+        tell(&format!("Transferring leadership from {} to {next}", leader.name));
         hand_on(kubernetes, look, &next).await?;
     }
     // Kubernetes keeps a PVC that is in use until its pod has terminated.

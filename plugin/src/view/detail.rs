@@ -208,6 +208,22 @@ fn condition_table(conditions: &[&Condition], seats: &[SeatLine], printed: &mut 
     table(&rows)
 }
 
+impl ClusterDetail {
+    /// While a `CORRUPT` alarm is raised, whether the seat's member follows a leader and only others are at fault.
+    pub(crate) fn is_sound(&self, seat: &str) -> Option<bool> {
+        let members: Vec<_> = self.seats.iter().filter_map(|it| it.etcd.as_ref()).collect();
+        let Some(corrupt) = crate::alarm::corrupt(&members) else {
+            return Some(false);
+        };
+        let own = self
+            .seats
+            .iter()
+            .find(|it| it.name == seat)
+            .and_then(|it| it.etcd.as_ref());
+        (!corrupt.is_empty()).then(|| own.is_some_and(|it| it.leader.0 != 0 && !corrupt.contains(&it.member_id)))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

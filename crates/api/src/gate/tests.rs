@@ -236,3 +236,34 @@ fn learners_that_wait_for_a_removal_hold_only_what_deletes_data() {
         "one of two voters"
     );
 }
+
+#[test]
+fn under_a_corrupt_alarm_a_quorum_of_sound_members_may_replace_another() {
+    let may_replace = |sound: [Option<bool>; 3], ready, seat| {
+        let pod = |sound| PodFacts {
+            scheduled: true,
+            has_leader: true,
+            ready,
+            sound,
+            ..PodFacts::default()
+        };
+        let copies = Copies::new(&Facts {
+            names: &Names::new("db"),
+            status: &EtcdClusterStatus::default(),
+            ephemeral: true,
+            replicas: 3,
+            holders: Holders::Any,
+            superseded: false,
+            pods: (0..).zip(sound.map(pod)).collect(),
+            pvcs: BTreeMap::new(),
+        });
+        copies.permit(Act::Replace(seat)).is_ok()
+    };
+    let last_is_corrupt = [true, true, false].map(Some);
+    assert!(may_replace(last_is_corrupt, false, 2));
+    assert!(
+        !may_replace(last_is_corrupt, true, 0),
+        "the pods turn unready only after some seconds"
+    );
+    assert!(!may_replace([None; 3], false, 2));
+}

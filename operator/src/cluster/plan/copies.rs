@@ -22,6 +22,7 @@ pub(crate) fn of(observed: &ObservedCluster, published: &EtcdClusterStatus) -> C
         ready: pod.ready,
         terminating: pod.terminating,
         has_leader: false,
+        sound: None,
     };
     let pvc = |pvc: &PvcView| PvcFacts {
         uid: pvc.uid.clone(),

@@ -159,7 +159,10 @@ impl<'a> RolloutInput<'a> {
             failing: observed.obstacles.keys().copied().chain(without_start).collect(),
             memberless: memberless.map(|(seat, _)| seat).collect(),
             await_image: await_image.map(|(seat, _)| seat).collect(),
-            serves: reported().any(|(seat, it)| it.quorum == Quorum::Ok && ready(seat)),
+            // A CORRUPT alarm makes all pods unready, which is no reason to evict them all.
+            serves: reported().any(|(seat, it)| {
+                it.quorum == Quorum::Ok && (ready(seat) || it.alarms.iter().any(|it| it == "CORRUPT"))
+            }),
             now,
             generation: set.and_then(|set| set.metadata.generation),
             revision: set.and_then(revision),

@@ -47,6 +47,7 @@ fn ephemeral(pods: &[PodView], members: &[MemberStatus], holders: Holders) -> Co
         ready: pod.ready,
         terminating: pod.terminating,
         has_leader: true,
+        sound: None,
     };
     Copies::new(&Facts {
         names: &Names::new("db"),

@@ -6,6 +6,7 @@
 
 mod administrator;
 mod agents;
+mod alarms;
 mod kubernetes;
 mod operator;
 mod world;

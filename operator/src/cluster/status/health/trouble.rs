@@ -112,7 +112,7 @@ impl HealthInput<'_> {
     }
 
     /// The start of a kubectl command for the cluster's namespace.
-    fn kubectl(&self) -> String {
+    pub(super) fn kubectl(&self) -> String {
         let namespace = self
             .cluster
             .spec
@@ -123,7 +123,7 @@ impl HealthInput<'_> {
     }
 
     /// A command of the plugin for the cluster's namespace. kubectl accepts no flag before a plugin's name.
-    fn muster(&self, arguments: &str) -> String {
+    pub(super) fn muster(&self, arguments: &str) -> String {
         format!("kubectl muster {arguments}{}", self.cluster.spec.namespace_flag())
     }
 

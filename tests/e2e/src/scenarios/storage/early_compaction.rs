@@ -41,7 +41,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 const QUOTA: u64 = 64 << 20;
 
 /// Creates a cluster with the small quota, and these further fields.
-async fn create(cluster: &Cluster<'_>, size: u32, version: &str, more: Value) -> Result<()> {
+pub(super) async fn create(cluster: &Cluster<'_>, size: u32, version: &str, more: Value) -> Result<()> {
     let mut manifest = cluster.manifest(size);
     manifest["spec"]["version"] = json!(cluster.cx.world.versions.number(version)?);
     manifest["spec"]["storage"]["quota"] = json!("64Mi");
@@ -92,14 +92,7 @@ async fn full(cx: &Ctx) -> Result<()> {
         let cluster = cx.cluster(name);
         let settings = json!({ "earlyCompaction": "Disabled", "defragmentation": { "mode": mode } });
         create(&cluster, size, version, settings).await?;
-        until("history to fill the database", secs(120), async || {
-            ensure!(
-                overwrite(&cluster, QUOTA / 20, secs(2)).await?.refused > 0,
-                "it has room"
-            );
-            Ok(())
-        })
-        .await?;
+        fill_with_history(&cluster).await?;
         cluster
             .says("Degraded", "spec.earlyCompaction: Enabled", secs(60))
             .await?;
@@ -149,7 +142,18 @@ async fn live_data(cx: &Ctx) -> Result<()> {
     accepts_writes(&demo, 1).await
 }
 
-async fn accepts_writes(cluster: &Cluster<'_>, size: u32) -> Result<()> {
+pub(super) async fn fill_with_history(cluster: &Cluster<'_>) -> Result<()> {
+    until("history to fill the database", secs(120), async || {
+        ensure!(
+            overwrite(cluster, QUOTA / 20, secs(2)).await?.refused > 0,
+            "it has room"
+        );
+        Ok(())
+    })
+    .await
+}
+
+pub(super) async fn accepts_writes(cluster: &Cluster<'_>, size: u32) -> Result<()> {
     until(&format!("{} to accept writes", cluster.name()), secs(240), async || {
         cluster.put_data("after").await
     })

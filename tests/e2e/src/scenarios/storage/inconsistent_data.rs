@@ -19,20 +19,35 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     wrong_data
 )
 .every_version()
-.within(600)];
+.within(600),
+scenario!(Hard, "corrupt-alarm", "the same with etcd's own check, whose alarm makes every pod unready", corrupt_alarm).within(600)];
 
 const KEY: &str = "paid";
 const WRITTEN: &str = "a thousand and one";
 const READ: &str = "a thousand and two";
 
 async fn wrong_data(cx: &Ctx) -> Result<()> {
+    replaced(cx, false).await
+}
+
+async fn corrupt_alarm(cx: &Ctx) -> Result<()> {
+    replaced(cx, true).await
+}
+
+async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
     let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
-    let before = cluster.create(3).await?;
+    let mut manifest = cluster.manifest(3);
+    if etcd_checks {
+        let prefix = if cx.version.contains("3.5.") {
+            "experimental-"
+        } else {
+            ""
+        };
+        manifest["spec"]["etcdOptions"] = serde_json::json!([format!("--{prefix}corrupt-check-time=5s")]);
+    }
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
-    let etcdctl = async |pod: &str, line: &str| {
-        let line = format!("exec {pod} -c etcd -- etcdctl {line}");
-        cx.kubectl.run_line(&line).await
-    };
     let leader = cluster.leader().await?;
     let liar = (leader + 1) % 3;
     let (leader, name) = (cluster.seat(leader), cluster.seat(liar));
@@ -42,15 +57,17 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
     until("the changed byte to be read", secs(20), async || {
         falsify(&cluster, liar)?;
         // etcd may serve the value from a cached read buffer until the next write.
-        etcdctl(&leader, "put other value").await?;
-        let read = etcdctl(&name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
+        let written = etcdctl(cx, &leader, "put other value").await;
+        ensure!(written.is_ok() || etcd_checks, "{written:?}");
+        let read = etcdctl(cx, &name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
         ensure!(read.trim() == READ, "{name} says {read:?}");
         Ok(())
     })
     .await?;
-    let revision = revision(&cluster).await?;
-    cx.step(format!("etcd forgets the revisions before {revision}"));
-    etcdctl(&leader, &format!("compact {revision}")).await?;
+    match etcd_checks {
+        true => alarm(&plugin, &leader).await?,
+        false => _ = etcdctl(cx, &leader, &format!("compact {}", revision(&cluster).await?)).await?,
+    }
     let said = until("the status to name the member", secs(300), async || {
         let said = cluster.condition("Degraded").await?;
         ensure!(
@@ -76,7 +93,7 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cluster.reported(&after).await?;
-    let read = etcdctl(&name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
+    let read = etcdctl(cx, &name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
     ensure!(read.trim() == WRITTEN, "{name} says {read:?}");
     cluster.check_data("before").await
 }
@@ -93,5 +110,23 @@ fn falsify(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     for (at, _) in places {
         file.write_all_at(READ.as_bytes(), at as u64)?;
     }
+    Ok(())
+}
+
+async fn etcdctl(cx: &Ctx, pod: &str, line: &str) -> Result<String> {
+    cx.kubectl
+        .run_line(&format!("exec {pod} -c etcd -- etcdctl {line}"))
+        .await
+}
+
+/// Waits for etcd's alarm, and checks that it does not let a sound member be replaced.
+async fn alarm(plugin: &Plugin<'_>, sound: &str) -> Result<()> {
+    let unready = "wait pods demo-0 demo-1 demo-2 --for=condition=Ready=false --timeout=90s";
+    plugin.cx.kubectl.run_line(unready).await?;
+    let refused = plugin.run(&format!("replace demo {sound} --yes")).await?;
+    ensure!(
+        String::from_utf8_lossy(&refused.stderr).contains("names another member"),
+        "{refused:?}"
+    );
     Ok(())
 }

@@ -5,6 +5,7 @@ mod data_protection;
 mod deleted_pvc;
 mod early_compaction;
 mod foreign_volume;
+mod full_database;
 mod inconsistent_data;
 mod lost_volumes;
 mod pvc_retention;
@@ -20,6 +21,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     copied_volumes::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
+    full_database::SCENARIOS,
     inconsistent_data::SCENARIOS,
     data_protection::SCENARIOS,
     deleted_pvc::SCENARIOS,

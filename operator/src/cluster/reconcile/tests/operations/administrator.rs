@@ -69,15 +69,34 @@ impl World {
             self.observed.cluster.spec = self.accepted.clone();
             self.awake = Some(self.accepted.size).filter(|size| *size > 0).unwrap_or(self.awake);
             "revert the spec".to_owned()
-        } else if let Some(seat) = after(&text, "kubectl muster replace db ") {
+        } else if let Some(size) = after(
+            &text,
+            "Cancel it with `kubectl --namespace ns scale etcdcluster db --replicas=",
+        ) {
+            self.awake = size.parse().unwrap();
+            self.wake();
+            format!("scale to {size}")
+        } else if text.contains("raise spec.storage.quota") && !text.contains("volumes waits until") {
+            self.observed.cluster.spec.storage.quota = Some("4Gi".into());
+            "raise the quota".to_owned()
+        } else if text.contains("First bring back") {
+            self.lost_nodes.clear();
+            self.observed.pods.retain(|pod| pod.node.is_some());
+            "repair the node".to_owned()
+        } else if let Some(seat) =
+            after(&text, "kubectl muster replace db db-").or(after(&text, "kubectl muster replace db "))
+        {
             self.replace(seat.parse().unwrap())?;
             format!("replace {seat}")
         } else if let Some(node) = after(&text, "kubectl delete node ") {
             self.delete_node(node);
             format!("delete {node}")
         } else if let Some(version) = version {
-            self.observed.cluster.spec.version = Some(version.to_owned());
+            self.observed.cluster.spec.version = Some(version.trim_end_matches('.').to_owned());
             format!("set spec.version to {version}")
+        } else if text.contains("exceeded quota") && self.etcd.alarm.is_none() {
+            self.most_pods = u32::MAX;
+            "raise the ResourceQuota".to_owned()
         } else {
             return Err("no message has a command".into());
         };
@@ -96,7 +115,10 @@ impl World {
     fn replace(&mut self, seat: u32) -> Result<(), String> {
         let (status, pod) = (self.observed.published(), self.pod(seat).cloned().ok_or("no pod")?);
         let is_settled = self.observed.pods.iter().all(|pod| pod.ready);
-        if !self.others_are_live(seat) || pod.ready && !is_settled {
+        if self
+            .is_sound(seat)
+            .unwrap_or(!self.others_are_live(seat) || pod.ready && !is_settled)
+        {
             return Err("the plugin refuses, because another member is down".into());
         }
         let entry = |seat| status.seats.iter().find(|entry| entry.name == names().pod(seat));
@@ -115,7 +137,12 @@ impl World {
             token: format!("manual-{}", self.now),
         });
         let act = order.as_ref().map_or(Act::Replace(seat), |_| Act::OrderRemoval(seat));
-        let copies = copies::of(&self.observed, &status);
+        // The plugin asks etcd, and gives the gate the answer in place of a pod's readiness.
+        let mut asked = self.observed.clone();
+        for pod in &mut asked.pods {
+            pod.ready = self.is_sound(pod.seat).unwrap_or(pod.ready);
+        }
+        let copies = copies::of(&asked, &status);
         copies.permit(act).map_err(|hold| copies.cause(&hold))?;
         if let Some(order) = order {
             self.annotate(REPLACE, Some(order.to_string()));

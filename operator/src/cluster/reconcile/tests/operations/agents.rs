@@ -12,6 +12,7 @@ use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{HexId, Reason};
 use serde_json::json;
 
+use super::alarms::Alarm;
 use super::world::{World, names};
 use crate::k8s::template;
 
@@ -25,11 +26,12 @@ pub(super) struct Etcd {
     pub(super) members: BTreeMap<u32, Member>,
     /// The members of a migration that have no seat. They never fail.
     old_members: usize,
+    pub(super) alarm: Option<Alarm>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Member {
-    id: HexId,
+    pub(super) id: HexId,
     is_learner: bool,
     listener: PeerListener,
     /// The UID of the PVC with its data.
@@ -64,7 +66,7 @@ impl World {
         member.is_some_and(|member| Some(&member.volume) == self.volume(seat))
     }
 
-    fn is_live(&self, seat: u32) -> bool {
+    pub(super) fn is_live(&self, seat: u32) -> bool {
         self.runs(seat) && self.has_data(seat)
     }
 
@@ -119,6 +121,7 @@ impl World {
             let removed = order.as_ref().and_then(|order| self.follow_order(order));
             removed.or_else(|| self.change_membership(workload::wanted_seats(&set), order.map(|it| it.seat)));
         }
+        self.disarm();
         self.publish();
     }
 
@@ -264,7 +267,7 @@ impl World {
         let (serves, voters, now) = (self.has_quorum(), self.etcd.voters(), self.now);
         let ready: Vec<u32> = voters.into_iter().filter(|it| serves && self.is_live(*it)).collect();
         for pod in &mut self.observed.pods {
-            pod.ready = ready.contains(&pod.seat);
+            pod.ready = ready.contains(&pod.seat) && !matches!(self.etcd.alarm, Some(Alarm::Corrupt(_)));
             pod.unready_since = pod.unready_since.or(Some(now)).filter(|_| !pod.ready);
         }
         let entries: Vec<SeatStatus> = (0..10).filter(|it| self.runs(*it)).map(|it| self.entry(it)).collect();
@@ -326,7 +329,7 @@ impl World {
             agent_version: Some(env!("CARGO_PKG_VERSION").into()),
             follows_orders: true,
             supports_rollback: true,
-            ..SeatStatus::default()
+            ..self.alarm_entry(seat)
         }
     }
 }

@@ -62,7 +62,9 @@ impl World {
             .iter()
             .filter(|pvc| !pvc.deleted || is_used(pvc.seat));
         self.observed.pvcs = kept.cloned().collect();
-        let missing: Vec<u32> = (0..replicas).filter(|seat| self.pod(*seat).is_none()).collect();
+        let missing: Vec<u32> = (0..replicas.min(self.most_pods))
+            .filter(|seat| self.pod(*seat).is_none())
+            .collect();
         let is_stuck = |pod: &PodView| pod.node.is_some() && !self.has_node(pod);
         let kept = self
             .observed
@@ -119,6 +121,13 @@ impl World {
     fn notice_lost_nodes(&mut self, replicas: u32) {
         let (now, wanted) = (self.now, replicas.min(self.observed.cluster.spec.size as u32));
         self.observed.obstacles.clear();
+        let refused = Obstacle {
+            reason: Reason::FailedCreate,
+            clause: "exceeded quota".into(),
+        };
+        self.observed
+            .obstacles
+            .extend((self.most_pods..wanted).map(|seat| (seat, refused.clone())));
         for pod in &mut self.observed.pods {
             let reason = match &pod.node {
                 None => Some(Reason::Unschedulable),
@@ -132,7 +141,10 @@ impl World {
                     absence.deadline = absence.deadline.or(pod.terminating.then_some(now));
                     pod.terminating.then_some(Reason::StuckTerminating)
                 }
-                Some(_) => None,
+                Some(_) => {
+                    pod.absence = None;
+                    None
+                }
             };
             let obstacle = reason.filter(|_| pod.seat < wanted).map(|reason| Obstacle {
                 reason,

@@ -30,6 +30,8 @@ pub(super) struct World {
     pub(super) lost_nodes: BTreeSet<String>,
     /// The seat whose node fails as soon as the cluster can survive that.
     pub(super) doomed: Option<u32>,
+    /// The pods that a ResourceQuota allows.
+    pub(super) most_pods: u32,
     /// The Job of a rollback.
     pub(super) job: Option<JobView>,
     /// The number of the present CA bundle, and of the last one of a rotation.
@@ -69,6 +71,7 @@ impl World {
             templates: BTreeMap::new(),
             lost_nodes: BTreeSet::new(),
             doomed: None,
+            most_pods: u32::MAX,
             job: None,
             bundles: (0, 0),
             has_backup: false,
