@@ -29,6 +29,8 @@ async fn json_logs(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
     let mut manifest = demo.manifest(1);
     manifest["spec"]["logFormat"] = json!("JSON");
+    // The launcher logs what it derives from this.
+    manifest["spec"]["resources"] = json!({ "limits": { "memory": "512Mi" } });
     cx.kubectl.apply(&manifest).await?;
     steps::ready(&demo, 1).await?;
     steps::back_up(&demo, "once").await?;

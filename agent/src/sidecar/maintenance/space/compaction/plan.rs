@@ -6,13 +6,13 @@
 //!
 //! A compaction frees the oldest revisions, and no more than a tenth of the quota beyond what is needed. It leaves the
 //! last five minutes, unless the writes would soon stop; see [`LEVELS`]. After one that freed little, compactions are few
-//! and large, and the five minutes go only at the last moment.
+//! and large, and during a bulk load the five minutes go only at the last moment.
 
 use std::time::Duration;
 
 use muster_membership::Time;
 
-use super::gain::{Attempt, Gain};
+use super::gain::{Attempt, Count, Gain};
 use super::history::History;
 use crate::etcd::DatabaseUsage;
 
@@ -159,7 +159,7 @@ impl Compactor {
         self.emptied = self.emptied.filter(|_| usage.full && !has_grown);
         (self.usage, self.now) = (usage, now);
         self.note_empty();
-        let is_due = self.target().is_some();
+        let is_due = self.target(false).is_some();
         self.waiting_since = self.waiting_since.filter(|_| is_due);
         self.survey.no_room &= is_due;
         is_due
@@ -176,9 +176,16 @@ impl Compactor {
     /// The revision to compact now, if any.
     pub(crate) fn decide(&mut self, survey: Survey) -> Option<u64> {
         self.survey = survey;
+        if survey.compacted > self.history.compacted() {
+            self.unsettled = self.unsettled.max(1);
+        }
         self.history.compact(survey.compacted);
         self.note_empty();
-        let target = self.target()?;
+        let (at, revision) = (self.now, self.usage.revision);
+        let is_loading = self
+            .gain
+            .is_loading(survey.keys.map(|keys| Count { at, revision, keys }));
+        let target = self.target(is_loading)?;
         let is_held = match self.emptied {
             Some(last) => {
                 let has_shrunk = survey
@@ -208,7 +215,7 @@ impl Compactor {
     pub(crate) fn compacted(&mut self, revision: u64, now: Time) {
         let attempt = Attempt {
             before: self.usage,
-            expected: self.excess(),
+            expected: self.excess(false),
             bytes_per_revision: self.history.bytes_per_revision(),
             empties: revision == self.history.revision(),
         };
@@ -268,20 +275,20 @@ impl Compactor {
         })
     }
 
-    fn target(&self) -> Option<u64> {
+    fn target(&self, is_loading: bool) -> Option<u64> {
         let revision = if self.usage.full {
             // Watchers have nothing new to catch up with, and the less is left, the sooner the writes resume.
             let has_rested = |last: Emptied| self.now.since(last.at) >= REST_IF_FULL;
             self.emptied.is_none_or(has_rested).then(|| self.history.revision())?
         } else {
-            let excess = Some(self.excess()).filter(|bytes| *bytes > 0 && self.unsettled == 0)?;
+            let excess = Some(self.excess(is_loading)).filter(|bytes| *bytes > 0 && self.unsettled == 0)?;
             self.history.revision_after(excess)
         };
         (revision > self.history.compacted()).then_some(revision)
     }
 
     /// The bytes of history to compact.
-    fn excess(&self) -> u64 {
+    fn excess(&self, is_loading: bool) -> u64 {
         let usage = self.usage;
         // Live data can keep the database above a level for good. That must not cause a compaction for every write.
         let left = usage.share(100).saturating_sub(usage.used);
@@ -298,8 +305,9 @@ impl Compactor {
             let allowed = self.history.bytes_before(level.keeps, self.now);
             excess = match level.keeps {
                 _ if allowed <= excess + worthwhile => excess,
-                _ if !self.gain.is_poor => allowed.min(usage.used - ceiling + usage.share(STEP)),
-                MINIMUM if allowed > left => allowed,
+                MINIMUM if self.gain.poor > 0 && allowed > left => allowed,
+                MINIMUM if self.gain.poor > 0 => excess,
+                _ if !is_loading => allowed.min(usage.used - ceiling + usage.share(STEP)),
                 Duration::ZERO if may_empty && allowed > left => allowed,
                 _ => excess,
             };

@@ -127,3 +127,17 @@ fn a_bulk_load_cuts_into_the_last_five_minutes_once_and_later_overwrites_go_on()
     world.run(600, Load::Overwrites(100, 100_000));
     assert!(!world.story.contains("NOSPACE"), "{}", world.story);
 }
+
+#[test]
+fn old_live_data_does_not_hide_the_history_behind_it() {
+    let mut world = World::new(ROOMY);
+    world
+        .run(80, Load::NewKeys(100, 100_000))
+        .run(600, Load::Overwrites(100, 100_000));
+    let usage = world.etcd.usage(0);
+    assert!(
+        usage.size < usage.share(65) && !world.story.contains("keeps 0 s"),
+        "{}",
+        world.story
+    );
+}

@@ -1,7 +1,8 @@
 //! Runs compaction, defragmentation and the alarm together against a model of etcd, with seeded workloads and faults.
 //! `MUSTER_SEEDS=2000` runs more of them. The properties:
 //!
-//! 1. No member crashes that would have survived without the agents.
+//! 1. No member crashes that would have survived without the agents, unless its load also crashes a new etcd before the quota
+//!    refuses anything.
 //! 2. History is not cut, and no member is blocked, again and again for nothing.
 //! 3. A quorum whose live data fits takes writes again, or the status names a flag or a size with which it does.
 //! 4. What the status says about live data and history is true.
@@ -72,7 +73,13 @@ fn random(seed: u64, has_agents: bool) -> (World, usize) {
 /// Checks the properties. Returns whether the cluster was full, and whether it needed an administrator.
 fn check(seed: u64) -> Result<(bool, bool), String> {
     let (mut world, faults) = random(seed, true);
-    if world.has_crashed && random(seed, false).0.has_crashed {
+    let crashes_alone = |delay| {
+        World::new(world.setup)
+            .unattended(delay, Load::Idle)
+            .unattended(100, world.load)
+            .has_crashed
+    };
+    if world.has_crashed && (random(seed, false).0.has_crashed || (0..30).step_by(5).any(crashes_alone)) {
         return Ok((false, false));
     }
     let (was_full, mut cures) = (world.etcd.alarm, 0);
@@ -89,8 +96,8 @@ fn check(seed: u64) -> Result<(bool, bool), String> {
             return Err(format!("writes stay refused: {message}\n{}", world.story));
         }
     }
-    // An agent that starts to lead has to find out for itself.
-    let leaders = 1 + faults + cures;
+    // An agent that starts to lead has to find out for itself, each time that the database is full.
+    let leaders = 1 + faults + cures + world.story.matches("the alarm is cleared").count();
     let violation = match () {
         () if world.has_crashed => "a member crashed",
         () if world.vain_compactions.len() > 8 + 2 * leaders => "compactions for nothing",

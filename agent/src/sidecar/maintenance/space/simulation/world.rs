@@ -61,6 +61,8 @@ pub(super) struct World {
     blocked: Vec<u64>,
     /// Whether a member has run out of disk space or memory.
     pub(super) has_crashed: bool,
+    /// The load of that moment.
+    pub(super) load: Load,
     /// The compactions in a row that have removed next to nothing, by the seconds of history that each has left.
     pub(super) vain_compactions: Vec<u64>,
     /// The defragmentations that have freed next to nothing.
@@ -84,6 +86,7 @@ impl World {
             activity: Activity::default(),
             blocked: vec![0; setup.size],
             has_crashed: false,
+            load: Load::Idle,
             vain_compactions: Vec::new(),
             vain_defragmentations: 0,
             leader_blocked: 0,
@@ -106,6 +109,9 @@ impl World {
 
     pub(super) fn run(&mut self, seconds: u64, load: Load) -> &mut Self {
         self.say(&format!("{load:?}"));
+        if !self.has_crashed {
+            self.load = load;
+        }
         for _ in 0..seconds {
             self.etcd.second += 1;
             self.write(load);
