@@ -183,6 +183,11 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail) -> Result<()> {
 /// The message names each unhealthy seat and the cause.
 pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String]) -> Result<()> {
     if let Some(is_sound) = shown.is_sound(spared) {
+        ensure!(
+            shown.seats.iter().any(|seat| shown.is_sound(&seat.name) == Some(true)),
+            "etcd's CORRUPT alarm does not show a sound majority. Compare the members with `etcdctl endpoint hashkv \
+             --cluster`. If a majority agrees, run `etcdctl alarm disarm`, and replace the others as soon as the pods are ready"
+        );
         // No pod is ready under this alarm. The gate checks that the sound members are a quorum.
         ensure!(
             !is_sound,

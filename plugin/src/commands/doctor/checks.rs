@@ -204,12 +204,11 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let members: Vec<_> = answering(examined).map(|(_, figures)| figures).collect();
     let corrupt = corrupt(&members).unwrap_or_default();
     let muster = |command: &str, rest: &str| examined.kubectl.muster(&format!("{command} {cluster}{rest}"));
-    let disarm = muster("etcdctl", " -- alarm disarm");
     let alarms = raised(&members).into_iter().map(|alarm| {
         let mut seats = examined.detail.seats.iter();
         let seat = seats.find(|seat| seat.member_id == Some(alarm.member));
         let advice = match (alarm.kind.as_str(), seat) {
-            (NOSPACE, _) => format!("{} If the alarm stays, run {disarm}.", making_room(examined)),
+            (NOSPACE, _) => making_room(examined),
             (CORRUPT, Some(seat)) if corrupt.contains(&alarm.member) => format!(
                 "Its data differs from the other members'. Run {}, after which the agents clear the alarm.",
                 muster("replace", &format!(" {}", seat.name))
@@ -226,8 +225,12 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
     alarms.collect()
 }
 
-/// The advice for a full database. A member's figures do not tell live data from history.
+/// The advice for a full database. A member's figures do not tell live data from history, or whether its WAL fits.
 fn making_room(examined: &Examined<'_>) -> String {
+    let mut seats = examined.cluster.status.iter().flat_map(|status| &status.seats);
+    if let Some(seat) = seats.find(|seat| !seat.database_message.is_empty()) {
+        return seat.database_message.clone();
+    }
     let cluster = &examined.detail.cluster.name;
     let [usage, defrag] = ["usage", "defrag"].map(|command| examined.kubectl.muster(&format!("{command} {cluster}")));
     format!(

@@ -57,6 +57,10 @@ impl HealthInput<'_> {
 
     fn cure_for_full(&self) -> &str {
         let is_old = |seat: &SeatStatus| seat.agent_predates(Version::new(0, 2, 0));
+        let spec = &self.cluster.spec;
+        let compacts = spec
+            .early_compaction
+            .is_on(!spec.pods.options.iter().any(|it| it.starts_with("--auto-compaction")));
         match self.database_message() {
             _ if self.cluster.migrating => {
                 "Raise spec.storage.quota, or --quota-backend-bytes on the old members, whichever is lower, then run \
@@ -67,6 +71,7 @@ impl HealthInput<'_> {
                 "Compact old revisions (`etcdctl compact`) and defragment (`kubectl muster defrag`), or raise \
                  spec.storage.quota. The alarm clears automatically once every member has free space."
             }
+            None if compacts => "Wait for the leader's agent, which makes room or reports the cause.",
             None => {
                 "Compact old revisions (`etcdctl compact`, or spec.earlyCompaction: Enabled) and defragment (`kubectl \
                  muster defrag`), or raise spec.storage.quota. The alarm clears automatically once there is free space."
@@ -169,7 +174,10 @@ impl HealthInput<'_> {
         let full = self.current_seats().filter(|seat| seat.database_is_nearly_full);
         let names: Vec<&str> = full.map(|seat| seat.name.as_str()).collect();
         (!names.is_empty()).then(|| {
-            let usage = format!("See what fills it with `kubectl muster usage {}`.", self.names());
+            let usage = format!(
+                "See what fills it with `{}`.",
+                self.muster(&format!("usage {}", self.names()))
+            );
             format!(
                 "The database of {} has less than 20% of its space quota left. etcd rejects writes at the quota. {}",
                 names.join(" and "),

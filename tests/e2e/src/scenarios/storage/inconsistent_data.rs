@@ -38,12 +38,11 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
     let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
     let mut manifest = cluster.manifest(3);
     if etcd_checks {
-        let prefix = if cx.version.contains("3.5.") {
-            "experimental-"
-        } else {
-            ""
-        };
-        manifest["spec"]["etcdOptions"] = serde_json::json!([format!("--{prefix}corrupt-check-time=5s")]);
+        // etcd 3.5 names no member in its alarm.
+        if cx.version.contains("3.5.") {
+            manifest["spec"]["version"] = cx.world.versions.number("default")?.into();
+        }
+        manifest["spec"]["etcdOptions"] = serde_json::json!(["--corrupt-check-time=5s"]);
     }
     cx.kubectl.apply(&manifest).await?;
     let before = cluster.converged(3, secs(180)).await?;

@@ -85,6 +85,8 @@ pub(crate) enum Finding {
     NoRoom,
     /// Live data alone exceeds the share at which history is compacted.
     LiveData,
+    /// The database is nearly full, and the last compaction freed little. Only a later one can prove that it is live data.
+    LittleFreed,
     /// The file is near the quota, but the data is not.
     FreeSpace,
     /// The database is full, and its history has yet to be compacted.
@@ -264,6 +266,9 @@ impl Compactor {
         let live = (usage.used).saturating_sub(self.history.bytes_before(Duration::ZERO, self.now));
         if live >= usage.share(HELD_AT) && self.unsettled == 0 {
             return Some(Finding::LiveData);
+        }
+        if self.gain.poor > 0 && usage.used >= usage.share(HELD_AT + 2 * STEP) {
+            return Some(Finding::LittleFreed);
         }
         if usage.is_nearly_full(false) && usage.used < usage.share(HELD_AT + STEP) {
             return Some(Finding::FreeSpace);

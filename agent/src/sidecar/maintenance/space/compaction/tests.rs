@@ -252,6 +252,7 @@ fn each_finding_names_the_next_step() {
         (Finding::BelowMinimum, idle(), None),
         (Finding::NoRoom, idle(), Some("SHORTAGE")),
         (Finding::LiveData, idle(), None),
+        (Finding::LittleFreed, idle(), None),
         (Finding::FreeSpace, idle(), None),
         (Finding::Full, idle(), None),
         (Finding::FullWithoutHistory, idle(), None),
