@@ -70,9 +70,18 @@ impl History {
             return;
         }
         let bytes = if usage.used < self.peak - self.peak / 100 {
-            // A compaction hides what was written meanwhile.
+            // A compaction hides what was written meanwhile. The size of the writes may have changed, so their rate is the limit.
             self.peak = usage.used;
-            (revisions.saturating_mul(self.bytes_per_revision)).min(usage.used)
+            let most = self
+                .recent
+                .iter()
+                .map(|(_, bytes)| *bytes)
+                .max()
+                .zip(self.recent.back());
+            let most = most.map_or(u64::MAX, |(bytes, (at, _))| bytes * now.since(*at).as_secs().max(1));
+            (revisions.saturating_mul(self.bytes_per_revision))
+                .min(most)
+                .min(usage.used)
         } else {
             let grown = usage.used.saturating_sub(self.peak);
             self.peak += grown;
@@ -164,4 +173,23 @@ impl History {
 fn share(amount: u64, part: u64, whole: u64) -> u64 {
     let exact = u128::from(amount) * u128::from(part) / u128::from(whole.max(1));
     u64::try_from(exact).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn small_writes_during_a_compaction_are_not_taken_for_large_ones() {
+        let usage = |revision, used| DatabaseUsage {
+            revision,
+            used,
+            ..DatabaseUsage::default()
+        };
+        let mut history = History::new(usage(1, 30_000_000), Time(0));
+        history.record(usage(6, 31_000_000), Time(1_000));
+        history.compact(6);
+        history.record(usage(1_006, 25_000_000), Time(2_000));
+        assert_eq!(history.bytes_before(Duration::ZERO, Time(2_000)), 1_000_000);
+    }
 }
