@@ -23,16 +23,11 @@
 
 use std::path::Path;
 
+use muster_api::crd::compaction::{USUAL_COMPACTION, has_default_compaction};
 use muster_api::protocol::names::{CLIENT_PORT, Certificate, METRICS_PORT};
 use muster_membership::StartPlan;
 
 use crate::certificates::Certificates;
-
-/// The beginning of the flags by which etcd forgets old revisions.
-const COMPACTION: &str = "--auto-compaction-";
-/// Their values if the spec has none. etcd itself keeps every revision, and refuses writes when its quota is full of them. An API
-/// server of Kubernetes has it forget them every five minutes; most other clients never do.
-const USUAL_COMPACTION: [&str; 2] = ["--auto-compaction-mode=periodic", "--auto-compaction-retention=1h"];
 
 /// The part of the flags that is the same for every start of a seat.
 #[derive(Debug, Clone, Copy)]
@@ -111,13 +106,6 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
         ]),
     }
     flags
-}
-
-/// Whether Muster's default auto-compaction applies with these options. Naming only the default mode does not ask to keep
-/// every revision.
-pub(crate) fn has_default_compaction(options: &[String]) -> bool {
-    let differs = |option: &String| option.starts_with(COMPACTION) && option != USUAL_COMPACTION[0];
-    !options.iter().any(differs)
 }
 
 /// The URLs at which etcd listens for clients, and those for HTTP alone, which leave the former to gRPC.
@@ -437,7 +425,10 @@ mod tests {
             ..seat()
         };
         let flags = start_flags(given, &StartPlan::Resume);
-        let about: Vec<_> = flags.iter().filter(|flag| flag.starts_with(COMPACTION)).collect();
+        let about: Vec<_> = flags
+            .iter()
+            .filter(|flag| flag.starts_with("--auto-compaction-"))
+            .collect();
         assert_eq!(about, [&options[0]]);
     }
 
@@ -451,7 +442,7 @@ mod tests {
     fn a_seat_does_not_compact_the_history_of_a_cluster_that_it_migrates() {
         let compacts = |migrating| {
             let flags = start_flags(SeatFlags { migrating, ..seat() }, &StartPlan::Resume);
-            flags.iter().any(|flag| flag.starts_with(COMPACTION))
+            flags.iter().any(|flag| flag.starts_with("--auto-compaction-"))
         };
         assert!(compacts(false) && !compacts(true));
     }

@@ -1,10 +1,22 @@
-//! The setting of early compaction.
+//! Muster's default auto-compaction, and the setting of early compaction.
 
 use kube::ResourceExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::workload::{EARLY_COMPACTION, Replicated};
+
+/// The auto-compaction flags if the spec has none. etcd itself keeps every revision, and refuses writes when they fill its
+/// quota. A Kubernetes API server compacts every five minutes, but most other clients never do.
+pub const USUAL_COMPACTION: [&str; 2] = ["--auto-compaction-mode=periodic", "--auto-compaction-retention=1h"];
+
+/// Whether [`USUAL_COMPACTION`] applies with these etcd options. Naming only the default mode does not ask to keep every
+/// revision.
+#[must_use]
+pub fn has_default_compaction(options: &[String]) -> bool {
+    let differs = |option: &String| option.starts_with("--auto-compaction-") && option != USUAL_COMPACTION[0];
+    !options.iter().any(differs)
+}
 
 /// Whether the agents compact before history fills the database.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,6 +1,7 @@
 //! Reports etcd's alarms, members with inconsistent data, and databases near their space quota.
 
 use muster_api::Reason;
+use muster_api::crd::compaction::has_default_compaction;
 use muster_api::crd::status::{Quorum, Role, SeatStatus};
 use muster_api::values::version::Version;
 
@@ -58,9 +59,7 @@ impl HealthInput<'_> {
     fn cure_for_full(&self) -> &str {
         let is_old = |seat: &SeatStatus| seat.agent_predates(Version::new(0, 2, 0));
         let spec = &self.cluster.spec;
-        let compacts = spec
-            .early_compaction
-            .is_on(!spec.pods.options.iter().any(|it| it.starts_with("--auto-compaction")));
+        let compacts = spec.early_compaction.is_on(has_default_compaction(&spec.pods.options));
         match self.database_message() {
             _ if self.cluster.migrating => {
                 "Raise spec.storage.quota, or --quota-backend-bytes on the old members, whichever is lower, then run \

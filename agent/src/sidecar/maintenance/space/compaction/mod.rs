@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use muster_api::crd::compaction::has_default_compaction;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Identity, Time};
 use tokio::sync::watch;
@@ -20,7 +21,6 @@ use tokio::time::{sleep, timeout};
 
 use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
 use crate::etcd::{DatabaseUsage, Failure, ListedMember};
-use crate::flags::has_default_compaction;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::history_shortened;
 use crate::pod_metrics::MetricsPage;
