@@ -309,6 +309,12 @@ pub struct SeatStatus {
 }
 
 impl SeatStatus {
+    /// Whether the member reports this etcd alarm.
+    #[must_use]
+    pub fn has_alarm(&self, alarm: &str) -> bool {
+        self.alarms.iter().any(|raised| raised == alarm)
+    }
+
     /// Whether the agent is older than `release`. Those of format version 1 report no version.
     #[must_use]
     pub fn agent_predates(&self, release: Version) -> bool {

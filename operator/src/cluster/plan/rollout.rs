@@ -160,9 +160,7 @@ impl<'a> RolloutInput<'a> {
             memberless: memberless.map(|(seat, _)| seat).collect(),
             await_image: await_image.map(|(seat, _)| seat).collect(),
             // A CORRUPT alarm makes all pods unready, which is no reason to evict them all.
-            serves: reported().any(|(seat, it)| {
-                it.quorum == Quorum::Ok && (ready(seat) || it.alarms.iter().any(|it| it == "CORRUPT"))
-            }),
+            serves: reported().any(|(seat, it)| it.quorum == Quorum::Ok && (ready(seat) || it.has_alarm("CORRUPT"))),
             now,
             generation: set.and_then(|set| set.metadata.generation),
             revision: set.and_then(revision),

@@ -225,11 +225,16 @@ fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
     alarms.collect()
 }
 
+/// What the leader's agent says about the database.
+fn database_message<'a>(examined: &'a Examined<'_>) -> Option<&'a str> {
+    let seats = examined.cluster.status.iter().flat_map(|status| &status.seats);
+    seats.map(|seat| &*seat.database_message).find(|it| !it.is_empty())
+}
+
 /// The advice for a full database. A member's figures do not tell live data from history, or whether its WAL fits.
 fn making_room(examined: &Examined<'_>) -> String {
-    let mut seats = examined.cluster.status.iter().flat_map(|status| &status.seats);
-    if let Some(seat) = seats.find(|seat| !seat.database_message.is_empty()) {
-        return seat.database_message.clone();
+    if let Some(message) = database_message(examined) {
+        return message.to_owned();
     }
     let cluster = &examined.detail.cluster.name;
     let [usage, defrag] = ["usage", "defrag"].map(|command| examined.kubectl.muster(&format!("{command} {cluster}")));
@@ -240,11 +245,8 @@ fn making_room(examined: &Examined<'_>) -> String {
 
 fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let named = examined.cluster.spec.quota();
-    let seats = examined.cluster.status.iter().flat_map(|status| &status.seats);
-    let told = seats.filter(|seat| !seat.database_message.is_empty()).take(1);
-    let mut found: Vec<_> = told
-        .map(|seat| Diagnosis::warning(&seat.database_message, "See docs/guides/defragmentation.md."))
-        .collect();
+    let told = database_message(examined).map(|it| Diagnosis::warning(it, "See docs/guides/defragmentation.md."));
+    let mut found = Vec::from_iter(told);
     for (name, figures) in answering(examined) {
         let size = figures.database_bytes;
         let quota = figures.database_quota_bytes.unwrap_or(named);

@@ -36,7 +36,7 @@ impl Scene<'_> {
             return Some(format!("all other members must be ready voters (not ready: {names})").into());
         }
         let mut entries = (0..self.size.replicas).filter_map(|seat| self.entry(seat));
-        if entries.any(|entry| entry.differs_at.is_some() || entry.alarms.iter().any(|alarm| alarm == "CORRUPT")) {
+        if entries.any(|entry| entry.differs_at.is_some() || entry.has_alarm("CORRUPT")) {
             return Some("members have different data, and this one may have the correct copy".into());
         }
         let hold = self.copies.permit(Act::OrderRemoval(seat)).err()?;

@@ -19,10 +19,10 @@ impl HealthInput<'_> {
                 let runs = pod.silence.is_none() && pod.absence.is_none() && !self.obstacles.contains_key(&pod.seat);
                 runs && seat.pod_uid.as_ref().is_none_or(|uid| *uid == pod.uid)
             });
-            is_current && seat.quorum == Quorum::Ok && seat.alarms.iter().any(|alarm| alarm == "CORRUPT")
+            is_current && seat.quorum == Quorum::Ok && seat.has_alarm("CORRUPT")
         };
         let ready = Vec::from_iter(self.current_seats().filter(|seat| self.is_ready(seat)));
-        match ready.is_empty() || ready.iter().all(is_alarmed) {
+        match ready.iter().all(is_alarmed) {
             true => self.current_seats().filter(is_alarmed).collect(),
             false => ready,
         }
@@ -30,9 +30,7 @@ impl HealthInput<'_> {
 
     /// Whether a member that serves reports this alarm.
     pub(super) fn is_raised(&self, alarm: &str) -> bool {
-        self.serving()
-            .iter()
-            .any(|seat| seat.alarms.iter().any(|raised| raised == alarm))
+        self.serving().iter().any(|seat| seat.has_alarm(alarm))
     }
 
     /// The trouble if an alarm makes etcd refuse writes, or if the members' data is inconsistent.
