@@ -10,7 +10,6 @@ use kube::{CustomResource, KubeSchema, Resource};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::logs::{LogFormat, LogLevel};
 use crate::crd::auth::Auth;
 use crate::crd::backup::restore::Bootstrap;
 use crate::crd::backup::rules::{one_origin, same_bootstrap};
@@ -19,6 +18,7 @@ use crate::crd::defragmentation::Defragmentation;
 use crate::crd::deprecated::{Scheduling, one_placement, one_retention};
 use crate::crd::healing::Healing;
 use crate::crd::inherited::InheritedMetadata;
+use crate::crd::logs::{LogFormat, LogLevel};
 use crate::crd::network::Network;
 use crate::crd::rules;
 use crate::crd::sizes::MAX_SIZE;

@@ -52,7 +52,9 @@ impl State<'_> {
             (Finding::LiveData, ..) => {
                 format!("Live data takes more than half of the space quota, and compaction cannot free it. {live}")
             }
-(Finding::LittleFreed, ..) => format!("The last compaction freed little. Live data is the likely cause. {live}"),
+            (Finding::LittleFreed, ..) => {
+                format!("The last compaction freed little. Live data is the likely cause. {live}")
+            }
             (Finding::FreeSpace, ..) => {
                 format!("Much of the database file is free space, which etcd reuses. Reclaim it with {defrag}.")
             }

@@ -60,7 +60,7 @@ impl Space {
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
         let comes_first = self.comes_first(view);
         self.room.update(view);
-        self.compaction.update(view, self.shortage());
+        self.compaction.update(view, self.shortage().is_some());
         self.defrag
             .update(view, comes_first, self.compaction.finding() == Some(Finding::Full));
         self.quota_alarm.update(view, comes_first.is_some());

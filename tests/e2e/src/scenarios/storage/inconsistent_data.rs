@@ -12,15 +12,23 @@ use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{etcd_of, revision};
 use crate::wait::{secs, until};
 
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
-    "wrong-data",
-    "a byte of a member's database changes: the status names the member, which is replaced, and all data are as written",
-    wrong_data
-)
-.every_version()
-.within(600),
-scenario!(Hard, "corrupt-alarm", "the same with etcd's own check, whose alarm makes every pod unready", corrupt_alarm).within(600)];
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Hard,
+        "wrong-data",
+        "a byte of a member's database changes: the status names the member, which is replaced, and all data are as written",
+        wrong_data
+    )
+    .every_version()
+    .within(600),
+    scenario!(
+        Hard,
+        "corrupt-alarm",
+        "the same with etcd's own check, whose alarm makes every pod unready",
+        corrupt_alarm
+    )
+    .within(600),
+];
 
 const KEY: &str = "paid";
 const WRITTEN: &str = "a thousand and one";

@@ -37,10 +37,10 @@ pub(super) struct Gain {
     pub(super) attempt: Option<Attempt>,
     /// The compactions that freed little since anybody's last freed space.
     pub(super) poor: u32,
-    /// The counts at the start of the previous period and of this one.
-    counts: Option<[Count; 2]>,
     /// When such a compaction has left no history.
     pub(super) emptied: Option<Time>,
+    /// The counts at the start of the previous period and of this one.
+    counts: Option<[Count; 2]>,
 }
 
 impl Gain {

@@ -87,7 +87,7 @@ impl Compaction {
     ///
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
-    pub(super) fn update(&self, view: &MemberView<'_>, shortage: Option<&str>) {
+    pub(super) fn update(&self, view: &MemberView<'_>, no_room: bool) {
         let is_on = (self.ctx.workload.early_compaction()).is_on(has_default_compaction(&self.options));
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
@@ -95,7 +95,7 @@ impl Compaction {
             usage: view.usage.with_options(&self.options),
             now: view.now,
             acts: view.leads && is_on && !migrates && !view.usage.corrupt,
-            no_room: shortage.is_some(),
+            no_room,
         }));
     }
 

@@ -49,7 +49,11 @@ impl Defragmenter {
             return waits(due, &format!("{defect}, so upgrade etcd"));
         }
         if let Some((at, error, before)) = &self.failure {
-            let pause = FAILURE_PAUSE.min(Duration::from_secs(60 << if full { (*before).min(6) } else { 6 }));
+            // A full database is retried after a minute, and the pause doubles with each failure.
+            let pause = match full {
+                true => FAILURE_PAUSE.min(Duration::from_secs(60 << (*before).min(6))),
+                false => FAILURE_PAUSE,
+            };
             if scene.now.since(*at) < pause {
                 let minutes = pause.as_secs() / 60;
                 return waits(
