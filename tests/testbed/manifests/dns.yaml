@@ -50,6 +50,8 @@ spec:
         image: @IMAGE@
         imagePullPolicy: Never
         args: [-conf, /etc/coredns/Corefile]
+        # kubeadm's requests. Without any, CoreDNS gets no CPU on a busy machine, and every lookup times out.
+        resources: {requests: {cpu: 100m, memory: 70Mi}}
         securityContext:
           runAsUser: 0 # port 53
           allowPrivilegeEscalation: false
