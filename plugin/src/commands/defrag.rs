@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use muster_api::crd::status::Role;
 use muster_api::values::version::defragmentation_defect;
@@ -183,8 +183,16 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail) -> Result<()> {
 /// The message names each unhealthy seat and the cause.
 pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String]) -> Result<()> {
     if let Some(is_sound) = shown.is_sound(spared) {
+        let has_majority = shown.seats.iter().any(|seat| shown.is_sound(&seat.name) == Some(true));
+        let silent = shown
+            .seats
+            .iter()
+            .find_map(|it| Some((&it.name, it.unanswered.as_ref()?)));
+        if !has_majority && let Some((name, error)) = silent {
+            bail!("etcd has raised its CORRUPT alarm, and {name} is not responding ({error}). Try again when it does");
+        }
         ensure!(
-            shown.seats.iter().any(|seat| shown.is_sound(&seat.name) == Some(true)),
+            has_majority,
             "etcd's CORRUPT alarm does not show a sound majority. Compare the members with `etcdctl endpoint hashkv \
              --cluster`. If a majority agrees, run `etcdctl alarm disarm`, and replace the others as soon as the pods are ready"
         );
@@ -247,6 +255,17 @@ mod tests {
         assert_eq!(lag(&mut shown, MOST_LAG + 1), "db-0");
         shown.seats[2].etcd = None;
         assert_eq!(successor(&shown).unwrap(), "db-0");
+    }
+
+    #[test]
+    fn a_silent_member_is_no_reason_to_disarm_the_corrupt_alarm() {
+        let mut shown = detail_of(&healthy());
+        let corrupt = shown.seats[2].etcd.as_mut().unwrap();
+        corrupt.errors = vec![format!("memberID:{} alarm:CORRUPT", corrupt.member_id.0)];
+        ensure_spare(&shown, "db-2", &[]).unwrap();
+        (shown.seats[0].etcd, shown.seats[0].unanswered) = (None, Some("timed out".into()));
+        let refusal = ensure_spare(&shown, "db-2", &[]).unwrap_err().to_string();
+        assert!(refusal.contains("db-0 is not responding (timed out)"), "{refusal}");
     }
 
     #[test]
