@@ -188,8 +188,8 @@ impl Etcd {
         self.counts.count("result", kind);
         let result = answer.unwrap_or_else(|_| {
             Err(Failure::Unknown(format!(
-                "no response from {url} within {} s",
-                deadline.as_secs()
+                "no response from {url} within {:.1} s",
+                deadline.as_secs_f64()
             )))
         });
         self.keep_if_good(url, &result);
