@@ -25,8 +25,8 @@ pub(crate) struct Invocation {
     /// Log filter, as tracing directives
     #[arg(long, env = "MUSTER_LOG", default_value = "info,object_store=warn", global = true)]
     pub(crate) log: String,
-    /// Log format
-    #[arg(long, env = "MUSTER_LOG_FORMAT", default_value = "text", value_parser = ["text", "json"], global = true)]
+    /// Log format: text or json
+    #[arg(long, env = "MUSTER_LOG_FORMAT", default_value = "text", global = true)]
     pub(crate) log_format: String,
     /// Timeout in seconds for a store or an etcd member that does not respond
     #[arg(long, default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..), global = true)]
