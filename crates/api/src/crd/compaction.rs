@@ -68,6 +68,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn naming_only_the_default_mode_keeps_the_default_compaction() {
+        let applies = |option: &str| has_default_compaction(&[option.to_owned()]);
+        assert!(applies("--auto-compaction-mode=periodic"));
+        assert!(!applies("--auto-compaction-mode=revision"));
+        assert!(!applies("--auto-compaction-retention=0"));
+    }
+
+    #[test]
     fn agents_follow_the_setting_and_by_default_only_musters_own_compaction() {
         let is_on = |text: Option<&str>| {
             let mut set = StatefulSet::default();
