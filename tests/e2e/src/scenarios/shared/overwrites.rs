@@ -9,7 +9,7 @@ use tokio::time::{interval, timeout};
 use super::archive::Archive;
 use super::steps;
 use crate::cluster::Cluster;
-use crate::wait::secs;
+use crate::wait::{secs, until};
 
 /// The size of the value.
 const VALUE: usize = 200_000;
@@ -58,7 +58,9 @@ pub(crate) async fn overwrite(cluster: &Cluster<'_>, rate: u64, lasts: Duration)
 pub(crate) async fn archived_without_gap(cluster: &Cluster<'_>, archive: &Archive<'_>) -> Result<()> {
     let status = steps::status(cluster).await?;
     let id = status["clusterID"].as_str().context("no cluster ID")?;
-    let timeline = archive.reaches(id, steps::revision(cluster).await?).await?;
+    // A compacted database is defragmented next, and a member answers nothing meanwhile.
+    let revision = until("the revision", secs(180), async || steps::revision(cluster).await).await?;
+    let timeline = archive.reaches(id, revision).await?;
     let count = |list: &Value| list.as_array().map_or(0, Vec::len);
     ensure!(
         count(&timeline["ranges"]) == 1 && count(&timeline["gaps"]) == 0,

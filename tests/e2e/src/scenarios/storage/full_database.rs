@@ -57,7 +57,8 @@ async fn large_values(cx: &Ctx, spec: Value, cause: &str) -> Result<()> {
     ensure!(etcd_of(&demo, 0)?.pid == etcd.pid, "etcd has restarted");
 
     let cure = message.split("Alternatively").next().unwrap_or_default();
-    let flags = Vec::from_iter(cure.split(' ').filter(|word| word.starts_with("--snapshot")));
+    let is_setting = |word: &&str| word.starts_with("--") && word.contains('=');
+    let flags = Vec::from_iter(cure.split(' ').filter(is_setting));
     if cure.contains("spec.storage.size by 1Gi") {
         patch(&demo, &json!({ "storage": { "size": "1664Mi" } })).await?;
     }
