@@ -7,7 +7,7 @@
 # rust-toolchain.toml decides the compiler. An image with that version saves its download.
 ARG RUST_IMAGE=docker.io/library/rust:1.95.0-bookworm
 ARG GO_IMAGE=docker.io/library/golang:1.26-bookworm
-ARG PROGRAMS=compiled
+ARG PROGRAMS
 # The images whose programs are compiled.
 ARG PARTS="agent operator backup"
 
@@ -44,7 +44,8 @@ COPY --from=go-programs /programs /
 FROM scratch AS prebuilt
 COPY . /
 
-FROM $PROGRAMS AS programs
+# The default stands here, because buildah 1.28 ignores that of an ARG when it skips unused stages.
+FROM ${PROGRAMS:-compiled} AS programs
 
 # The scenarios of `make e2e CONTEXT=NAME`. This image is no part of a release.
 FROM scratch AS e2e
