@@ -24,6 +24,7 @@ package_chart() {
 	rm -rf "$chart"
 	cp -r "$1" "$chart"
 	sed -i "s|registry\.invalid/muster|$REGISTRY|" "$chart"/{values.yaml,values.schema.json,README.md}
+	[[ ! -f $chart/files/null.yaml ]] || sed -i "s|registry\.invalid/muster|$REGISTRY|" "$chart/files/null.yaml"
 	"$helm" package "$chart" --version "$VERSION" --app-version "$VERSION" --destination "$RELEASE" >/dev/null
 	rm -rf "$chart"
 }

@@ -19,6 +19,9 @@ commonAnnotations: {}
 # Starts from the PVCs of another chart, such as Bitnami's. Turn it off once the cluster is ready.
 adoptVolumes: false
 
+# Gives the pods the labels by which Bitnami's chart selects them. Set it when you move from that chart, and keep it.
+bitnamiLabels: false
+
 # Creates an EtcdCluster with the same settings for the operator, and makes Helm keep every object.
 handOver: false
 
@@ -108,6 +111,8 @@ persistence:
 volumePermissions:
   # Changes the owner of the volume in an init container, for storage that ignores fsGroup.
   enabled: false
+  # Resources of that container.
+  resources: {}
   image:
     # Registry of an image with chown.
     registry: docker.io
@@ -149,12 +154,27 @@ runtimeClassName: ""
 # Entries for /etc/hosts.
 hostAliases: []
 
-# Time for a member to leave. Empty means 120.
+# Further volumes of the etcd pods.
+extraVolumes: []
+
+# Further mounts of the etcd container.
+extraVolumeMounts: []
+
+# Init containers, which run before the agent. They can mount the member's volume by the name data.
+initContainers: []
+
+# Further containers of the etcd pods. A pod gets no clients while one of them is not ready.
+sidecars: []
+
+# Time for a member to leave, in seconds or as a duration such as 2m. Empty or 0 means 120.
 terminationGracePeriodSeconds: ""
 
 # Changes to the pods' security context. With enabled: false, the platform chooses the IDs, as OpenShift requires.
 podSecurityContext:
   enabled: true
+
+# Its runAsUser and runAsGroup apply to the whole pod, unless it has enabled: false.
+containerSecurityContext: {}
 
 pdb:
   # Creates a PodDisruptionBudget.
@@ -169,6 +189,9 @@ service:
   type: ClusterIP
   # The client port, for parent charts that read it. It cannot change.
   port: 2379
+  ports:
+    # The same, under the name in Bitnami's later charts.
+    client: 2379
   nodePorts:
     # Node port, unless the type is ClusterIP.
     client: ""
@@ -180,6 +203,19 @@ service:
   loadBalancerSourceRanges: []
   # Cluster or Local, unless the type is ClusterIP.
   externalTrafficPolicy: ""
+  # SingleStack, PreferDualStack or RequireDualStack, for both Services.
+  ipFamilyPolicy: ""
+  # IP families of both Services. The first cannot change later.
+  ipFamilies: []
+
+containerPorts:
+  # The pods' client port, for parent charts that read it. It cannot change.
+  client: 2379
+
+auth:
+  rbac:
+    # For parent charts that read it. It cannot be turned on.
+    create: false
 
 networkPolicy:
   # Creates a NetworkPolicy that admits only the members to the peer ports.

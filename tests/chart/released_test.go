@@ -56,7 +56,7 @@ func TestReleasedValuesKeepTheirDefaults(t *testing.T) {
 var keptFields = map[string][]string{
 	"StatefulSet": {"spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates", "spec.replicas"},
 	"Service":     {"spec.type", "spec.clusterIP", "spec.selector", "spec.ports"},
-	"ConfigMap":   {"data", "metadata.annotations"},
+	"ConfigMap":   {"data"},
 	"RoleBinding": {"roleRef"},
 	"Certificate": {"spec.secretName", "spec.issuerRef"},
 }
@@ -91,6 +91,11 @@ func upgrades(t *testing.T, name string, present, earlier tree) {
 	}
 	for _, field := range keptFields[earlier["kind"].(string)] {
 		equal(t, name+" "+field, get(present, field), get(earlier, field))
+	}
+	if earlier["kind"] == "ConfigMap" {
+		then, _ := get(earlier, "metadata.annotations").(tree)
+		now, _ := get(present, "metadata.annotations").(tree)
+		equal(t, name+" resource policy", now["helm.sh/resource-policy"], then["helm.sh/resource-policy"])
 	}
 	labels, _ := get(earlier, "spec.template.metadata.labels").(tree)
 	for key, value := range labels {

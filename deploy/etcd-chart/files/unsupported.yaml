@@ -1,63 +1,151 @@
-# Values of Bitnami's chart that ask for something that this chart does not do. Each fails unless it is empty, false, or the value
-# under `only`.
-- values: [auth.rbac.create, auth.rbac.enabled, auth.rbac.rootPassword, auth.rbac.existingSecret]
-  instead: this chart has no etcd users. Set it to false or an empty value, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
-- values: [auth.rbac.allowNoneAuthentication]
-  only: true
-  instead: this chart has no etcd users. Set it to true, and use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users
-- values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
-  instead: remove it, and set tls.mode to CertManager or Secrets, which secures clients and peers
-- values: [startFromSnapshot.enabled, disasterRecovery.enabled]
-  instead: only the operator takes and restores backups. To start from the PVCs of another chart, set adoptVolumes
-- values: [defrag.enabled]
-  instead: remove it; the agents defragment when needed
-- values: [configuration, existingConfigmap, extraEnvVarsCM, extraEnvVarsSecret, command, args, maxProcs]
-  instead: put the settings into extraEnvVars or etcdOptions
-- values: [lifecycleHooks, customLivenessProbe, customReadinessProbe, customStartupProbe, diagnosticMode.enabled, shareProcessNamespace]
-  instead: remove it; the agent starts, probes and stops etcd
-- values: [extraVolumes, extraVolumeMounts, extraVolumeClaimTemplates, initContainers, sidecars]
-  instead: remove it, or use the operator, which has spec.podTemplate
-- values: [extraDeploy, namespaceOverride]
-  instead: remove it, and use a parent chart or Helm's --namespace
-- values: [podAffinityPreset, nodeAffinityPreset.type]
-  instead: set affinity or nodeSelector
-- values: [resourcesPreset]
-  only: none
-  instead: set resources
-- values: [containerSecurityContext.runAsUser, containerSecurityContext.runAsGroup, containerSecurityContext.privileged]
-  instead: set podSecurityContext; the containers are always unprivileged
-- values: [statefulset.replicaCount]
-  instead: set replicaCount
-- values: [updateStrategy.type]
-  only: RollingUpdate
-  instead: remove it; the check before an upgrade relies on a complete rolling update
-- values: [updateStrategy.rollingUpdate]
-  instead: remove it; the check before an upgrade relies on a complete rolling update
-- values: [podManagementPolicy]
-  only: Parallel
-  instead: remove it; the agents decide the order in which members join
-- values: [persistentVolumeClaimRetentionPolicy.enabled]
-  instead: remove it; this chart never deletes a PVC. The operator has spec.storage.whenDeleted and whenScaled
-- values: [persistence.existingClaim]
-  instead: name the PVCs data-NAME-0, data-NAME-1 and so on, and set adoptVolumes if they have data
-- values: [service.port, service.ports.client, containerPorts.client]
-  only: 2379
-  instead: the client port is 2379
-- values: [service.peerPort, service.ports.peer, containerPorts.peer]
-  only: 2380
-  instead: the peer port is 2380
-- values: [service.enabled, serviceAccount.create]
-  only: true
-  instead: remove it; the agents need this object
-- values: [service.clusterIP, service.loadBalancerIP, service.externalIPs, service.extraPorts, service.clientPortNameOverride,
-    service.peerPortNameOverride, service.nodePorts.peer]
-  instead: create a Service of your own that selects the label etcd.etcd.io/cluster
-- values: [service.headless.annotations, serviceAccount.name, serviceAccount.annotations, serviceAccount.labels]
-  instead: remove it, and use commonLabels or commonAnnotations; the ServiceAccount is NAME-agent
-- values: [networkPolicy.allowExternal, networkPolicy.allowExternalEgress]
-  only: true
-  instead: set networkPolicy.enabled to false and write your own policy, or use the operator, which has spec.network.clientsFrom
-- values: [networkPolicy.extraIngress, networkPolicy.extraEgress]
-  instead: create a further NetworkPolicy that selects the label etcd.etcd.io/cluster
-- values: [metrics.prometheusRule.enabled, metrics.podMonitor.relabelings]
-  instead: remove it; deploy/monitoring of Muster's repository has alerts that fit the PodMonitor
+# Values of Bitnami's chart that ask for something that this chart does not do. A value passes if it is empty, false, or equal to
+# `only`. An entry applies only while the value under `when` is set, and the one under `unless` is not. VALUES. is the prefix in a parent.
+
+refused:
+  - values: [auth.rbac.create, auth.rbac.enabled, auth.rbac.rootPassword, auth.rbac.existingSecret]
+    instead: &users This chart has no etcd users. Use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users.
+  - values: [auth.rbac.allowNoneAuthentication]
+    only: true
+    instead: *users
+  - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
+    unless: tls.mode
+    instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which secures clients and peers.
+  - values: [startFromSnapshot.enabled, disasterRecovery.enabled]
+    instead: To start from the PVCs of another chart, set VALUES.adoptVolumes; only the operator takes and restores backups.
+  - values: [configuration, existingConfigmap, extraEnvVarsCM, extraEnvVarsSecret, command, args, maxProcs]
+    instead: Put the settings into extraEnvVars or etcdOptions.
+  - values: [lifecycleHooks, customLivenessProbe, customReadinessProbe, customStartupProbe, diagnosticMode.enabled, shareProcessNamespace]
+    instead: The agent starts, probes and stops etcd.
+  - values: [extraVolumeClaimTemplates]
+    instead: A member has one PVC. Mount other volumes with extraVolumes.
+  - values: [extraDeploy]
+    instead: Put these objects into a parent chart.
+  - values: [namespaceOverride]
+    instead: Use Helm's --namespace.
+  - values: [podAffinityPreset, nodeAffinityPreset.type]
+    unless: affinity
+    instead: Write the rule in affinity, which takes precedence.
+  - values: [resourcesPreset]
+    only: none
+    unless: resources
+    instead: Write the sizes in resources, which takes precedence.
+  - values: [containerSecurityContext.privileged]
+    when: containerSecurityContext.enabled
+    instead: &confined etcd always runs without privileges or capabilities, on a read-only root file system.
+  - values: [updateStrategy.type]
+    only: RollingUpdate
+    instead: &rolling The check before an upgrade relies on a complete rolling update.
+  - values: [updateStrategy.rollingUpdate]
+    instead: *rolling
+  - values: [podManagementPolicy]
+    only: Parallel
+    instead: The agents decide the order in which members join.
+  - values: [persistentVolumeClaimRetentionPolicy.whenDeleted, persistentVolumeClaimRetentionPolicy.whenScaled]
+    only: Retain
+    when: persistentVolumeClaimRetentionPolicy.enabled
+    instead: This chart never deletes a PVC. The operator has spec.storage.whenDeleted and whenScaled.
+  - values: [persistence.existingClaim]
+    instead: Name the PVCs data-NAME-0, data-NAME-1 and so on, and set adoptVolumes if they have data.
+  - values: [service.port, service.ports.client, containerPorts.client]
+    only: 2379
+    instead: The client port cannot change.
+  - values: [service.peerPort, service.ports.peer, containerPorts.peer]
+    only: 2380
+    instead: The peer port cannot change.
+  - values: [service.enabled, serviceAccount.create]
+    only: true
+    instead: The agents need this object.
+  - values: [service.clusterIP, service.loadBalancerIP, service.externalIPs, service.extraPorts, service.clientPortNameOverride,
+      service.peerPortNameOverride, service.nodePorts.peer]
+    instead: &service Create a Service of your own that selects the label etcd.etcd.io/cluster.
+  - values: [service.headless.annotations, serviceAccount.annotations, serviceAccount.labels]
+    instead: Use commonLabels or commonAnnotations.
+  - values: [serviceAccount.name]
+    instead: The ServiceAccount is NAME-agent.
+  - values: [networkPolicy.allowExternal, networkPolicy.allowExternalEgress]
+    only: true
+    when: networkPolicy.enabled
+    instead: &policy The chart's NetworkPolicy admits every client. To restrict that, set VALUES.networkPolicy.enabled to false and write your own.
+  - values: [networkPolicy.extraIngress, networkPolicy.extraEgress]
+    when: networkPolicy.enabled
+    instead: Create a further NetworkPolicy that selects the label etcd.etcd.io/cluster.
+  - values: [metrics.prometheusRule.enabled]
+    instead: The folder deploy/monitoring of Muster's repository has alerts that fit the PodMonitor.
+  - values: [metrics.podMonitor.relabelings]
+    when: metrics.podMonitor.enabled
+    instead: Create a PodMonitor of your own that selects the label etcd.etcd.io/cluster.
+
+# Release 0.2.0 accepted these values, so they must not be refused.
+warned:
+  - values: [auth.rbac.existingSecretPasswordKey]
+    instead: *users
+  - values: [auth.token.type, auth.token.privateKey, auth.token.signMethod, auth.token.ttl]
+    when: auth.token.enabled
+    instead: The agent configures etcd's login tokens.
+  - values: [auth.client.useAutoTLS, auth.client.existingSecret, auth.client.caFilename, auth.peer.useAutoTLS, auth.peer.existingSecret,
+      auth.peer.caFilename]
+    instead: &certificates The certificates come from tls.issuerRef or tls.secretNames.
+  - values: [auth.client.certFilename, auth.peer.certFilename]
+    only: cert.pem
+    instead: *certificates
+  - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
+    only: key.pem
+    instead: *certificates
+  - values: [automountServiceAccountToken, serviceAccount.automountServiceAccountToken]
+    instead: Only the agent's container gets a token.
+  - values: [livenessProbe, readinessProbe, startupProbe]
+    instead: The probes are fixed, and already wait for a member that joins or starts slowly.
+  - values: [containerSecurityContext.allowPrivilegeEscalation, containerSecurityContext.capabilities.add]
+    when: containerSecurityContext.enabled
+    instead: *confined
+  - values: [containerSecurityContext.capabilities.drop]
+    only: [ALL]
+    when: containerSecurityContext.enabled
+    instead: *confined
+  - values: [containerSecurityContext.readOnlyRootFilesystem]
+    only: true
+    when: containerSecurityContext.enabled
+    instead: *confined
+  - values: [containerSecurityContext.runAsNonRoot]
+    only: true
+    when: containerSecurityContext.enabled
+    instead: &pod Set it in podSecurityContext, because etcd and the agent share their files.
+  - values: [containerSecurityContext.seccompProfile.type]
+    only: RuntimeDefault
+    when: containerSecurityContext.enabled
+    instead: *pod
+  - values: [containerSecurityContext.seLinuxOptions]
+    when: containerSecurityContext.enabled
+    instead: *pod
+  - values: [defrag.cronjob]
+    when: defrag.enabled
+    instead: The agents defragment one member at a time when that frees space, without a CronJob.
+  - values: [preUpgradeJob]
+    when: preUpgradeJob.enabled
+    instead: The check before an upgrade has the members' security context, nodeSelector and tolerations. See upgradeCheck.
+  - values: [nodeAffinityPreset.key, nodeAffinityPreset.values]
+    unless: affinity
+    instead: Write the rule in affinity.
+  - values: [networkPolicy.ingressNSMatchLabels, networkPolicy.ingressNSPodMatchLabels]
+    when: networkPolicy.enabled
+    instead: *policy
+  - values: [service.sessionAffinity]
+    only: None
+    instead: *service
+  - values: [service.sessionAffinityConfig, service.nodePorts.metrics, service.metricsPortNameOverride]
+    instead: *service
+  - values: [metrics.podAnnotations, metrics.useSeparateEndpoint, metrics.serviceMonitor.enabled, containerPorts.metrics, service.ports.metrics]
+    when: metrics.enabled
+    instead: &metrics etcd serves its metrics on the pods' port 2381, in plain text. Use podAnnotations or metrics.podMonitor.enabled.
+  - values: [metrics.podMonitor.scheme]
+    only: http
+    when: metrics.podMonitor.enabled
+    instead: *metrics
+  - values: [metrics.podMonitor.tlsConfig]
+    when: metrics.podMonitor.enabled
+    instead: *metrics
+  - values: [volumePermissions.resourcesPreset]
+    only: none
+    when: volumePermissions.enabled
+    unless: volumePermissions.resources
+    instead: Write the sizes in volumePermissions.resources.

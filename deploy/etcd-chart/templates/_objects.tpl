@@ -3,12 +3,15 @@ The templates in this file build objects from those in files/objects.yaml, which
 */}}
 
 {{/*
-The generated objects as JSON, with the release's names in place of the placeholders.
+The generated objects as JSON, with the release's names in place of the placeholders. The file is parsed once.
 */}}
 {{- define "muster-etcd.objects" -}}
+{{- if not .Objects }}
 {{- $name := include "muster-etcd.name" . }}
 {{- $member := printf "%s/%s" .Release.Namespace $name | sha1sum | trunc 16 | printf "muster-member-%s" }}
-{{- .Files.Get "files/objects.yaml" | fromYaml | toJson | replace "x-member-x" $member | replace "x-domain-x" .Values.clusterDomain | replace "x-namespace-x" .Release.Namespace | replace "x-name-x" $name }}
+{{- $_ := .Files.Get "files/objects.yaml" | fromYaml | toJson | replace "x-member-x" $member | replace "x-domain-x" .Values.clusterDomain | replace "x-namespace-x" .Release.Namespace | replace "x-name-x" $name | set . "Objects" }}
+{{- end }}
+{{- .Objects }}
 {{- end }}
 
 {{/*
@@ -21,6 +24,11 @@ An object as a YAML document, with the common labels and annotations. Takes a li
 {{- $_ := set $metadata "namespace" ($metadata.namespace | default $root.Release.Namespace) }}
 {{- $_ := set $metadata "labels" (include "muster-etcd.entries" (list $root $root.Values.commonLabels $metadata.labels) | fromJson) }}
 {{- with include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $metadata.annotations $kept) | fromJson }}
+{{- /* Argo CD honours Helm's mark when an application is deleted, but not when it prunes. */}}
+{{- if eq (get . "helm.sh/resource-policy") "keep" }}
+{{- $key := "argocd.argoproj.io/sync-options" }}
+{{- $_ := set . $key (list (get . $key) "Prune=false" | compact | join ",") }}
+{{- end }}
 {{- $_ := set $metadata "annotations" . }}
 {{- end }}
 ---
@@ -38,7 +46,7 @@ The pod template, as JSON.
 {{- $own := include "muster-etcd.etcd" . | fromJson }}
 
 {{- $metadata := $template.metadata }}
-{{- $_ := set $metadata "labels" (include "muster-etcd.entries" (list . .Values.commonLabels $settings.metadata.labels $metadata.labels) | fromJson) }}
+{{- $_ := set $metadata "labels" (include "muster-etcd.podLabels" . | fromJson) }}
 {{- $_ := set $metadata "annotations" (include "muster-etcd.entries" (list . $metadata.annotations .Values.commonAnnotations $settings.metadata.annotations) | fromJson) }}
 
 {{- $agent := first $pod.initContainers }}
@@ -67,8 +75,11 @@ The pod template, as JSON.
 {{- end }}
 {{- with $kept }}{{ $env = append $env (dict "name" "MUSTER_KEEP_ENV" "value" (join "," .)) }}{{ end }}
 {{- with concat $env $own.env }}{{ $_ := set $etcd "env" . }}{{ end }}
+{{- $_ := set $etcd "volumeMounts" (concat $etcd.volumeMounts (.Values.extraVolumeMounts | default list)) }}
+{{- $_ := set $pod "containers" (prepend (.Values.sidecars | default list | deepCopy) $etcd) }}
+{{- include "muster-etcd.confine" (list $pod $settings) }}
 
-{{- range $field, $value := omit $settings.spec "affinity" "containers" "initContainers" "securityContext" "topologySpreadConstraints" }}
+{{- range $field, $value := omit $settings.spec "affinity" "containers" "initContainers" "securityContext" "topologySpreadConstraints" "volumes" }}
 {{- $_ := set $pod $field $value }}
 {{- end }}
 {{- with include "muster-etcd.pullSecrets" . | fromJsonArray }}{{ $_ := set $pod "imagePullSecrets" . }}{{ end }}
@@ -83,37 +94,34 @@ The security context of all pods, as JSON.
 */}}
 {{- define "muster-etcd.securityContext" -}}
 {{- $context := (include "muster-etcd.objects" . | fromJson).pod.spec.securityContext }}
-{{- $changes := .Values.podSecurityContext | default dict }}
-{{- if dig "enabled" true $changes }}
-{{- if eq (dig "runAsUser" 1 $changes | int) 0 }}{{ $_ := set $context "runAsNonRoot" false }}{{ end }}
-{{- range $field, $value := omit $changes "enabled" }}{{ $_ := set $context $field $value }}{{ end }}
-{{- else }}
+{{- if or (not (dig "enabled" true .Values.podSecurityContext)) (include "muster-etcd.adaptsToOpenShift" .) }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
+{{- $changes := include "muster-etcd.securityChanges" . | fromJson }}
+{{- if eq (include "muster-etcd.text" $changes.runAsUser) "0" }}{{ $_ := set $context "runAsNonRoot" false }}{{ end }}
+{{- range $field, $value := $changes }}{{ $_ := set $context $field $value }}{{ end }}
 {{- toJson $context }}
 {{- end }}
 
 {{/*
-Combines the user's placement with the preferences for zones and nodes, as the operator does. Takes a list: the pod's spec, and the
-result of muster-etcd.podSettings.
+Fills in the security contexts of the user's containers, as the operator does. Takes a list: the pod's spec, and the result of
+muster-etcd.podSettings.
 */}}
-{{- define "muster-etcd.addPlacement" -}}
-{{- $pod := first . }}
-{{- $settings := last . }}
-{{- $affinity := $settings.spec.affinity | default dict }}
-{{- if eq $settings.spread "Zones" }}{{ $affinity = merge $affinity $pod.affinity }}{{ end }}
-{{- $constraints := $settings.spec.topologySpreadConstraints | default list }}
-{{- $overNodes := ne $settings.spread "None" }}
-{{- range $constraints }}{{ if eq .topologyKey "kubernetes.io/hostname" }}{{ $overNodes = false }}{{ end }}{{ end }}
-{{- if $overNodes }}{{ $constraints = concat $constraints $pod.topologySpreadConstraints }}{{ end }}
-{{- range $field, $value := dict "affinity" $affinity "topologySpreadConstraints" $constraints }}
-{{- if $value }}{{ $_ := set $pod $field $value }}{{ else }}{{ $_ := unset $pod $field }}{{ end }}
+{{- define "muster-etcd.confine" -}}
+{{- $hasOwnRule := hasKey ((last .).spec.securityContext | default dict) "runAsNonRoot" }}
+{{- range concat (first .).initContainers (first .).containers }}
+{{- if not (kindIs "map" .securityContext) }}{{ $_ := set . "securityContext" (dict "capabilities" (dict "drop" (list "ALL"))) }}{{ end }}
+{{- $security := .securityContext }}
+{{- $_ := set $security "allowPrivilegeEscalation" (dig "allowPrivilegeEscalation" ($security.privileged | default false) $security) }}
+{{- if and (eq (include "muster-etcd.text" $security.runAsUser) "0") (not $hasOwnRule) }}
+{{- $_ := set $security "runAsNonRoot" ($security.runAsNonRoot | default false) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
 {{/*
-Adds ephemeral storage, and mounts the certificates from their sources, of which the operator would make copies. Takes a list: the
-root context, and the pod's spec.
+Adds ephemeral storage and the user's volumes, and mounts the certificates from their sources, of which the operator would make
+copies. Takes a list: the root context, and the pod's spec.
 */}}
 {{- define "muster-etcd.addVolumes" -}}
 {{- $root := first . }}
@@ -127,6 +135,7 @@ root context, and the pod's spec.
 {{- if not $root.Values.persistence.enabled }}
 {{- $_ := set $pod "volumes" (append $pod.volumes (dict "name" "data" "emptyDir" dict)) }}
 {{- end }}
+{{- $_ := set $pod "volumes" (concat $pod.volumes ($root.Values.extraVolumes | default list)) }}
 {{- end }}
 
 {{/*

@@ -8,11 +8,7 @@ The cluster's name, as Bitnami's chart derives it: parent charts write it into t
 {{- define "muster-etcd.name" -}}
 {{- $own := .Values.nameOverride | default (trimPrefix "muster-" .Chart.Name) }}
 {{- $derived := ternary .Release.Name (printf "%s-%s" .Release.Name $own) (contains $own .Release.Name) }}
-{{- $name := .Values.fullnameOverride | default $derived }}
-{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" $name) }}
-{{- fail (printf "the cluster's name %q needs at most 52 lowercase letters, digits and hyphens, and a letter first: set fullnameOverride" $name) }}
-{{- end }}
-{{- $name }}
+{{- .Values.fullnameOverride | default $derived }}
 {{- end }}
 
 {{/*
@@ -30,7 +26,9 @@ maps win.
 {{- $all := dict }}
 {{- range rest . }}
 {{- range $key, $value := . }}
-{{- $_ := set $all $key (tpl (include "muster-etcd.text" $value) (first $)) }}
+{{- $text := include "muster-etcd.text" $value }}
+{{- if contains "{{" $text }}{{ $text = tpl $text (first $) }}{{ end }}
+{{- $_ := set $all $key $text }}
 {{- end }}
 {{- end }}
 {{- toJson $all }}
@@ -53,18 +51,10 @@ etcd as JSON: its image and version, whether the image is the etcd project's own
 */}}
 {{- define "muster-etcd.etcd" -}}
 {{- $image := deepCopy .Values.image }}
-{{- $instead := printf "set %[1]simage.registry=gcr.io, %[1]simage.repository=etcd-development/etcd and %[1]simage.tag=v3.6.16, or another etcd version" (include "muster-etcd.prefix" .) }}
-{{- if regexMatch "(^|/)bitnami[a-z]*/" $image.repository }}
-{{- fail (printf "image.repository is %s, but this chart does not run Bitnami's image or scripts: %s" $image.repository $instead) }}
-{{- end }}
 {{- $upstream := hasSuffix "etcd-development/etcd" $image.repository }}
 {{- $version := regexFind "^v?3[.](5[.](1[1-9]|[2-9][0-9])|[67][.][0-9]+)" $image.tag }}
-{{- if or (not $version) (and $upstream (not (regexMatch "^v[0-9.]+(-arm64|-amd64|-ppc64le|-s390x)?$" $image.tag))) }}
-{{- fail (printf "image.tag is %s, which names no etcd release from 3.5.11 to 3.7 in %s: %s" $image.tag $image.repository $instead) }}
-{{- end }}
 {{- if $upstream }}{{ $_ := set $image "registry" ($image.registry | default "gcr.io") }}{{ end }}
 
-{{- $table := .Files.Get "files/flags.yaml" | fromYaml }}
 {{- $flags := dict }}
 {{- range $flag, $value := dict "auto-compaction-mode" .Values.autoCompactionMode "auto-compaction-retention" .Values.autoCompactionRetention "log-level" .Values.logLevel }}
 {{- with include "muster-etcd.text" $value }}{{ $_ := set $flags $flag (printf "--%s=%s" $flag .) }}{{ end }}
@@ -72,24 +62,24 @@ etcd as JSON: its image and version, whether the image is the etcd project's own
 {{- $env := list }}
 {{- range .Values.extraEnvVars }}
 {{- $value := tpl (include "muster-etcd.text" .value) $ }}
-{{- $flag := trimPrefix "ETCD_" .name | lower | replace "_" "-" }}
-{{- if not (hasPrefix "ETCD_" .name) }}
+{{- $flag := include "muster-etcd.flagOf" .name }}
+{{- if not $flag }}
 {{- $env = append $env (ternary . (dict "name" .name "value" $value) (hasKey . "valueFrom")) }}
-{{- else if regexMatch $table.owned (printf "--%s" $flag) }}
-{{- fail (printf "extraEnvVars has %s, which the agent sets: remove it" .name) }}
-{{- else if not (has $flag $table.known) }}
-{{- fail (printf "extraEnvVars has %s, but etcd has no flag --%s, and Bitnami's scripts do not run: remove it, or put a flag of a later etcd into etcdOptions" .name $flag) }}
-{{- else if .valueFrom }}
-{{- fail (printf "extraEnvVars has %s with valueFrom, but it becomes a flag: give it a value" .name) }}
 {{- else if $value }}
 {{- $_ := set $flags $flag (printf "--%s=%s" $flag $value) }}
 {{- end }}
 {{- end }}
 {{- range .Values.etcdOptions }}
-{{- if regexMatch $table.owned . }}{{ fail (printf "etcdOptions has %s, which the agent sets: remove it" .) }}{{ end }}
 {{- $_ := set $flags (splitList "=" . | first | trimPrefix "--") . }}
 {{- end }}
 {{- dict "image" (include "muster-etcd.image" (list . $image)) "version" (trimPrefix "v" $version) "upstream" $upstream "options" (values $flags | sortAlpha) "env" $env | toJson }}
+{{- end }}
+
+{{/*
+The flag that an environment variable of etcd stands for, or nothing for another variable.
+*/}}
+{{- define "muster-etcd.flagOf" -}}
+{{- if hasPrefix "ETCD_" . }}{{ trimPrefix "ETCD_" . | lower | replace "_" "-" }}{{ end }}
 {{- end }}
 
 {{/*
@@ -105,7 +95,7 @@ The pull Secrets, as a JSON array of references.
 {{- define "muster-etcd.pullSecrets" -}}
 {{- $all := list }}
 {{- range concat ((.Values.global).imagePullSecrets | default list) (.Values.image.pullSecrets | default list) (.Values.volumePermissions.image.pullSecrets | default list) }}
-{{- $all = append $all (ternary (dict "name" .) . (kindIs "string" .)) }}
+{{- $all = append $all (include "muster-etcd.entries" (list $ (ternary (dict "name" .) . (kindIs "string" .))) | fromJson) }}
 {{- end }}
 {{- uniq $all | toJson }}
 {{- end }}
@@ -116,29 +106,20 @@ built from it, so a handover replaces no pod.
 */}}
 {{- define "muster-etcd.podSettings" -}}
 {{- $values := .Values }}
-{{- $spec := dict }}
-{{- range list "affinity" "hostAliases" "nodeSelector" "priorityClassName" "runtimeClassName" "schedulerName" "tolerations" "topologySpreadConstraints" }}
-{{- if get $values . }}{{ $_ := set $spec . (get $values .) }}{{ end }}
-{{- end }}
-{{- with $values.terminationGracePeriodSeconds }}{{ $_ := set $spec "terminationGracePeriodSeconds" (int .) }}{{ end }}
-{{- if and (eq ($values.podAntiAffinityPreset | toString) "hard") (not $values.affinity) }}
-{{- $own := dict "matchLabels" (dict "etcd.etcd.io/cluster" (include "muster-etcd.name" .)) }}
-{{- $apart := list (dict "labelSelector" $own "topologyKey" "kubernetes.io/hostname") }}
-{{- $_ := set $spec "affinity" (dict "podAntiAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" $apart)) }}
-{{- end }}
-{{- $security := $values.podSecurityContext | default dict }}
-{{- if and (dig "enabled" true $security) (omit $security "enabled") }}
-{{- $_ := set $spec "securityContext" (omit $security "enabled") }}
-{{- end }}
+{{- $spec := merge (include "muster-etcd.rules" . | fromJson) (pick $values "hostAliases" "nodeSelector" "priorityClassName" "runtimeClassName" "schedulerName" "tolerations") }}
+{{- $_ := set $spec "terminationGracePeriodSeconds" (include "muster-etcd.graceSeconds" . | atoi) }}
+{{- $_ := set $spec "securityContext" (include "muster-etcd.securityChanges" . | fromJson) }}
+{{- $_ := set $spec "volumes" $values.extraVolumes }}
+{{- $_ := set $spec "initContainers" ($values.initContainers | default list) }}
 {{- if $values.volumePermissions.enabled }}
-{{- $owner := printf "%d:%d" (dig "runAsUser" 65532 $security | int) (dig "fsGroup" 65532 $security | int) }}
-{{- $container := include "muster-etcd.volumePermissions" $owner | fromYaml }}
-{{- $_ := set $container "image" (include "muster-etcd.image" (list . $values.volumePermissions.image)) }}
-{{- $_ := set $spec "initContainers" (list $container) }}
+{{- $_ := set $spec "initContainers" (prepend $spec.initContainers (include "muster-etcd.volumePermissions" . | fromYaml)) }}
 {{- end }}
-{{- with (include "muster-etcd.etcd" . | fromJson).env }}
-{{- $_ := set $spec "containers" (list (dict "name" "etcd" "env" .)) }}
-{{- end }}
+{{- $_ := set $spec "containers" ($values.sidecars | default list) }}
+{{- $etcd := dict }}
+{{- with (include "muster-etcd.etcd" . | fromJson).env }}{{ $_ := set $etcd "env" . }}{{ end }}
+{{- with $values.extraVolumeMounts }}{{ $_ := set $etcd "volumeMounts" . }}{{ end }}
+{{- with $etcd }}{{ $_ := set $spec "containers" (prepend $spec.containers (set . "name" "etcd")) }}{{ end }}
+{{- range $field, $value := $spec }}{{ if not $value }}{{ $_ := unset $spec $field }}{{ end }}{{ end }}
 {{- $scrape := ternary (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") dict $values.metrics.enabled }}
 {{- $labels := include "muster-etcd.entries" (list . $values.podLabels) | fromJson }}
 {{- $annotations := include "muster-etcd.entries" (list . $scrape $values.podAnnotations) | fromJson }}
@@ -147,11 +128,50 @@ built from it, so a handover replaces no pod.
 {{- end }}
 
 {{/*
-The init container that gives the volume to an owner, without its image. Takes UID:GID.
+Prints something if OpenShift is to choose the IDs, whatever the values name.
+*/}}
+{{- define "muster-etcd.adaptsToOpenShift" -}}
+{{- $mode := include "muster-etcd.valueAt" (list . "global.compatibility.openshift.adaptSecurityContext") }}
+{{- if or (eq $mode "force") (and (eq $mode "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}yes{{ end }}
+{{- end }}
+
+{{/*
+What the values change in the pods' security context, as JSON. The IDs of etcd's container apply to the whole pod, because the
+agent moves etcd's files. Release 0.2.0 ignored an ID of 0 there, and root without capabilities could not read its volumes.
+*/}}
+{{- define "muster-etcd.securityChanges" -}}
+{{- $changes := dict }}
+{{- if dig "enabled" true .Values.podSecurityContext }}{{ $changes = omit .Values.podSecurityContext "enabled" }}{{ end }}
+{{- with .Values.containerSecurityContext }}
+{{- if .enabled }}
+{{- range $field, $id := pick . "runAsUser" "runAsGroup" }}{{ with int $id }}{{ $_ := set $changes $field . }}{{ end }}{{ end }}
+{{- if and (int .runAsUser) (eq (include "muster-etcd.text" .runAsGroup) "0") }}{{ $_ := set $changes "runAsGroup" 0 }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if include "muster-etcd.adaptsToOpenShift" . }}{{ $changes = omit $changes "runAsUser" "runAsGroup" "fsGroup" }}{{ end }}
+{{- toJson $changes }}
+{{- end }}
+
+{{/*
+The init container that gives the volume to etcd's user, as YAML.
 */}}
 {{- define "muster-etcd.volumePermissions" -}}
+{{- $values := .Values.volumePermissions }}
+{{- $security := include "muster-etcd.securityChanges" . | fromJson }}
+{{- $owner := list }}
+{{- range list "runAsUser" "fsGroup" }}
+{{- $id := dig . (get $.Values.podSecurityContext .) $security }}
+{{- $owner = append $owner (include "muster-etcd.text" $id | default "65532") }}
+{{- end -}}
 name: volume-permissions
-command: [chown, -R, {{ quote . }}, /data]
+image: {{ include "muster-etcd.image" (list . $values.image) | quote }}
+{{- with $values.image.pullPolicy }}
+imagePullPolicy: {{ quote . }}
+{{- end }}
+{{- with $values.resources }}
+resources: {{ toJson . }}
+{{- end }}
+command: [chown, -R, {{ join ":" $owner | quote }}, /data]
 securityContext:
   runAsUser: 0
   runAsNonRoot: false
@@ -175,6 +195,7 @@ The settings of the client Service, as JSON in the form of an EtcdCluster's serv
 {{- define "muster-etcd.serviceSettings" -}}
 {{- $service := .Values.service }}
 {{- $all := dict "type" $service.type }}
+{{- range list "ipFamilies" "ipFamilyPolicy" }}{{ if get $service . }}{{ $_ := set $all . (get $service .) }}{{ end }}{{ end }}
 {{- if ne $service.type "ClusterIP" }}
 {{- with ($service.nodePorts).client | default ($service.nodePorts).clientPort }}{{ $_ := set $all "nodePort" (int .) }}{{ end }}
 {{- with $service.externalTrafficPolicy }}{{ $_ := set $all "externalTrafficPolicy" . }}{{ end }}
@@ -192,7 +213,7 @@ The Secret with a certificate. Takes a list: the root context, and server, peer 
 {{- define "muster-etcd.secretName" -}}
 {{- $root := first . }}
 {{- if eq $root.Values.tls.mode "Secrets" }}
-{{- get ($root.Values.tls.secretNames | default dict) (last .) | required (printf "tls.mode is Secrets: set tls.secretNames.%s" (last .)) }}
+{{- get $root.Values.tls.secretNames (last .) }}
 {{- else }}
 {{- include "muster-etcd.name" $root }}-{{ last . }}-issued
 {{- end }}

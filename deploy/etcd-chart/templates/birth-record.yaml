@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- /*
 The agents write the record's data. It outlives the release as long as the PVCs do, so that no second cluster can start beside them.
 createdBy keeps the field data in every revision: Helm would otherwise remove all of it together with adopts.

@@ -1,5 +1,5 @@
+{{- include "muster-etcd.read" . }}
 {{- if eq .Values.tls.mode "CertManager" }}
-{{- $_ := required "tls.mode is CertManager: set tls.issuerRef.name" (.Values.tls.issuerRef).name }}
 {{- range $holder, $certificate := (include "muster-etcd.objects" . | fromJson).certificates }}
 {{- $_ := set $certificate.spec "issuerRef" (merge (deepCopy $.Values.tls.issuerRef) (omit $certificate.spec.issuerRef "name")) }}
 {{- range $field := ternary (list "dnsNames" "ipAddresses") list (eq $holder "server") }}

@@ -1,10 +1,8 @@
+{{- include "muster-etcd.read" . }}
 {{- /* The EtcdCluster by which the operator takes the cluster over, with the settings of the values. */}}
 {{- define "muster-etcd.etcdCluster" }}
 {{- $etcd := include "muster-etcd.etcd" . | fromJson }}
 {{- $claim := include "muster-etcd.claims" . | fromJsonArray | first }}
-{{- if eq (include "muster-etcd.storageClass" .) "-" }}
-{{- fail "handOver needs a StorageClass, because an EtcdCluster cannot ask for PVCs without one: restore a snapshot into a new EtcdCluster instead" }}
-{{- end }}
 apiVersion: etcd.etcd.io/v1alpha1
 kind: EtcdCluster
 metadata:

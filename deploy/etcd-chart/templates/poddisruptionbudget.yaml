@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- if .Values.pdb.create }}
 {{- $budget := (include "muster-etcd.objects" . | fromJson).budget }}
 {{- /* The operator sets maxUnavailable, and a budget cannot have both fields. */}}

@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- /* Muster's alerts and dashboards depend on the job and cluster labels that are set here. */}}
 {{- define "muster-etcd.podMonitor" }}
 {{- $name := include "muster-etcd.name" . }}

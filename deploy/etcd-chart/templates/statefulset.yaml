@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- define "muster-etcd.statefulSet" }}
 {{- $name := include "muster-etcd.name" . }}
 {{- $pod := include "muster-etcd.pod" . }}
@@ -32,3 +33,7 @@ spec:
   {{- end }}
 {{- end }}
 {{- include "muster-etcd.document" (list . (include "muster-etcd.statefulSet" . | fromYaml)) }}
+{{- /* Helm does not show the notes of a subchart. */}}
+{{- range .Warnings }}
+# {{ . }}
+{{- end }}

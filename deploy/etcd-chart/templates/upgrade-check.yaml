@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- /*
 The check before an upgrade or a rollback. A rollback runs the hooks of its target revision, so the override leaves that hook in place.
 The check has its own account, because the release may not have the agents' yet.

@@ -1,3 +1,4 @@
+{{- include "muster-etcd.read" . }}
 {{- $name := include "muster-etcd.name" . }}
 {{- $pod := (include "muster-etcd.pod" . | fromJson).spec }}
 {{- $agent := last $pod.initContainers }}

@@ -1,0 +1,8 @@
+# Written for an early version of Bitnami's chart, and never tidied.
+statefulset: {replicaCount: 5}
+resources: {limits: {}, requests: {}}
+tolerations: {}
+podLabels: []
+metrics:
+terminationGracePeriodSeconds: 45s
+persistentVolumeClaimRetentionPolicy: {enabled: true, whenScaled: Retain, whenDeleted: Retain}
