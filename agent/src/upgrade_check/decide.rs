@@ -56,6 +56,8 @@ pub(super) struct FoundSet {
     pub(super) replicas: u32,
     /// Whether an EtcdCluster owns it.
     pub(super) is_operated: bool,
+    /// Whether somebody else has changed the pods' spec. Helm would revert that, although the digest stays.
+    pub(super) is_edited: bool,
     /// The digests that the last release wrote.
     pub(super) template: Option<String>,
     pub(super) storage: Option<String>,
@@ -104,6 +106,11 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         return Err(Refusal::Risky(format!("replicaCount 0 {cost}")));
     }
     let rolls = found.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template);
+    let is_edited = found.set.as_ref().is_some_and(|set| set.is_edited);
+    // A parent chart must be able to ship its own changes while a member is down.
+    if !rolls && !is_edited && change.replicas == replicas {
+        return Ok(());
+    }
     let replaced = if rolls && change.replicas == replicas && found.is_stalled(names) {
         // Kubernetes continues with the next pod only when this one is ready.
         replicas - 1..replicas

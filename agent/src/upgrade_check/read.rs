@@ -65,11 +65,25 @@ fn of_set(set: &DynamicObject) -> FoundSet {
     FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
+        is_edited: is_edited(set),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
         current_revision: revision("currentRevision"),
         update_revision: revision("updateRevision"),
     }
+}
+
+/// Whether a part of the pods' spec has another field manager than the template's digest.
+pub(super) fn is_edited(set: &DynamicObject) -> bool {
+    let entries = set.managed_fields().iter();
+    let mut owned = entries.filter_map(|entry| Some((&entry.manager, &entry.fields_v1.as_ref()?.0)));
+    let digest = format!("f:{CHART_TEMPLATE}");
+    let installers: Vec<_> = (owned.clone())
+        .filter(|(_, fields)| fields["f:metadata"]["f:annotations"][&digest].is_object())
+        .map(|(manager, _)| manager)
+        .collect();
+    owned
+        .any(|(manager, fields)| fields["f:spec"]["f:template"]["f:spec"].is_object() && !installers.contains(&manager))
 }
 
 async fn of_pod(pod: &DynamicObject) -> FoundPod {

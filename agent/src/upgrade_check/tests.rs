@@ -44,6 +44,7 @@ fn healthy(replicas: u32) -> Case {
             set: Some(FoundSet {
                 replicas,
                 is_operated: false,
+                is_edited: false,
                 template: old(),
                 storage: old(),
                 current_revision: old(),
@@ -128,13 +129,38 @@ fn a_healthy_cluster_scales_and_rolls() {
 }
 
 #[test]
-fn an_unhealthy_cluster_takes_no_change() {
-    healthy(3).down(0).expect_refusal("Unhealthy(\"db-0 is not ready");
+fn a_release_that_leaves_the_members_alone_needs_no_healthy_cluster() {
+    healthy(3).down(0).passes();
+    healthy(3).down(0).down(1).down(2).passes();
+    healthy(3).replaced(2).passes();
+    let edited = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().is_edited = true;
+    healthy(3).with(edited).passes();
+    healthy(3).with(edited).down(0).expect_refusal("db-0 is not ready");
+}
+
+#[test]
+fn only_another_managers_change_to_the_pods_spec_is_an_edit() {
+    let is_edited = |manager: &str, part: &str| {
+        let digest = json!({ "f:metadata": { "f:annotations": { "f:etcd.etcd.io/chart-template": {} } } });
+        let set = json!({ "metadata": { "managedFields": [
+            { "manager": "helm", "fieldsV1": digest },
+            { "manager": manager, "fieldsV1": { "f:spec": { "f:template": { part: {} } } } },
+        ] } });
+        super::read::is_edited(&serde_json::from_value(set).unwrap())
+    };
+    assert!(is_edited("kubectl-set", "f:spec"));
+    assert!(!is_edited("kubectl-rollout", "f:metadata"));
+    assert!(!is_edited("helm", "f:spec"));
+}
+
+#[test]
+fn an_unhealthy_cluster_takes_no_change_to_its_members() {
+    healthy(3).down(0).to(5).expect_refusal("Unhealthy(\"db-0 is not ready");
     healthy(3).down(2).rolling().expect_refusal("db-2 is not ready");
     healthy(5).down(1).to(3).expect_refusal("db-1 is not ready");
-    healthy(3).replaced(2).expect_refusal("has yet to replace db-0");
+    healthy(3).replaced(2).to(5).expect_refusal("has yet to replace db-0");
     let scaled = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().replicas = 3;
-    healthy(5).with(scaled).to(3).expect_refusal("sees 5 voters");
+    healthy(5).with(scaled).to(3).rolling().expect_refusal("sees 5 voters");
     healthy(3)
         .down(1)
         .with(|found, _| found.set = None)

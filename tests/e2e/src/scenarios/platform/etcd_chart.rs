@@ -154,7 +154,18 @@ impl<'a> Release<'a> {
 }
 
 async fn short(cx: &Ctx) -> Result<()> {
-    let mut release = Release::new(cx, &[]).await?;
+    let image = format!(
+        "etcd.initContainers[0].image=gcr.io/etcd-development/etcd:{}",
+        cx.version
+    );
+    let additions = [
+        "etcd.containerSecurityContext.enabled=true,etcd.containerSecurityContext.runAsUser=1001",
+        "etcd.extraVolumes[0].name=scratch,etcd.extraVolumes[0].emptyDir.medium=Memory",
+        "etcd.extraVolumeMounts[0].name=scratch,etcd.extraVolumeMounts[0].mountPath=/scratch",
+        "etcd.initContainers[0].name=first,etcd.initContainers[0].command={etcdctl,version}",
+        &image,
+    ];
+    let mut release = Release::new(cx, &additions).await?;
     let (cluster, first) = (release.cluster, release.install().await?);
     let writer = Writer::start(&cluster).await?;
     let parent = cx.kubectl.get("configmap/parent").await?.context("no ConfigMap")?;
@@ -217,7 +228,7 @@ async fn long(cx: &Ctx) -> Result<()> {
     release.is_operated(&first).await
 }
 
-/// The hook refuses an upgrade and a rollback while seat 0 is down, and no pod is replaced.
+/// The hook refuses an upgrade and a rollback while seat 0 is down, unless they leave the members alone. No pod is replaced.
 async fn refusals(release: &Release<'_>) -> Result<()> {
     let (cluster, cx) = (&release.cluster, release.cluster.cx);
     let pods = cluster.uids().await?;
@@ -227,11 +238,15 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
         Ok(())
     })
     .await?;
+    release
+        .helm("upgrade", "etcd.service.annotations.team=a", false)
+        .await?;
     let upgraded = release.helm("upgrade", FLAG, true).await;
     release
         .was_refused(upgraded, "shop-etcd-0 is not a ready voter")
         .await?;
-    let rolled_back = release.helm.run("rollback", &["1"]).await;
+    // Revision 2 has five members.
+    let rolled_back = release.helm.run("rollback", &["2"]).await;
     release
         .was_refused(rolled_back, "shop-etcd-0 is not a ready voter")
         .await?;
