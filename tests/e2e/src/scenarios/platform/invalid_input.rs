@@ -75,8 +75,8 @@ async fn refused(cx: &Ctx) -> Result<()> {
 
 const DEFINITION: &str = "customresourcedefinition/etcdclusters.etcd.etcd.io";
 
-/// The CRD's maximum that refuses such an object.
-const BOUND: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/podTemplate/properties/spec/properties/topologySpreadConstraints/items/properties/maxSkew/maximum";
+/// The field of the CRD whose maximum refuses such an object.
+const FIELD: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/podTemplate/properties/spec/properties/topologySpreadConstraints/items/properties/maxSkew";
 
 /// More than the 32 bits that Kubernetes itself has for it.
 const TOO_MUCH: i64 = 3_000_000_000;
@@ -122,25 +122,20 @@ async fn unreadable_object(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Stores the object while the CRD lacks the maximum, as an older CRD did.
+/// Stores the object while the CRD lacks the maximum, as an older CRD did. Kubernetes 1.37 enforces the format too.
 async fn store(cx: &Ctx, manifest: &Value) -> Result<()> {
     let definition = cx.kubectl.get(DEFINITION).await?.context("no definition")?;
-    let bound = definition
-        .pointer(BOUND)
-        .context("the definition has no bound")?
-        .clone();
+    let schema = |value: &Value| json!({ "op": "replace", "path": FIELD, "value": value });
+    let bounded = schema(definition.pointer(FIELD).context("the CRD lacks the field")?);
     cx.step("the definition loses its bound, the object is stored, and the bound is back");
-    let back = cx.kubectl.clone();
-    cx.at_end("the bound again", async move {
-        patch(&back, json!({ "op": "add", "path": BOUND, "value": bound })).await
-    });
-    patch(&cx.kubectl, json!({ "op": "remove", "path": BOUND })).await?;
+    let (back, again) = (cx.kubectl.clone(), bounded.clone());
+    cx.at_end("the bound again", async move { patch(&back, again).await });
+    patch(&cx.kubectl, schema(&json!({ "type": "integer" }))).await?;
     until("the API server to store the object", secs(30), async || {
         cx.kubectl.apply(manifest).await
     })
     .await?;
-    let bound = json!(i32::MAX);
-    patch(&cx.kubectl, json!({ "op": "add", "path": BOUND, "value": bound })).await
+    patch(&cx.kubectl, bounded).await
 }
 
 async fn patch(kubectl: &Kubectl, step: Value) -> Result<()> {
