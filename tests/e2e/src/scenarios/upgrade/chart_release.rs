@@ -6,7 +6,6 @@ use super::version_skew::{EARLIER, EARLIER_DEPLOY, setting};
 use crate::ctx::Ctx;
 use crate::helm::Helm;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::steps::unchanged;
 use crate::wait::secs;
 use crate::writer::Writer;
 
@@ -33,5 +32,7 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
     let images = cx.kubectl.run_line(images).await?;
     ensure!(images.matches(env!("CARGO_PKG_VERSION")).count() == 3, "{images}");
     writer.finish(&cluster).await?;
-    unchanged(&cluster, &before).await
+    let after = cluster.converged(3, secs(30)).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+    cluster.check_data("before").await
 }
