@@ -38,6 +38,14 @@ stop_stages() {
 	wait
 }
 
+# The lines that name what failed, which a long log would otherwise hide.
+print_failures() {
+	local name
+	awk -F '\t' '$4 == "FAILED" { print $3 }' "$RESULTS/stages.tsv" | while read -r name; do
+		grep -E '\bFAIL|^error' "$RESULTS/$name.log" | tail -n 5 | cut -c1-300 | sed "s/^/$name: /"
+	done
+}
+
 all_passed() { ! grep -q 'FAILED$' "$RESULTS/stages.tsv"; }
 
 print_stages() {

@@ -44,7 +44,9 @@ wants() {
 # check STAGE COMMAND...
 check() { ! wants "$1" || run "$@"; }
 
+# A cluster from an earlier run would keep its Kubernetes version and its objects.
 start_cluster() {
+	"$TESTBED" down || return
 	hack/e2e-programs.sh --suite ci && go build -C tests/churn-check -o "$ROOT/out/churn-check" . && hack/install.sh
 }
 
@@ -80,6 +82,7 @@ finish() {
 		grep -q $'\t'"$name"$'\t' "$RESULTS/stages.tsv" || { record "$name" "not run: the run ended early" && status=1; }
 	done
 	print_stages
+	print_failures
 	all_passed || die "the output of each stage is above, and in $RESULTS/"
 	exit "$status"
 }
