@@ -53,6 +53,9 @@ pub(crate) struct Config {
     /// URL of an API server that needs no credentials, for tests. Defaults to the in-cluster configuration.
     #[arg(long, env = "MUSTER_API_SERVER")]
     pub(crate) api_server: Option<hyper::Uri>,
+    /// File with root's password, in a pod of the etcd chart.
+    #[arg(long, env = crate::root_password::VARIABLE)]
+    pub(crate) password_file: Option<std::path::PathBuf>,
     /// The cluster's certificates.
     #[command(flatten)]
     pub(crate) certificates: Certificates,

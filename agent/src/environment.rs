@@ -48,8 +48,8 @@ pub(crate) fn log_dropped() {
     let names = Reader::Etcd.unwanted();
     if !names.is_empty() {
         tracing::warn!(
-            "not passing these environment variables to etcd: {}; set flags in spec.etcdOptions, and a proxy in \
-             spec.podTemplate",
+            "not passing these environment variables to etcd: {}; set flags in etcdOptions, and a proxy in \
+             spec.podTemplate or the chart's extraEnvVars",
             names.join(", ")
         );
     }

@@ -37,12 +37,14 @@ mod logs;
 mod one_line;
 mod pod_metrics;
 mod request_counts;
+mod root_password;
 mod runtime;
 mod secure_get;
 mod sidecar;
 mod socket;
 mod upgrade_check;
 pub mod volume;
+mod wording;
 
 use std::process::ExitCode;
 

@@ -9,6 +9,8 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{fmt, registry};
 
+use crate::wording;
+
 /// The form of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LogFormat {
@@ -21,11 +23,28 @@ pub(crate) enum LogFormat {
 /// Sends log lines of this form from now on. `filter` has a level, or levels of modules: `info,muster_agent=debug`. An empty one,
 /// or one that cannot be read, counts as `info`.
 pub(crate) fn install(filter: &str, format: LogFormat) {
-    let lines = fmt::layer().with_ansi(false).with_target(false).with_writer(io::stderr);
+    let lines = fmt::layer()
+        .with_ansi(false)
+        .with_target(false)
+        .with_writer(|| FittedStderr);
     let registry = registry().with(levels(filter));
     match format {
         LogFormat::Text => registry.with(lines).init(),
         LogFormat::Json => registry.with(lines.json().flatten_event(true)).init(),
+    }
+}
+
+/// Standard error, with each line in the user's [terms](wording). The subscriber writes whole lines.
+struct FittedStderr;
+
+impl io::Write for FittedStderr {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        let fitted = wording::fitted(String::from_utf8_lossy(line).into_owned());
+        io::stderr().write_all(fitted.as_bytes()).map(|()| line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        io::stderr().flush()
     }
 }
 

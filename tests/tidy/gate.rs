@@ -22,6 +22,7 @@ const ACTS: &[&str] = &[
 
 /// The acts that end no member's pod or PVC, by file and text.
 const HARMLESS: &[(&str, &str)] = &[
+    ("agent/src/upgrade_check/read.rs", "[\"replicas\"].as_u64()"),
     ("operator/src/backup/archiver/deployment.rs", "replicas: Some(1)"),
     ("operator/src/backup/archiver/mod.rs", "\"replicas\": 0"),
     ("operator/src/backup/archiver/mod.rs", "deployments.delete("),
@@ -41,11 +42,18 @@ const HARMLESS: &[(&str, &str)] = &[
 ];
 
 /// The files that give the gate its facts.
-const WITNESSES: &[&str] = &["operator/src/cluster/plan/copies.rs", "plugin/src/gate.rs"];
+const WITNESSES: &[&str] = &[
+    "agent/src/upgrade_check/decide.rs",
+    "operator/src/cluster/plan/copies.rs",
+    "plugin/src/gate.rs",
+];
 
 pub(crate) fn permits(file: &File) -> Complaints {
     let is_test = file.path.contains("/tests/");
-    if !file.is_in(&["operator/src/", "plugin/src/"]) || file.is_in(&["operator/src/generate/"]) || is_test {
+    if !file.is_in(&["agent/src/", "operator/src/", "plugin/src/"])
+        || file.is_in(&["operator/src/generate/"])
+        || is_test
+    {
         return vec![];
     }
     let (mut complaints, mut in_signature, mut has_permit) = (vec![], false, false);

@@ -1,5 +1,5 @@
-//! The requests to etcd's auth store that the client library lacks: `AuthStatus`, `UserChangePassword` with a hash, and those
-//! with a token that does not come from a login.
+//! The requests to etcd's auth store that the client library lacks: `AuthStatus`, `UserChangePassword` with a hash, a login
+//! that returns its token, and those with a token that does not come from a login.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -72,6 +72,20 @@ struct GrantRoleRequest {
     role: String,
 }
 
+#[derive(Clone, PartialEq, Message)]
+struct LoginRequest {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "2")]
+    password: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct LoginResponse {
+    #[prost(string, tag = "2")]
+    token: String,
+}
+
 /// A connection to one endpoint, opened on first use.
 #[derive(Debug)]
 pub(super) struct AuthCalls {
@@ -95,6 +109,15 @@ impl AuthCalls {
     pub(super) fn with_token(self, token: String) -> Self {
         let token = Some(token);
         Self { token, ..self }
+    }
+
+    /// Logs in, and returns the token.
+    pub(super) async fn log_in(&self, name: &str, password: &str) -> Result<String, Failure> {
+        let (name, password) = (name.to_owned(), password.to_owned());
+        let response: LoginResponse = self
+            .call("/etcdserverpb.Auth/Authenticate", LoginRequest { name, password })
+            .await?;
+        Ok(response.token)
     }
 
     /// The auth store's revision; `None` if authentication is disabled.
@@ -177,7 +200,9 @@ impl AuthCalls {
         if let Some(tls) = self.certificates.of_etcd_client(None).map_err(unknown)? {
             endpoint = endpoint.tls_config(tls).map_err(unknown)?;
         }
-        Ok(known.insert(endpoint.connect_lazy()).clone())
+        Ok(known
+            .insert(endpoint.connect_timeout(Duration::from_secs(1)).connect_lazy())
+            .clone())
     }
 }
 

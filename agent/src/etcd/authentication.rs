@@ -4,12 +4,12 @@
 //! go on as before, once theirs has the role root; clients with the certificate in the Secret NAME-client-tls are root
 //! itself. Each step can be made again: what is there already is no failure.
 
-use std::path::Path;
 use std::time::Duration;
 
 use etcd_client::{Client, ConnectOptions, Error, GetOptions, UserAddOptions};
 
 use super::auth_calls::AuthCalls;
+use super::session::{WRONG_PASSWORD, WithToken};
 use super::{Etcd, Failure, LIST_TIMEOUT, failure};
 
 /// The user who may do everything, and the role that makes others as mighty.
@@ -65,14 +65,14 @@ impl Etcd {
     /// See [`Failure`].
     pub(crate) async fn log_in(&self, url: &str, password: &str) -> Result<Login, Failure> {
         let options = ConnectOptions::new().with_user(ROOT, password);
-        let refusal = match within(url, self.connect(url, options)).await {
+        let refusal = match within(url, self.connect(url, options, WithToken(None))).await {
             Ok(client) => return Ok(Login::Done(client.into())),
             Err(refusal) => refusal,
         };
         let words = refusal.to_string();
         match words {
             words if words.contains("authentication is not enabled") => Ok(Login::NotAsked),
-            words if words.contains("invalid user ID or password") => Ok(Login::OtherPassword),
+            words if words.contains(WRONG_PASSWORD) => Ok(Login::OtherPassword),
             words if words.contains("no password user") => Ok(Login::NoPassword),
             _ => Err(refusal),
         }
@@ -157,10 +157,12 @@ impl Etcd {
     }
 }
 
-/// Root's password in the pod; empty without one. Files often end with a line's end that is no part of it.
-pub(crate) fn read_password(file: &Path) -> String {
-    let text = std::fs::read_to_string(file).unwrap_or_default();
-    text.trim_end_matches(['\r', '\n']).to_owned()
+/// Changes root's password, as the user of this client.
+///
+/// # Errors
+/// See [`Failure`].
+pub(crate) async fn set_root_password(url: &str, mut client: Client, password: &str) -> Result<(), Failure> {
+    step(url, client.user_change_password(ROOT, password)).await
 }
 
 /// Has etcd let in everybody, by the request of this client.

@@ -116,7 +116,7 @@ impl Etcd {
         &self,
         url: &str,
         cluster: ClusterId,
-        request: impl FnOnce(Client) -> F,
+        request: impl FnOnce(Client) -> F + Clone,
         header: fn(&T) -> Option<&ResponseHeader>,
     ) -> Result<T, Failure>
     where

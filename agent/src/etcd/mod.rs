@@ -15,12 +15,14 @@ mod pending;
 mod quota;
 mod request_limits;
 mod requests;
+mod session;
 mod stored;
 mod version;
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use etcd_client::{AlarmAction, AlarmType, Client, ConnectOptions, DowngradeOptions, GetOptions};
 use muster_api::protocol::names::Names;
@@ -33,6 +35,8 @@ use crate::request_counts::RequestCounts;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
 pub(crate) use quota::{DatabaseUsage, ListedMember};
 pub(crate) use requests::PendingRequests;
+pub(crate) use session::Session;
+use session::WithToken;
 pub(crate) use stored::{has_no_leader, stored_list};
 pub(crate) use version::EtcdVersion;
 
@@ -48,7 +52,8 @@ const DOWNGRADE_TIMEOUT: Duration = Duration::from_secs(5);
 /// etcd's words where members are not connected.
 const UNHEALTHY: &str = "unhealthy cluster";
 /// etcd's words to a client that is not let in for its user (`rpctypes`).
-const LOCKED_OUT: [&str; 4] = [
+const LOCKED_OUT: [&str; 5] = [
+    "revision of auth store is old",
     "permission denied",
     "user name is empty",
     "user name not found",
@@ -84,6 +89,8 @@ impl Failure {
 pub(crate) struct Etcd {
     clients: Arc<Mutex<BTreeMap<String, Client>>>,
     certificates: Certificates,
+    /// `Some` if the pod has root's password.
+    session: Option<Arc<Session>>,
     /// The client URLs of members that run elsewhere, as the birth record named them last: no pod of the cluster.
     elsewhere: Arc<Mutex<Vec<String>>>,
     /// Requests by `result`: ok, or the kind of the failure.
@@ -115,12 +122,23 @@ impl Etcd {
         }
     }
 
+    /// Logs in with the password in `file`, if any, whenever etcd rejects a request for its user.
+    pub(crate) fn with_password(self, file: Option<PathBuf>) -> Self {
+        let session = file.map(|file| Arc::new(Session::new(file, self.certificates.clone())));
+        Self { session, ..self }
+    }
+
+    pub(crate) fn session(&self) -> Option<&Session> {
+        self.session.as_deref()
+    }
+
     async fn client(&self, url: &str) -> Result<Client, Failure> {
         let known = self.clients.lock().ok().and_then(|clients| clients.get(url).cloned());
         if let Some(client) = known {
             return Ok(client);
         }
-        let client = self.connect(url, ConnectOptions::new()).await?;
+        let token = WithToken(self.session().map(|session| session.token(url)));
+        let client = self.connect(url, ConnectOptions::new(), token).await?;
         if let Ok(mut clients) = self.clients.lock() {
             clients.insert(url.to_owned(), client.clone());
         }
@@ -128,7 +146,7 @@ impl Etcd {
     }
 
     /// Makes a connection of its own.
-    async fn connect(&self, url: &str, options: ConnectOptions) -> Result<Client, Failure> {
+    async fn connect(&self, url: &str, options: ConnectOptions, token: WithToken) -> Result<Client, Failure> {
         let mut options = options.with_connect_timeout(Duration::from_secs(1));
         let unreadable =
             |error: std::io::Error| Failure::Unknown(format!("cannot load the certificate for etcd: {error}"));
@@ -143,7 +161,7 @@ impl Etcd {
             }
             url.to_owned()
         };
-        let connected = Client::connect([endpoint], Some(options)).await;
+        let connected = Client::connect_with_balanced_channel([endpoint], Some(options), token).await;
         connected.map_err(|e| failure(&e))
     }
 
@@ -164,6 +182,9 @@ impl Etcd {
         if let Ok(mut clients) = self.clients.lock() {
             clients.remove(url);
         }
+        if let Some(session) = &self.session {
+            session.suspect(url);
+        }
     }
 
     /// Forgets the connections to every endpoint that `keep` does not name.
@@ -171,14 +192,34 @@ impl Etcd {
         if let Ok(mut clients) = self.clients.lock() {
             clients.retain(|url, _| keep(url));
         }
+        if let Some(session) = &self.session {
+            session.retain(keep);
+        }
     }
 
     /// Runs one request on a client of `url`. A connection without an answer is not used again.
-    async fn ask<T, F>(&self, url: &str, deadline: Duration, request: impl FnOnce(Client) -> F) -> Result<T, Failure>
+    async fn ask<T, F>(
+        &self,
+        url: &str,
+        deadline: Duration,
+        request: impl FnOnce(Client) -> F + Clone,
+    ) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, etcd_client::Error>>,
     {
-        let work = async { request(self.client(url).await?).await.map_err(|e| failure(&e)) };
+        let work = async {
+            let (client, sent) = (self.client(url).await?, Instant::now());
+            if let Some(session) = &self.session {
+                session.check(url);
+                match request.clone()(client.clone()).await.map_err(|e| failure(&e)) {
+                    // etcd has not carried the request out, so it can be repeated.
+                    Err(refusal) if refusal.is_of_user() => {}
+                    result => return result,
+                }
+                session.renew(url, sent).await;
+            }
+            request(client).await.map_err(|e| failure(&e))
+        };
         let answer = tokio::time::timeout(deadline, work).await;
         let kind = match &answer {
             Ok(Ok(_)) => "ok",

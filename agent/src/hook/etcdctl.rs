@@ -13,7 +13,7 @@ use serde::Deserialize;
 use tokio::process::Command;
 
 use crate::environment::Reader;
-use crate::etcd_image;
+use crate::{etcd_image, root_password};
 
 /// Time that a command gets: a pod that ends waits for it.
 const TIMEOUT: &str = "--command-timeout=2s";
@@ -100,6 +100,7 @@ impl Etcdctl {
         for name in Reader::Hook.unwanted() {
             command.env_remove(name);
         }
+        command.envs(root_password::etcdctl_variable());
         match command.output().await {
             Ok(output) => Some((output.status.success(), output.stdout)),
             Err(error) => {

@@ -123,7 +123,8 @@ impl BirthStore {
                     cluster_id: HexId(cluster.0),
                 }),
                 transport,
-                snapshot: effective.snapshot,
+                // The chart writes only `restore`, because Helm would revert the agents' changes to `snapshot`.
+                snapshot: effective.snapshot.or(effective.restore.filter(|_| anew && !operated)),
                 restored_from: None,
                 recover: None,
                 predecessors: record.predecessors.clone().into_iter().filter(|_| !anew).collect(),

@@ -27,6 +27,7 @@ pub(crate) fn config() -> Config {
         volume: String::new().into(),
         socket: String::new().into(),
         api_server: None,
+        password_file: None,
         certificates: Certificates::default(),
     }
 }

@@ -7,6 +7,7 @@ mod clock;
 mod cluster;
 mod declared_users;
 pub(crate) mod events;
+mod gate;
 #[cfg(test)]
 pub(crate) mod mock_api;
 mod peers;
@@ -60,5 +61,10 @@ impl Kubernetes {
             config: config.clone(),
             clock: ApiClock::default(),
         }
+    }
+
+    /// The client for any other request.
+    pub(crate) fn client(&self) -> kube::Client {
+        self.config_maps.clone().into_client()
     }
 }

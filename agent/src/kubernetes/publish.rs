@@ -75,7 +75,7 @@ impl LeaderView {
     /// The fields of the status that one manager owns, whichever agent writes them: a list that two managers own
     /// would hold the members of both. The CRD of format version 1 does not know the answer's field, and the
     /// operator of that version does not ask.
-    fn fields(&self) -> serde_json::Value {
+    pub(crate) fn fields(&self) -> serde_json::Value {
         let mut fields = serde_json::json!({
             "clusterID": self.cluster_id, "leader": self.leader, "members": self.members,
         });

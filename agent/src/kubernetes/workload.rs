@@ -261,6 +261,7 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
+        crate::wording::set_chart(name.is_none() && set.annotations().contains_key(workload::CHART_TEMPLATE));
         self.cluster
             .send_if_modified(|known| std::mem::replace(known, name.clone()) != name);
         self.replicas.send_replace(Some(workload::replicas(set)));

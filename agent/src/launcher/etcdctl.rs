@@ -11,12 +11,14 @@ use std::process::Command;
 use muster_api::protocol::image::{ETCDCTL, GUIDE};
 
 use crate::environment::{Reader, is_kept};
-use crate::etcd_image;
+use crate::{etcd_image, root_password};
 
 /// Replaces this process with `etcdctl`. Returns only the message about a failure to do so.
 pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> String {
     let Some(program) = etcd_image::find(etcd, ETCDCTL) else {
-        return format!("the etcd image has no etcdctl: set spec.image to an image with it ({GUIDE})");
+        return format!(
+            "the etcd image has no etcdctl: set spec.image or the chart's image to an image with it ({GUIDE})"
+        );
     };
     let mut command = Command::new(&program);
     for name in Reader::Etcdctl.unwanted() {
@@ -29,6 +31,7 @@ pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> St
             command.env(name, value);
         }
     }
+    command.envs(root_password::etcdctl_variable().filter(|(name, _)| !is_kept(name)));
     // etcdctl exits with a stack trace if a flag and its variable are both set.
     let arguments: Vec<_> = arguments.collect();
     for flag in flags(&arguments) {

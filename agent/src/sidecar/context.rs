@@ -45,7 +45,7 @@ impl Context {
         api: Kubernetes,
         workload: Arc<WorkloadReader>,
     ) -> anyhow::Result<Self> {
-        let etcd = Etcd::new(config.certificates.clone());
+        let etcd = Etcd::new(config.certificates.clone()).with_password(config.password_file.clone());
         Ok(Self {
             names: config.names(),
             seat: Seat(config.seat()?),

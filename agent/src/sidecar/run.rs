@@ -66,7 +66,13 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
         socket,
     };
     count_requests(&mut registry, &api_requests, &ctx.etcd);
-    http::serve(ctx.config.listen_address(AGENT_PORT), report, Arc::new(registry)).await?;
+    http::serve(
+        ctx.config.listen_address(AGENT_PORT),
+        report,
+        Arc::new(registry),
+        &publisher,
+    )
+    .await?;
     let maintenance = Maintenance::start(&ctx, &publisher, &events)?;
     let reporter = Reporter::new(ctx.clone(), publisher, events, report_sender);
     let agent = Agent::new(ctx, maintenance, reporter, metrics, hint, wake_ups.snapshot.clone());

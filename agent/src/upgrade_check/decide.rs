@@ -10,6 +10,8 @@ use muster_api::values::flags::{self, Target, allowed};
 use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{EtcdClusterStatus, Names};
 
+use crate::wording::for_chart;
+
 /// The release that Helm is about to apply.
 #[derive(Debug, Clone, Args)]
 pub(super) struct Change {
@@ -28,6 +30,9 @@ pub(super) struct Change {
     /// The new pods use TLS.
     #[arg(long)]
     pub(super) tls: bool,
+    /// The new pods have root's password.
+    #[arg(long)]
+    pub(super) password: bool,
     /// The new etcd version.
     #[arg(long)]
     pub(super) etcd_version: Version,
@@ -41,7 +46,7 @@ pub(super) struct Change {
 
 /// The objects with the cluster's names.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Found {
+pub(crate) struct Found {
     pub(super) set: Option<FoundSet>,
     /// Whether the StatefulSet or a pod lacks the cluster's label.
     pub(super) is_foreign: bool,
@@ -58,6 +63,9 @@ pub(super) struct FoundSet {
     pub(super) is_operated: bool,
     /// Whether somebody else has changed the pods' spec. Helm would revert that, although the digest stays.
     pub(super) is_edited: bool,
+    /// Whether its status is older than its spec.
+    pub(super) is_stale: bool,
+    pub(super) is_ephemeral: bool,
     /// The digests that the last release wrote.
     pub(super) template: Option<String>,
     pub(super) storage: Option<String>,
@@ -71,8 +79,19 @@ pub(super) struct FoundSet {
 pub(super) struct FoundPod {
     pub(super) facts: PodFacts,
     pub(super) revision: Option<String>,
+    /// Whether etcd's container is not running, or has restarted.
+    pub(super) fails: bool,
+    /// The etcd version in its image's tag.
+    pub(super) version: Option<Version>,
+    pub(super) has_password: bool,
     /// `None` if its agent does not respond.
     pub(super) report: Option<StatusReport>,
+}
+
+impl FoundPod {
+    fn has_leader(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| report.quorum == Quorum::Ok)
+    }
 }
 
 /// Why the change must not be made, as a clause.
@@ -92,10 +111,9 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     found.fits(names, change).map_err(Refusal::Impossible)?;
     found.takes_version(change)?;
     let replicas = found.replicas();
-    let is_formed = (found.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)));
     let serves = found.pods.values().any(|pod| pod.facts.ready);
     // A cluster that is hibernated, or has never started, has nothing to lose.
-    if replicas == 0 || !(is_formed || serves) {
+    if replicas == 0 || !(found.is_formed() || serves) {
         return Ok(());
     }
     if change.replicas == 0 {
@@ -104,6 +122,13 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
             false => "stops all members",
         };
         return Err(Refusal::Risky(format!("replicaCount 0 {cost}")));
+    }
+    if !change.password && found.pods.values().any(|pod| pod.has_password && pod.facts.ready) {
+        return Err(Refusal::Risky(
+            "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
+             `etcdctl --user root auth disable` after the upgrade"
+                .into(),
+        ));
     }
     let rolls = found.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template);
     let is_edited = found.set.as_ref().is_some_and(|set| set.is_edited);
@@ -114,6 +139,10 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     let replaced = if rolls && change.replicas == replicas && found.is_stalled(names) {
         // Kubernetes continues with the next pod only when this one is ready.
         replicas - 1..replicas
+    } else if rolls && change.replicas == replicas && found.is_down() && found.lacks_majority() {
+        // There is no quorum left to lose, and the release may be the cure.
+        found.keeps_minor_version(change)?;
+        0..replicas
     } else {
         found.is_healthy(names).map_err(Refusal::Unhealthy)?;
         0..if rolls { replicas } else { 0 }
@@ -137,6 +166,36 @@ impl Found {
     fn replicas(&self) -> u32 {
         let of_pods = || self.pods.keys().max().map_or(0, |highest| highest + 1);
         self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
+    }
+
+    pub(super) fn is_formed(&self) -> bool {
+        (self.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)))
+    }
+
+    /// Whether no member serves or has a leader.
+    pub(super) fn is_down(&self) -> bool {
+        !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader())
+    }
+
+    /// Whether too many pods fail or are missing for a quorum. An election alone also leaves no member ready.
+    fn lacks_majority(&self) -> bool {
+        2 * self.pods.values().filter(|pod| !pod.fails).count() <= self.replicas() as usize
+    }
+
+    /// Checks that some pod has the new minor version. Members that are down do not report which versions can read their data.
+    fn keeps_minor_version(&self, change: &Change) -> Result<(), Refusal> {
+        let wanted = change.etcd_version.minor_version();
+        match self
+            .pods
+            .values()
+            .filter_map(|pod| pod.version)
+            .any(|it| it.minor_version() == wanted)
+        {
+            true => Ok(()),
+            false => Err(Refusal::Risky(format!(
+                "the cluster is down: keep image.tag for now, and go to etcd {wanted} once it serves"
+            ))),
+        }
     }
 
     /// Checks what does not depend on the cluster's health.
@@ -177,11 +236,7 @@ impl Found {
         }
         let (version, upstream) = (change.etcd_version, change.upstream);
         version.supported().map_err(|error| error.to_string())?;
-        let in_values = |error: &dyn ToString| {
-            error
-                .to_string()
-                .replace("spec.etcdOptions", "extraEnvVars or etcdOptions")
-        };
+        let in_values = |error: &dyn ToString| for_chart(error.to_string());
         allowed::check_for(version, &change.options).map_err(|error| in_values(&error))?;
         flags::check(Target { version, upstream }, &change.options, &[]).map_err(|error| in_values(&error))
     }
@@ -270,10 +325,10 @@ impl Found {
         !is_old(first) && self.serves(names, first).is_err() && (0..first).all(is_unharmed)
     }
 
-    /// Asks the gate about each act.
-    fn permits(&self, names: &Names, change: &Change, mut acts: impl Iterator<Item = Act>) -> Result<(), Refusal> {
+    /// The copies of the data, for the gate.
+    pub(super) fn copies(&self, names: &Names, ephemeral: bool) -> Copies {
         let facts = |(seat, pod): (&u32, &FoundPod)| {
-            let has_leader = pod.report.as_ref().is_some_and(|report| report.quorum == Quorum::Ok);
+            let has_leader = pod.has_leader();
             (
                 *seat,
                 PodFacts {
@@ -282,16 +337,21 @@ impl Found {
                 },
             )
         };
-        let copies = Copies::new(&Facts {
+        Copies::new(&Facts {
             names,
             status: &EtcdClusterStatus::default(),
-            ephemeral: change.ephemeral,
+            ephemeral,
             replicas: self.replicas(),
             holders: Holders::Any,
             superseded: false,
             pods: self.pods.iter().map(facts).collect(),
             pvcs: self.pvcs.clone(),
-        });
+        })
+    }
+
+    /// Asks the gate about each act.
+    fn permits(&self, names: &Names, change: &Change, mut acts: impl Iterator<Item = Act>) -> Result<(), Refusal> {
+        let copies = self.copies(names, change.ephemeral);
         let Some(hold) = acts.find_map(|act| copies.permit(act).err()) else {
             return Ok(());
         };

@@ -1,7 +1,8 @@
 //! The hook of the etcd chart: refuses a Helm upgrade or rollback that would cost the quorum or data.
 //!
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
-//! PodDisruptionBudget. `read` gathers the facts, and the pure `decide` judges them.
+//! PodDisruptionBudget. `read` gathers the facts, and the pure `decide` judges them. If a release is to cure an outage,
+//! `stuck` chooses from the same facts the pods that the agents then delete.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -14,7 +15,8 @@ use crate::kubernetes::{ApiClock, connect};
 use crate::request_counts::RequestCounts;
 
 mod decide;
-mod read;
+pub(crate) mod read;
+pub(crate) mod stuck;
 #[cfg(test)]
 mod tests;
 

@@ -15,9 +15,11 @@ use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::names::{AGENT_PORT, CLUSTER_LABEL};
+use muster_api::protocol::names::{AGENT_PORT, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE};
+use muster_api::values::version::Version;
+use serde_json::Value;
 
 use super::decide::{Found, FoundPod, FoundSet};
 use crate::http_get::http_get;
@@ -26,7 +28,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// # Errors
 /// A request to the API server failed, or the birth record is damaged.
-pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Found> {
+pub(crate) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Found> {
     let is_foreign = |object: &DynamicObject| object.labels().get(CLUSTER_LABEL) != Some(&names.to_string());
     let set = get::<StatefulSet>(client, names.stateful_set()).await?;
     let records: Api<ConfigMap> = Api::default_namespaced(client.clone());
@@ -66,6 +68,8 @@ fn of_set(set: &DynamicObject) -> FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
         is_edited: is_edited(set),
+        is_stale: set.data["status"]["observedGeneration"].as_i64() != set.metadata.generation,
+        is_ephemeral: set.data["spec"]["volumeClaimTemplates"][0].is_null(),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
         current_revision: revision("currentRevision"),
@@ -88,7 +92,16 @@ pub(super) fn is_edited(set: &DynamicObject) -> bool {
 
 async fn of_pod(pod: &DynamicObject) -> FoundPod {
     let mut conditions = pod.data["status"]["conditions"].as_array().into_iter().flatten();
+    let (spec, etcd) = (
+        &pod.data["spec"],
+        named(&pod.data["status"]["containerStatuses"], "etcd"),
+    );
     FoundPod {
+        fails: etcd["state"]["running"].is_null() || etcd["restartCount"] != 0,
+        version: named(&spec["containers"], "etcd")["image"]
+            .as_str()
+            .and_then(Version::of_image),
+        has_password: !named(&spec["volumes"], PASSWORD_VOLUME).is_null(),
         facts: PodFacts {
             uid: pod.uid().unwrap_or_default(),
             scheduled: pod.data["spec"]["nodeName"].is_string(),
@@ -100,6 +113,12 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
         revision: pod.labels().get("controller-revision-hash").cloned(),
         report: report(pod).await,
     }
+}
+
+/// The entry of a list with this name, or null.
+fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
+    let mut entries = list.as_array().into_iter().flatten();
+    entries.find(|entry| entry["name"] == name).unwrap_or(&Value::Null)
 }
 
 async fn report(pod: &DynamicObject) -> Option<StatusReport> {

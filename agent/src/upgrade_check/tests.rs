@@ -33,6 +33,8 @@ fn healthy(replicas: u32) -> Case {
             facts,
             revision: old(),
             report: serde_json::from_value(report).ok(),
+            version: "3.6.16".parse().ok(),
+            ..FoundPod::default()
         }
     };
     let pvc = PvcFacts {
@@ -43,12 +45,11 @@ fn healthy(replicas: u32) -> Case {
         found: Found {
             set: Some(FoundSet {
                 replicas,
-                is_operated: false,
-                is_edited: false,
                 template: old(),
                 storage: old(),
                 current_revision: old(),
                 update_revision: old(),
+                ..FoundSet::default()
             }),
             is_foreign: false,
             record: Some(BirthRecord::formed("", HexId(7)).with_peer_service(&names())),
@@ -61,6 +62,7 @@ fn healthy(replicas: u32) -> Case {
             storage: "old".into(),
             ephemeral: false,
             tls: false,
+            password: false,
             etcd_version: "3.6.16".parse().unwrap(),
             upstream: true,
             options: Vec::new(),
@@ -91,6 +93,23 @@ impl Case {
             let pod = found.pods.get_mut(&seat).unwrap();
             (pod.facts.ready, pod.report) = (false, None);
         })
+    }
+
+    /// No pod is ready, because etcd crashes in these.
+    fn crashing(self, seats: &[u32]) -> Self {
+        let all = 0..self.change.replicas;
+        all.fold(self, Self::down).with(|found, _| {
+            found
+                .pods
+                .iter_mut()
+                .for_each(|(seat, pod)| pod.fails = seats.contains(seat));
+        })
+    }
+
+    /// The pods that the agents would delete.
+    fn ends(self) -> String {
+        let permits = super::stuck::pods_to_end(&names(), &self.found);
+        permits.iter().map(|it| it.name()).collect::<Vec<_>>().join(" ")
     }
 
     /// A rollout has replaced this pod.
@@ -243,4 +262,66 @@ fn what_cannot_work_is_refused() {
         .with(old_log)
         .etcd("3.7.3")
         .expect_refusal("log entries of db-1");
+}
+
+#[test]
+fn a_release_may_cure_an_outage_unless_that_costs_data() {
+    let all = || healthy(3).crashing(&[0, 1, 2]).rolling();
+    all().passes();
+    healthy(3).crashing(&[0, 1]).rolling().passes();
+    healthy(3).crashing(&[0]).rolling().expect_refusal("is not ready");
+    all().to(5).expect_refusal("is not ready");
+    all().ephemeral().expect_refusal("persistence is disabled");
+    all().etcd("3.7.3").expect_refusal("keep image.tag");
+}
+
+#[test]
+fn failing_pods_end_once_another_runs_the_new_template() {
+    assert_eq!(healthy(3).replaced(2).crashing(&[0, 1]).ends(), "db-1 db-0");
+    assert_eq!(healthy(3).replaced(2).crashing(&[0]).ends(), "db-0");
+    assert_eq!(healthy(3).replaced(2).crashing(&[0, 1, 2]).ends(), "");
+    assert_eq!(healthy(3).crashing(&[0, 1, 2]).ends(), "");
+    let unformed = healthy(3)
+        .replaced(2)
+        .crashing(&[])
+        .with(|found, _| found.record = None);
+    assert_eq!(unformed.ends(), "db-1 db-0");
+    let untouched = healthy(3)
+        .crashing(&[0, 1, 2])
+        .with(|found, _| found.set.as_mut().unwrap().update_revision = Some("new".into()));
+    assert_eq!(untouched.ends(), "db-2");
+}
+
+#[test]
+fn no_pod_ends_that_is_a_strangers_or_has_the_only_hold_on_its_data() {
+    let doubts: [fn(&mut Found); 6] = [
+        |found| found.is_foreign = true,
+        |found| found.set.as_mut().unwrap().is_operated = true,
+        |found| found.set.as_mut().unwrap().is_stale = true,
+        |found| found.set.as_mut().unwrap().is_ephemeral = true,
+        |found| found.pvcs.values_mut().for_each(|pvc| pvc.terminating = true),
+        |found| found.pods.get_mut(&2).unwrap().facts.ready = true,
+    ];
+    for (at, doubt) in doubts.into_iter().enumerate() {
+        assert_eq!(
+            healthy(3)
+                .replaced(2)
+                .crashing(&[0, 1])
+                .with(|found, _| doubt(found))
+                .ends(),
+            "",
+            "{at}"
+        );
+    }
+}
+
+#[test]
+fn the_agents_keep_their_password() {
+    let case = || {
+        healthy(3)
+            .rolling()
+            .with(|found, _| found.pods.values_mut().for_each(|pod| pod.has_password = true))
+    };
+    case().expect_refusal("keep auth.rbac.create");
+    case().with(|_, change| change.password = true).passes();
 }

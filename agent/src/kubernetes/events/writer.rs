@@ -46,7 +46,8 @@ impl EventWriter {
     }
 
     /// Queues an Event, or drops it if too many wait.
-    pub(crate) fn send(&self, event: SeatEvent) {
+    pub(crate) fn send(&self, mut event: SeatEvent) {
+        event.note = crate::wording::fitted(event.note);
         if let Err(error) = self.queue.try_send(event) {
             tracing::debug!(%error, "dropped an Event");
         }

@@ -14,11 +14,13 @@ use tokio::time::timeout;
 use super::task::Task;
 use crate::certificates::Certificates;
 use crate::client_auth::root_token;
-use crate::etcd::authentication::{Login, disable, let_agents_in, read_password};
+use crate::etcd::authentication::{Login, disable, let_agents_in};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
+use crate::root_password::read_password;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
+use crate::wording;
 
 /// The interval before a failed step is retried.
 const RETRY: Duration = Duration::from_secs(5);
@@ -158,7 +160,8 @@ impl Auth {
         let restored = founder.map(|it| Restored {
             own_token_key: it.own_token_key,
         });
-        self.task.set(view.leads.then_some(AuthInput { wish, restored }));
+        let is_active = view.leads && !wording::is_chart();
+        self.task.set(is_active.then_some(AuthInput { wish, restored }));
     }
 }
 

@@ -8,7 +8,9 @@ mod downgrade;
 mod followers;
 mod former_alarms;
 mod hash_check;
+mod password;
 mod reach;
+mod rollout;
 mod slow_disk;
 mod space;
 mod task;
@@ -24,7 +26,9 @@ use self::auth::Auth;
 use self::downgrade::Downgrade;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
+use self::password::{Problem, RootPassword};
 use self::reach::Reach;
+use self::rollout::Rollout;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
 use self::users::Users;
@@ -37,6 +41,8 @@ use crate::kubernetes::{EventWriter, Publisher};
 #[derive(Debug)]
 pub(crate) struct Maintenance {
     auth: Auth,
+    password: RootPassword,
+    rollout: Rollout,
     users: Users,
     downgrade: Downgrade,
     former_alarms: FormerAlarms,
@@ -57,6 +63,8 @@ impl Maintenance {
     pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher, events: &EventWriter) -> anyhow::Result<Self> {
         Ok(Self {
             auth: Auth::start(ctx, publisher.auth.clone()),
+            password: RootPassword::start(ctx),
+            rollout: Rollout::start(ctx),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
             former_alarms: FormerAlarms::start(ctx),
@@ -80,7 +88,14 @@ impl Maintenance {
         self.slow_disk.update(view);
         self.auth.update(view);
         self.users.update(view);
+        self.password.update(view);
+        self.rollout.update(view);
         marker
+    }
+
+    /// What is wrong with the chart's root password, if anything.
+    pub(crate) fn password_problem(&self) -> Option<Problem> {
+        self.password.problem()
     }
 
     /// The speed of the local disk, for the other agents.

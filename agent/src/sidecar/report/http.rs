@@ -1,16 +1,19 @@
-//! The agent's HTTP servers: one for `/status`, `/metrics`, `/livez` and `/readyz`, and one with mutual TLS from which
-//! other agents read `/status`.
+//! The agent's HTTP servers: one for `/status`, `/cluster`, `/metrics`, `/livez` and `/readyz`, and one with mutual TLS
+//! from which other agents read `/status`.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use muster_api::protocol::status_report::StatusReport;
+use muster_api::crd::status::SeatStatus;
+use muster_api::protocol::status_report::{CLUSTER_PATH, StatusReport};
 use muster_http::{Answer, JSON, METRICS, StatusCode};
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::certificates::Certificates;
+use crate::kubernetes::{LeaderView, Publisher};
+use crate::wording::fitted;
 
 /// Serves the report, the metrics and the probes until the process exits.
 ///
@@ -20,12 +23,22 @@ pub(crate) async fn serve(
     address: SocketAddr,
     report: watch::Receiver<Option<StatusReport>>,
     registry: Arc<Registry>,
+    publisher: &Publisher,
 ) -> std::io::Result<()> {
     let listener = TcpListener::bind(address).await?;
-    tokio::spawn(muster_http::serve(listener, move |path| {
-        answer(path, &report, &registry)
+    let (seat, leader) = (publisher.seat.subscribe(), publisher.leader.subscribe());
+    tokio::spawn(muster_http::serve(listener, move |path| match path {
+        CLUSTER_PATH => cluster(seat.borrow().as_ref(), leader.borrow().as_ref()),
+        _ => answer(path, &report, &registry),
     }));
     Ok(())
+}
+
+/// What the agent would write to an EtcdCluster's status.
+fn cluster(seat: Option<&SeatStatus>, leader: Option<&LeaderView>) -> Answer {
+    let mut fields = leader.map(LeaderView::fields).unwrap_or_default();
+    fields["seats"] = serde_json::json!(seat.as_slice());
+    ok(JSON, fitted(fields.to_string()))
 }
 
 /// Serves the report over mutual TLS until the process exits. Other agents base decisions on it, so they must be able
@@ -60,7 +73,7 @@ fn ok(content_type: &'static str, body: String) -> Answer {
 
 fn status(report: &watch::Receiver<Option<StatusReport>>) -> Answer {
     match &*report.borrow() {
-        Some(report) => ok(JSON, serde_json::to_string(report).unwrap_or_default()),
+        Some(report) => ok(JSON, fitted(serde_json::to_string(report).unwrap_or_default())),
         None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting"),
     }
 }

@@ -30,6 +30,7 @@ use super::metrics::AgentMetrics;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
+use crate::wording::fitted;
 
 /// The facts that all reports share.
 struct Facts<'a> {
@@ -97,6 +98,7 @@ impl Reporter {
             Some(Reason::Serving) => why,
             _ => member.connections.explain(why, now),
         };
+        let why = maintenance.password_problem().map_or(fitted(why), |it| it.to_string());
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);

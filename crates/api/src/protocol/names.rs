@@ -87,6 +87,8 @@ pub const ROOT_PASSWORD: &str = "root/password";
 pub const TOKEN_KEY: &str = "token/key";
 /// Name of the volume with the certificates.
 pub const TLS_VOLUME: &str = "muster-tls";
+/// The volume with root's password in a pod of the etcd chart.
+pub const PASSWORD_VOLUME: &str = "muster-password";
 
 /// Names of the volumes that Muster adds to pods.
 pub const OWN_VOLUMES: [&str; 4] = [CLAIM_TEMPLATE, "run", TLS_VOLUME, "token"];

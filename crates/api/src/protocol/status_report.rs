@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::values::id::HexId;
 
+/// The path at which an agent serves its part of an EtcdCluster's status. The plugin reads it where there is no EtcdCluster.
+pub const CLUSTER_PATH: &str = "/cluster";
+
 /// An agent's view of its own seat.
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,

@@ -1,0 +1,200 @@
+//! Logs in as root, for an agent that has the password.
+//!
+//! A login needs a quorum and costs etcd a bcrypt hash, so tokens outlive connections. etcd's default tokens have three
+//! traps (`auth/simple_token.go`), which is why each endpoint has its own:
+//!
+//! - A member forgets them when it restarts, and does not get them with a snapshot.
+//! - A learner requires one even for its status, but refuses logins. It accepts a token that a voter issues after it has joined.
+//! - A member holds a request until it has applied the token's Raft index. With a token from before a recovery, that may be never.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use etcd_client::{BalancedChannelBuilder, Channel};
+use hyper::header::HeaderValue;
+use hyper::{Request, Uri};
+use tokio::sync::mpsc::Sender;
+use tokio::task::JoinHandle;
+use tonic::transport::Endpoint;
+use tonic::transport::channel::Change;
+use tower::ServiceExt as _;
+use tower::util::BoxCloneSyncService;
+
+use super::Failure;
+use super::auth_calls::AuthCalls;
+use crate::certificates::Certificates;
+use crate::root_password::{PREVIOUS, read_password};
+
+/// The pause after a login, if another one is unlikely to help.
+const PAUSE: Duration = Duration::from_secs(5);
+/// etcd's response to a wrong password.
+pub(super) const WRONG_PASSWORD: &str = "invalid user ID or password";
+
+/// Root's passwords, and the tokens by endpoint. It is not `Debug`, so that neither can be logged.
+pub(crate) struct Session {
+    file: PathBuf,
+    certificates: Certificates,
+    /// The password that etcd accepted last. It is kept only in memory.
+    accepted: Mutex<String>,
+    tokens: Mutex<BTreeMap<String, Arc<Token>>>,
+}
+
+/// The token for one endpoint.
+#[derive(Default)]
+pub(super) struct Token {
+    value: Mutex<Option<HeaderValue>>,
+    /// Whether a request has had no response since the last login.
+    is_suspect: AtomicBool,
+    /// The last login that etcd has judged. The lock is held during a login.
+    last: tokio::sync::Mutex<Option<Attempt>>,
+}
+
+#[derive(Clone, Copy)]
+struct Attempt {
+    at: Instant,
+    succeeded: bool,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Session {
+    pub(super) fn new(file: PathBuf, certificates: Certificates) -> Self {
+        Self {
+            file,
+            certificates,
+            accepted: Mutex::default(),
+            tokens: Mutex::default(),
+        }
+    }
+
+    /// The password in the Secret.
+    pub(crate) fn wanted(&self) -> String {
+        read_password(&self.file)
+    }
+
+    /// The other passwords that root may still have.
+    pub(crate) fn earlier(&self, wanted: &str) -> Vec<String> {
+        let previous = read_password(&self.file.with_file_name(PREVIOUS));
+        let mut all = vec![lock(&self.accepted).clone(), previous];
+        all.dedup();
+        all.retain(|password| !password.is_empty() && password != wanted);
+        all
+    }
+
+    /// Remembers a password that etcd has accepted.
+    pub(crate) fn accept(&self, password: &str) {
+        password.clone_into(&mut lock(&self.accepted));
+    }
+
+    pub(super) fn token(&self, url: &str) -> Arc<Token> {
+        lock(&self.tokens).entry(url.to_owned()).or_default().clone()
+    }
+
+    pub(super) fn retain(&self, keep: impl Fn(&str) -> bool) {
+        lock(&self.tokens).retain(|url, _| keep(url));
+    }
+
+    /// Notes that a request to `url` got no response, which its token may have caused.
+    pub(super) fn suspect(&self, url: &str) {
+        self.token(url).is_suspect.store(true, Ordering::Relaxed);
+    }
+
+    /// Replaces a suspect token in the background. It stays in use until then, because there may be no quorum.
+    pub(super) fn check(self: &Arc<Self>, url: &str) {
+        let token = self.token(url);
+        let is_due = (token.last.try_lock()).is_ok_and(|last| last.is_some_and(|it| it.at.elapsed() >= PAUSE));
+        if is_due && token.is_suspect.load(Ordering::Relaxed) && lock(&token.value).is_some() {
+            drop(self.spawn_login(url, Instant::now(), false));
+        }
+    }
+
+    /// Replaces the token with which `url` has rejected a request that was `sent` then.
+    pub(super) async fn renew(self: &Arc<Self>, url: &str, sent: Instant) {
+        _ = self.spawn_login(url, sent, true).await;
+    }
+
+    /// A login has its own task, because it may take longer than the deadline of the request that needs it.
+    fn spawn_login(self: &Arc<Self>, url: &str, sent: Instant, was_rejected: bool) -> JoinHandle<()> {
+        let (session, token, url) = (self.clone(), self.token(url), url.to_owned());
+        tokio::spawn(async move {
+            let Ok(mut last) = token.last.try_lock() else {
+                return drop(token.last.lock().await);
+            };
+            if last.is_some_and(|it| it.at > sent || !it.succeeded && it.at.elapsed() < PAUSE) {
+                return;
+            }
+            // Without a token, etcd falls back to the certificate.
+            lock(&token.value).take_if(|_| was_rejected);
+            match session.log_in_for(&url).await {
+                Ok(issued) => {
+                    let (at, succeeded) = (Instant::now(), issued.is_some());
+                    *last = Some(Attempt { at, succeeded });
+                    *lock(&token.value) = issued;
+                    token.is_suspect.store(false, Ordering::Relaxed);
+                }
+                Err(error) => tracing::debug!(%error, url, "cannot log in to etcd"),
+            }
+        })
+    }
+
+    /// Logs in at `url` or, if that is a learner, at any other known endpoint.
+    async fn log_in_for(&self, url: &str) -> Result<Option<HeaderValue>, Failure> {
+        match self.log_in_at(url).await {
+            Err(Failure::Refused(why)) if why.contains("learner") => {
+                let others: Vec<_> = lock(&self.tokens).keys().filter(|it| *it != url).cloned().collect();
+                for other in others {
+                    if let Ok(issued) = self.log_in_at(&other).await {
+                        return Ok(issued);
+                    }
+                }
+                Err(Failure::Refused(why))
+            }
+            result => result,
+        }
+    }
+
+    /// Returns `None` if etcd rejects every known password.
+    async fn log_in_at(&self, url: &str) -> Result<Option<HeaderValue>, Failure> {
+        let (calls, wanted) = (AuthCalls::new(url.to_owned(), self.certificates.clone()), self.wanted());
+        for password in [vec![wanted.clone()], self.earlier(&wanted)].concat() {
+            match calls.log_in("root", &password).await {
+                Err(failure) if failure.to_string().contains(WRONG_PASSWORD) => {}
+                Err(failure) => return Err(failure),
+                Ok(token) => {
+                    self.accept(&password);
+                    let mut token = HeaderValue::try_from(token).ok();
+                    token.iter_mut().for_each(|it| it.set_sensitive(true));
+                    return Ok(token);
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Builds a connection that sends an endpoint's current token, if any, with each request.
+pub(super) struct WithToken(pub(super) Option<Arc<Token>>);
+
+impl BalancedChannelBuilder for WithToken {
+    type Error = tonic::transport::Error;
+
+    fn balanced_channel(self, buffer: usize) -> Result<(Channel, Sender<Change<Uri, Endpoint>>), Self::Error> {
+        let (channel, endpoints) = tonic::transport::Channel::balance_channel(buffer);
+        let Some(token) = self.0 else {
+            return Ok((Channel::Tonic(channel), endpoints));
+        };
+        let channel = channel.map_request(move |mut request: Request<tonic::body::Body>| {
+            if let Some(value) = lock(&token.value).clone() {
+                request.headers_mut().insert("token", value);
+            }
+            request
+        });
+        let channel = BoxCloneSyncService::new(channel.map_err(tower::BoxError::from));
+        Ok((Channel::Custom(channel), endpoints))
+    }
+}

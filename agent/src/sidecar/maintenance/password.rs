@@ -1,0 +1,144 @@
+//! Keeps authentication enabled in a cluster of the etcd chart, with the root password of its Secret.
+//!
+//! The leader's agent enables it. Any agent may change the password, since it may be the last one that knows the old one. It
+//! must log in with that first, so an agent whose kubelet has a stale Secret cannot undo a change. Nothing here disables
+//! authentication.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use muster_membership::Launcher;
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use super::task::Task;
+use crate::etcd::authentication::{Login, let_agents_in, set_root_password};
+use crate::etcd::{Failure, Session};
+use crate::sidecar::context::Context;
+use crate::sidecar::member::MemberView;
+use crate::wording;
+
+/// The interval between two reads of the Secret's file.
+const POLL: Duration = Duration::from_secs(1);
+/// The intervals between two checks with etcd: while something is wrong, and otherwise.
+const RETRY: Duration = Duration::from_secs(10);
+const REST: Duration = Duration::from_secs(60);
+
+/// What an administrator has to correct.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Problem {
+    #[error("the root password in the Secret is empty: set one")]
+    Empty,
+    #[error(
+        "etcd rejects the root password in the Secret, so members may be unable to join or leave. A changed Secret reaches \
+         this pod within 2 min. If etcd has an older password, as after a restore, set auth.rbac.previousRootPassword to \
+         it, or add it to your own Secret under the password's key followed by -previous"
+    )]
+    Rejected,
+    #[error(
+        "etcd requires authentication, and the agent has no password, so no member can join or leave. Set auth.rbac.create \
+         and auth.rbac.rootPassword, with upgradeCheck.override, or run `etcdctl --user root auth disable`"
+    )]
+    Missing,
+}
+
+/// The task's input while etcd runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Local {
+    leads: bool,
+    responds: bool,
+}
+
+/// The loop's handle on the task.
+#[derive(Debug)]
+pub(super) struct RootPassword {
+    task: Task<Option<Local>>,
+    problem: watch::Receiver<Option<Problem>>,
+}
+
+impl RootPassword {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
+        let (sender, problem) = watch::channel(None);
+        let task = Task::spawn(|input| run(ctx.clone(), input, sender));
+        Self { task, problem }
+    }
+
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        let local = Local {
+            leads: view.leads,
+            responds: view.observed.local.fresh(view.now).is_some(),
+        };
+        let is_active = wording::is_chart() && view.observed.launcher == Launcher::Running;
+        self.task.set(is_active.then_some(local));
+    }
+
+    pub(super) fn problem(&self) -> Option<Problem> {
+        *self.problem.borrow()
+    }
+}
+
+async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Local>>, problem: watch::Sender<Option<Problem>>) {
+    let (mut checked, mut checked_at) = (None, Instant::now());
+    loop {
+        let Some(local) = *input.borrow_and_update() else {
+            checked = None;
+            problem.send_replace(None);
+            match input.changed().await {
+                Ok(()) => continue,
+                Err(_) => return,
+            }
+        };
+        let state = Some((local.leads, ctx.etcd.session().map(Session::wanted)));
+        let is_well = local.responds && problem.borrow().is_none();
+        if state != checked || checked_at.elapsed() >= if is_well { REST } else { RETRY } {
+            match settle(&ctx, local.leads, state != checked || !is_well).await {
+                Ok(found) => {
+                    (checked, checked_at) = (state, Instant::now());
+                    problem.send_replace(found);
+                }
+                Err(error) => tracing::debug!(%error, "cannot check the root password"),
+            }
+        }
+        if let Ok(Err(_)) = timeout(POLL, input.changed()).await {
+            return;
+        }
+    }
+}
+
+/// Brings etcd in line with the Secret. `is_new` is false for a routine check.
+async fn settle(ctx: &Context, leads: bool, is_new: bool) -> Result<Option<Problem>, Failure> {
+    let (etcd, url) = (&ctx.etcd, ctx.local_url());
+    let Some(session) = etcd.session() else {
+        return Ok(etcd.locks_agents_out(&url).await?.then_some(Problem::Missing));
+    };
+    let (wanted, user) = (session.wanted(), ctx.names.member_common_name(&ctx.config.namespace));
+    if wanted.is_empty() {
+        return Ok(Some(Problem::Empty));
+    }
+    let mut login = etcd.log_in(&url, &wanted).await?;
+    if leads && matches!(login, Login::NotAsked) {
+        // Root may exist from an earlier time with authentication.
+        match etcd.change_password(&url, &wanted).await {
+            Err(failure) if !failure.is_of_user() => return Err(failure),
+            _ => etcd.enable_authentication(&url, &user, &wanted).await?,
+        }
+        tracing::info!("enabled etcd authentication");
+    }
+    for earlier in session.earlier(&wanted) {
+        if matches!(login, Login::OtherPassword)
+            && let Login::Done(root) = etcd.log_in(&url, &earlier).await?
+        {
+            set_root_password(&url, *root, &wanted).await?;
+            tracing::info!("changed the root password to that in the Secret");
+            login = etcd.log_in(&url, &wanted).await?;
+        }
+    }
+    match login {
+        Login::OtherPassword | Login::NoPassword => return Ok(Some(Problem::Rejected)),
+        // Adopted or restored data lacks the user of the certificate with which etcdctl and backups connect.
+        Login::Done(root) if is_new && ctx.config.certificates.are_used() => let_agents_in(&url, *root, &user).await?,
+        _ => {}
+    }
+    session.accept(&wanted);
+    Ok(None)
+}
