@@ -145,6 +145,9 @@ pub(crate) struct SaveArguments {
     pub(crate) endpoints: Vec<Url>,
     #[command(flatten)]
     pub(crate) certificates: CertificateArguments,
+    /// Log in as root with the password in this file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) password_file: Option<PathBuf>,
     /// Encrypt the snapshot with this age public key; can be repeated
     #[arg(long = "recipient", value_name = "AGE1…")]
     pub(crate) recipients: Vec<String>,
@@ -274,6 +277,9 @@ pub(crate) struct RestoreArguments {
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,
+    /// Exit with 0 and restore nothing if the agent with this status URL reports that it is a voter
+    #[arg(long, value_name = "URL")]
+    pub(crate) unless_voter: Option<Url>,
     /// etcd version of the new cluster; a snapshot from a newer minor version is rejected
     #[arg(long, value_name = "VERSION")]
     pub(crate) etcd_version: Option<Version>,

@@ -84,6 +84,9 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
         }
         BackupCommand::Archive(arguments) => archiver::run(arguments, patience, shutdown).await,
         BackupCommand::Restore(arguments) => {
+            if !unless(&shutdown, commands::restore::is_needed(&arguments, patience)).await? {
+                return Ok(());
+            }
             let uploaded = unless(&shutdown, commands::restore::run(&arguments, patience)).await;
             conclude(&arguments.result.file, uploaded)
         }

@@ -175,6 +175,7 @@ async fn snapshot(
         endpoints: vec![watching.member.url.clone()],
         certificates: own.certificates.clone(),
         recipients: own.recipients.clone(),
+        password_file: None,
         verify: None,
         schedule: Some(watching.timeline.base_schedule()),
         instance: own.instance.clone(),
@@ -186,7 +187,7 @@ async fn snapshot(
     };
     let choice = unless(
         &ctx.shutdown,
-        etcd::choose(&arguments.endpoints, &arguments.certificates),
+        etcd::choose(&arguments.endpoints, &arguments.certificates, None),
     )
     .await?;
     // A member's history can change only through a restart, which closes the watch.

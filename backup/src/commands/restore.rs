@@ -14,6 +14,7 @@ use hyper::{Method, StatusCode};
 use muster_api::Reason;
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_api::protocol::status_report::{SeatPhase, StatusReport};
 
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
@@ -79,6 +80,41 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     }
 }
 
+/// Waits until the seat asks for a snapshot, or `--unless-voter` shows that it never will. Without an operator, nothing else
+/// ends the Job of a cluster that already exists.
+///
+/// # Errors
+/// A URL or the certificate cannot be used.
+pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) -> Result<bool, BackupError> {
+    let Some(url) = &arguments.unless_voter else {
+        return Ok(true);
+    };
+    let agent = FoundingSeat::new(url, &arguments.certificates)?;
+    let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
+    let is_voter = |text: &str| serde_json::from_str::<StatusReport>(text).is_ok_and(|it| it.phase == SeatPhase::Voter);
+    let votes = async {
+        while !get(&agent, patience).await.is_ok_and(|(_, text)| is_voter(&text)) {
+            tokio::time::sleep(PAUSE).await;
+        }
+        tracing::warn!("the cluster already exists and keeps its data, so nothing is restored");
+    };
+    tokio::select! {
+        asked = wait_for(&seat, patience) => asked.map(|()| true),
+        () = votes => Ok(false),
+    }
+}
+
+async fn get(seat: &FoundingSeat, patience: Duration) -> Result<(StatusCode, String), Broken> {
+    let asked = async {
+        let mut connection = seat.connect().await?;
+        connection
+            .ask(Method::GET, None, Empty::new().map_err(|never| match never {}).boxed())
+            .await
+    };
+    let asked = tokio::time::timeout(patience, asked).await;
+    asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs()))))
+}
+
 /// Finds or builds the snapshot, once for all attempts, and before a seat waits for its bytes.
 async fn prepare(
     store: &SnapshotStore,
@@ -120,14 +156,7 @@ async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64
 async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupError> {
     let mut logged = String::new();
     loop {
-        let asked = async {
-            let mut connection = seat.connect().await?;
-            connection
-                .ask(Method::GET, None, Empty::new().map_err(|never| match never {}).boxed())
-                .await
-        };
-        let asked = tokio::time::timeout(patience, asked).await;
-        let why = match asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs())))) {
+        let why = match get(seat, patience).await {
             Ok((StatusCode::OK, _)) => return Ok(()),
             Ok((StatusCode::GONE, message)) => return Err(not_accepted(&message)),
             Ok((status, message)) => format!("{status}: {message}"),

@@ -131,7 +131,14 @@ pub(crate) async fn take(
 
 /// Chooses the member to take the snapshot from, and compares its data with another member's.
 async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceChoice, BackupError> {
-    let choice = etcd::choose(&arguments.endpoints, &arguments.certificates).await?;
+    let password = arguments
+        .password_file
+        .as_ref()
+        .map(std::fs::read_to_string)
+        .transpose();
+    let password = password.map_err(|error| BackupError::setting(format!("cannot read --password-file: {error}")))?;
+    let password = password.as_deref().map(|text| text.trim_end_matches(['\r', '\n']));
+    let choice = etcd::choose(&arguments.endpoints, &arguments.certificates, password).await?;
     etcd::compare(&choice.source, &choice.others, patience).await?;
     Ok(choice)
 }

@@ -89,8 +89,9 @@ pub(crate) struct SourceChoice {
 pub(crate) async fn choose(
     endpoints: &[Url],
     certificates: &CertificateArguments,
+    password: Option<&str>,
 ) -> Result<SourceChoice, BackupError> {
-    let mut members = find(endpoints, certificates).await?;
+    let mut members = find(endpoints, certificates, password).await?;
     let revisions = join_all(members.iter().map(LiveMember::confirmed_revision)).await;
     let confirmed = revisions
         .iter()
@@ -123,9 +124,13 @@ pub(crate) async fn choose(
 ///
 /// # Errors
 /// No voter responds, or the certificate cannot be used.
-async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<Vec<LiveMember>, BackupError> {
+async fn find(
+    endpoints: &[Url],
+    certificates: &CertificateArguments,
+    password: Option<&str>,
+) -> Result<Vec<LiveMember>, BackupError> {
     let tls = tls(certificates)?;
-    let asked = endpoints.iter().map(|url| ask(url.as_str(), tls.clone()));
+    let asked = endpoints.iter().map(|url| ask(url.as_str(), tls.clone(), password));
     let mut live = vec![];
     let mut silent = vec![];
     for answer in join_all(asked).await {
@@ -149,15 +154,18 @@ async fn find(endpoints: &[Url], certificates: &CertificateArguments) -> Result<
     Ok(live)
 }
 
-/// Requests the Status of the member at a URL.
+/// Requests the Status of the member at a URL, as root if there is a `password`.
 ///
 /// # Errors
 /// No member responds, for the returned reason.
-pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>) -> Result<LiveMember, String> {
+pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>, password: Option<&str>) -> Result<LiveMember, String> {
     let url = url.trim_end_matches('/').to_owned();
     let mut options = ConnectOptions::new().with_connect_timeout(STATUS);
     if let Some(tls) = tls.filter(|_| url.starts_with("https")) {
         options = options.with_tls(tls);
+    }
+    if let Some(password) = password {
+        options = options.with_user("root", password);
     }
     let work = async {
         let mut client = Client::connect([&url], Some(options)).await?;

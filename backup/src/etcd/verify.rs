@@ -158,7 +158,7 @@ impl Trial {
     /// etcd exited first.
     async fn serving(&self, etcd: &mut Child, url: &str, tls: TlsOptions) -> Result<LiveMember, BackupError> {
         loop {
-            if let Ok(member) = etcd::ask(url, Some(tls.clone())).await {
+            if let Ok(member) = etcd::ask(url, Some(tls.clone()), None).await {
                 return Ok(member);
             }
             if let Ok(Some(status)) = etcd.try_wait() {

@@ -22,8 +22,8 @@ use crate::restore::payload::Payload;
 
 /// Timeout for connecting.
 const CONNECT: Duration = Duration::from_secs(10);
-/// Maximum size of a response, which is a short message.
-const LONGEST: usize = 4096;
+/// Maximum size of a response, which is a short message or an agent's report.
+const LONGEST: usize = 64 << 10;
 
 /// The body of a request.
 pub(crate) type Body = BoxBody<Bytes, Broken>;
