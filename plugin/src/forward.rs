@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
-use etcd_client::{Certificate, Channel, Client, Identity, TlsOptions};
+use etcd_client::{Certificate, Channel, Client, ConnectOptions, Identity, TlsOptions};
 use http_body_util::Empty;
 use hyper::Request;
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use muster_api::Names;
-use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT};
+use muster_api::protocol::names::{
+    AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT, PASSWORD_VOLUME, TLS_VOLUME,
+};
 use muster_api::protocol::status_report::StatusReport;
 use muster_http::client::{Connection, RequestError};
 use muster_http::credentials::client_config_of;
@@ -120,7 +122,7 @@ pub(crate) async fn get(
 }
 
 /// Connects an etcd client to the member in a pod. It uses the agents' certificate, which is authorized for every
-/// request even if authentication is enabled.
+/// request even if authentication is enabled. In plain text, it logs in with the etcd chart's root password, if any.
 ///
 /// # Errors
 /// The certificates cannot be read, or etcd cannot be reached.
@@ -128,9 +130,10 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
     let name = pod.metadata.name.clone().context("the pod has no name")?;
     let mut endpoint = Endpoint::from_static("http://localhost");
     if has_tls(pod) {
-        let tls = certificates(kubernetes, names).await?;
+        let tls = certificates(kubernetes, names, pod).await?;
         endpoint = Endpoint::from_static("https://localhost").tls_config(tls)?;
     }
+    let login = login(kubernetes, pod).await?;
     let kubernetes = kubernetes.clone();
     let connector = tower::service_fn(move |_| {
         let (kubernetes, name) = (kubernetes.clone(), name.clone());
@@ -142,7 +145,7 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
     let channel = tokio::time::timeout(CONNECT, channel.connect_with_connector(connector)).await;
     let channel = channel.context("cannot reach etcd: timed out")?;
     let channel = channel.map_err(|error| anyhow!("cannot reach etcd: {}", innermost(&error)))?;
-    Ok(Client::from_channel(Channel::Tonic(channel), None).await?)
+    Ok(Client::from_channel(Channel::Tonic(channel), login).await?)
 }
 
 /// Connects to a port of a pod, over TLS if its cluster uses it.
@@ -155,7 +158,7 @@ pub(crate) async fn secured(kubernetes: &ApiAccess, names: &Names, pod: &Pod, po
     if !has_tls(pod) {
         return Ok(Box::new(stream));
     }
-    let [authority, certificate, key] = certificate_files(kubernetes, names).await?;
+    let [authority, certificate, key] = certificate_files(kubernetes, names, pod).await?;
     let config = client_config_of(&authority, &certificate, &key).context("cannot load the client certificate")?;
     let server = ServerName::try_from(names.server_name(&kubernetes.namespace))?;
     let connector = TlsConnector::from(Arc::new(config));
@@ -165,8 +168,8 @@ pub(crate) async fn secured(kubernetes: &ApiAccess, names: &Names, pod: &Pod, po
     ))
 }
 
-async fn certificates(kubernetes: &ApiAccess, names: &Names) -> Result<TlsOptions> {
-    let [authority, certificate, key] = certificate_files(kubernetes, names).await?;
+async fn certificates(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Result<TlsOptions> {
+    let [authority, certificate, key] = certificate_files(kubernetes, names, pod).await?;
     Ok(TlsOptions::new()
         .domain_name(names.server_name(&kubernetes.namespace))
         .ca_certificate(Certificate::from_pem(authority))
@@ -174,18 +177,61 @@ async fn certificates(kubernetes: &ApiAccess, names: &Names) -> Result<TlsOption
 }
 
 /// The CA bundle, and the agents' certificate and key.
-async fn certificate_files(kubernetes: &ApiAccess, names: &Names) -> Result<[Vec<u8>; 3]> {
-    let secret = names.certificate(Kind::Agent);
-    let what = format!("read the client certificate from Secret {secret}");
-    let data = ask(&what, kubernetes.api::<Secret>().get(&secret))
-        .await?
-        .data
-        .unwrap_or_default();
-    let file = |key: &str| {
-        let file = data.get(key).map(|bytes| bytes.0.clone());
-        file.with_context(|| format!("Secret {secret} has no key {key}"))
+async fn certificate_files(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Result<[Vec<u8>; 3]> {
+    let mounted = source(pod, TLS_VOLUME, &format!("{}/tls.key", Kind::Agent.folder()));
+    let secret = mounted.map_or_else(|| names.certificate(Kind::Agent), |(secret, _)| secret.to_owned());
+    entries(
+        kubernetes,
+        "the client certificate",
+        &secret,
+        ["ca.crt", "tls.crt", "tls.key"],
+    )
+    .await
+}
+
+async fn login(kubernetes: &ApiAccess, pod: &Pod) -> Result<Option<ConnectOptions>> {
+    let Some((secret, key)) = source(pod, PASSWORD_VOLUME, "password").filter(|_| !has_tls(pod)) else {
+        return Ok(None);
     };
-    Ok([file("ca.crt")?, file("tls.crt")?, file("tls.key")?])
+    let [password] = entries(kubernetes, "the root password", secret, [key]).await?;
+    let password = String::from_utf8_lossy(&password);
+    Ok(Some(
+        ConnectOptions::new().with_user("root", password.trim_end_matches(['\r', '\n'])),
+    ))
+}
+
+/// The Secret and the key from which a projected volume gets the file at `path`.
+fn source<'a>(pod: &'a Pod, volume: &str, path: &str) -> Option<(&'a str, &'a str)> {
+    let volume = pod
+        .spec
+        .as_ref()?
+        .volumes
+        .iter()
+        .flatten()
+        .find(|it| it.name == volume)?;
+    volume.projected.as_ref()?.sources.iter().flatten().find_map(|source| {
+        let secret = source.secret.as_ref()?;
+        let item = secret.items.iter().flatten().find(|item| item.path == path)?;
+        Some((secret.name.as_str(), item.key.as_str()))
+    })
+}
+
+async fn entries<const N: usize>(
+    kubernetes: &ApiAccess,
+    what: &str,
+    secret: &str,
+    keys: [&str; N],
+) -> Result<[Vec<u8>; N]> {
+    let found = ask(
+        &format!("read {what} from Secret {secret}"),
+        kubernetes.api::<Secret>().get(secret),
+    )
+    .await?;
+    let data = found.data.unwrap_or_default();
+    if let Some(key) = keys.iter().find(|key| !data.contains_key(**key)) {
+        bail!("Secret {secret} has no key {key}");
+    }
+    Ok(keys.map(|key| data[key].0.clone()))
 }
 
 /// Explains a failed request to `pod`. `listener` names what should have responded.

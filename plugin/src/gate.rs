@@ -54,7 +54,13 @@ pub(crate) fn permit(
         pvcs: pvcs.iter().map(|(seat, it)| (*seat, pvc(it))).collect(),
     });
     copies.permit(act).map_err(|hold| {
-        let advice = copies.advice(&hold, &|arguments| format!("`{}`", look.kubectl.command(arguments)));
+        let scaled = if look.cluster.spec.is_release {
+            "scale statefulset"
+        } else {
+            "scale etcdcluster"
+        };
+        let command = |arguments: &str| look.kubectl.command(&arguments.replace("scale etcdcluster", scaled));
+        let advice = copies.advice(&hold, &|arguments| format!("`{}`", command(arguments)));
         anyhow!("{}. {}", copies.cause(&hold), advice.trim_end_matches('.'))
     })
 }

@@ -12,7 +12,8 @@ use muster_api::Names;
 use crate::etcd::all_figures;
 use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{ClusterObject, PodsBySeat, belongs, cluster, has_etcd, pods, stateful_set};
+use crate::objects::{ClusterObject, PodsBySeat, belongs, has_etcd, pods, stateful_set};
+use crate::release::any_cluster;
 use crate::view::cluster::ClusterLine;
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::{Asked, seats};
@@ -32,9 +33,9 @@ pub(crate) struct ClusterLook {
 /// The cluster does not exist, or the API server refuses.
 pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLook> {
     let names = Names::new(name);
-    let cluster = cluster(kubernetes, name).await?;
+    let cluster = any_cluster(kubernetes, name).await?;
     let (pods, set) = tokio::try_join!(pods(kubernetes, &names), stateful_set(kubernetes, &names))?;
-    let set = set.filter(|set| belongs(&set.metadata, &cluster));
+    let set = set.filter(|set| cluster.spec.is_release || belongs(&set.metadata, &cluster));
     let names = set.iter().fold(names, Names::as_in);
     let nodes: BTreeSet<_> = pods
         .values()

@@ -26,6 +26,7 @@ mod new_file;
 mod objects;
 mod output;
 mod pod;
+mod release;
 mod text;
 mod view;
 

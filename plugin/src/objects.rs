@@ -14,8 +14,10 @@ use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
+use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
+use muster_api::protocol::workload::CHART_TEMPLATE;
 use muster_api::values::flags::limits::QUOTA;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
 use serde::{Deserialize, Serialize};
@@ -29,6 +31,9 @@ use crate::text::UNKNOWN;
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SpecPart {
+    /// Whether this stands for a release of the etcd chart, which has no EtcdCluster.
+    #[serde(skip)]
+    pub(crate) is_release: bool,
     #[serde(default)]
     pub(crate) size: i32,
     #[serde(default)]
@@ -184,10 +189,14 @@ fn decoded(object: DynamicObject) -> Result<ClusterObject> {
 /// It does not exist, or the API server refuses.
 pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
     let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
-    if can_exist(name)
-        && let Some(found) = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await?
-    {
-        return decoded(found);
+    if can_exist(name) {
+        let found = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await;
+        if let Ok(Some(found)) = found {
+            return decoded(found);
+        }
+        // Without the CRD, the request may also be forbidden.
+        needs_operator(kubernetes, name).await?;
+        found?;
     }
     let hint = suggest(kubernetes, name).await;
     bail!(
@@ -196,6 +205,36 @@ pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<Cluste
         hint.as_deref()
             .unwrap_or("List all clusters with `kubectl muster status -A`")
     )
+}
+
+/// The error of a command that needs an EtcdCluster, and finds this StatefulSet of the etcd chart.
+#[derive(Debug)]
+pub(crate) struct ChartCluster(pub(crate) Box<StatefulSet>);
+
+impl std::fmt::Display for ChartCluster {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            f,
+            "this command needs the operator, but {} is a release of the etcd chart. Use status, events, members, usage, \
+             etcdctl, snapshot, defrag, promote-leader, replace or recover, or hand the cluster over: see \
+             docs/guides/etcd-chart.md",
+            self.0.name_any()
+        )
+    }
+}
+
+/// Whether the etcd chart runs this StatefulSet. The operator owns one that was handed over.
+pub(crate) fn is_of_chart(set: &StatefulSet) -> bool {
+    set.annotations().contains_key(CHART_TEMPLATE) && !set.owner_references().iter().any(is_etcd_cluster)
+}
+
+/// # Errors
+/// A [`ChartCluster`], if the etcd chart is known to run the cluster.
+pub(crate) async fn needs_operator(kubernetes: &ApiAccess, name: &str) -> Result<()> {
+    match stateful_set(kubernetes, &Names::new(name)).await {
+        Ok(Some(set)) if is_of_chart(&set) => Err(anyhow::Error::msg(ChartCluster(set.into()))),
+        _ => Ok(()),
+    }
 }
 
 /// Whether the name can be sent to the API server. A slash, as in `etcdcluster/db`, breaks paths and label selectors.

@@ -38,6 +38,7 @@ pub(crate) struct BackupArguments {
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> Result<()> {
     let name = &arguments.name;
+    crate::objects::needs_operator(kubernetes, name).await?;
     let schedules: Api<EtcdBackupSchedule> = kubernetes.api();
     let all = ask("list the EtcdBackupSchedules", schedules.list(&ListParams::default())).await?;
     let schedule = choose(all.items, name, arguments.schedule.as_deref())?;

@@ -66,6 +66,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) ->
     if !can_exist(name) {
         cluster(kubernetes, name).await?;
     }
+    crate::objects::needs_operator(kubernetes, name).await?;
     let (backups, schedules, answers) = tokio::try_join!(
         ask("list the EtcdBackups", backups.list(&all)),
         ask("list the EtcdBackupSchedules", schedules.list(&all)),

@@ -49,6 +49,9 @@ pub(crate) struct DoctorArguments {
 /// Runs the command and returns the exit code.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> Result<i32> {
     let mut look = look(kubernetes, &arguments.name).await?;
+    if look.cluster.spec.is_release {
+        crate::objects::needs_operator(kubernetes, &arguments.name).await?;
+    }
     let unreported = zones::unreported(kubernetes, &look).await;
     look.detail.conditions.extend(unreported);
     let mut found = services::examine(kubernetes, &look).await;

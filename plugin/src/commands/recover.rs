@@ -8,7 +8,7 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
 use muster_api::HexId;
-use muster_api::crd::status::SeatStatus;
+use muster_api::crd::status::{SeatPhase, SeatStatus};
 use muster_api::gate::{Act, Holders};
 use muster_api::protocol::birth::{BirthRecord, Claim, Founding, key};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
@@ -20,8 +20,9 @@ use crate::forward::{LogProgress, progress};
 use crate::gate;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
-use crate::objects::{cluster, long_revisions};
+use crate::objects::long_revisions;
 use crate::output::{print, tell};
+use crate::release::any_cluster;
 use crate::text::{row, table};
 use crate::view::detail::ClusterDetail;
 
@@ -169,8 +170,8 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
 fn can_finish<'a>(seats: impl IntoIterator<Item = &'a SeatStatus>, chosen: &str) -> Result<()> {
     ensure!(
         !seats.into_iter().any(|seat| seat.name == chosen && seat.lacks(ETCDUTL)),
-        "cannot recover from {chosen}: its etcd image has no etcdutl. Nothing was changed. Set spec.image to an image \
-         with etcdutl, wait until the pod runs it, and run this command again. With ephemeral storage, do not delete \
+        "cannot recover from {chosen}: its etcd image has no etcdutl. Nothing was changed. Set spec.image or the chart's \
+         image to one with etcdutl, wait until the pod runs it, and run this command again. With ephemeral storage, do not delete \
          the pod: see {GUIDE}"
     );
     Ok(())
@@ -213,10 +214,12 @@ async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> 
     join_all(known.map(survivor)).await
 }
 
-/// The seats that have a running pod and a member's data, but whose Raft log position is unknown.
+/// The seats that have a running pod and may have a member's data, but whose Raft log position is unknown.
 fn silent(look: &ClusterLook, survivors: &[Survivor]) -> Vec<String> {
     let told = look.cluster.status.iter().flat_map(|status| &status.seats);
-    let with_data: Vec<_> = told.filter(|seat| seat.member_id.is_some()).collect();
+    let with_data: Vec<_> = told
+        .filter(|seat| seat.member_id.is_some() || seat.phase == SeatPhase::Unknown)
+        .collect();
     let runs = look
         .detail
         .seats
@@ -294,9 +297,11 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
             }
             _ => {}
         }
-        let status = cluster(kubernetes, name).await?.status.unwrap_or_default();
+        let status = any_cluster(kubernetes, name).await?.status.unwrap_or_default();
         let entry = status.seats.into_iter().find(|entry| entry.name == *seat);
         let (outage, why) = entry.map(|entry| (entry.outage, entry.why)).unwrap_or_default();
+        // The seat may have started the recovery, and so ended its outage, since the record was read.
+        let record = self::record(kubernetes, look).await?;
         // A different outage needs a new decision by the user: the quorum may have returned in between.
         ensure!(
             record.recover.is_none() || outage.as_ref() == Some(&chosen.outage),

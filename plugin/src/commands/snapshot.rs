@@ -37,7 +37,8 @@ Examples:
   kubectl muster snapshot db db.snapshot
   etcdutl snapshot status db.snapshot -w table
 
-The command reads its client certificate from the Secret NAME-agent-tls.")]
+The command reads its client certificate from the Secret NAME-agent-tls. For the etcd chart, it reads the Secret
+with the agents' certificate or the root password.")]
 pub(crate) struct SnapshotArguments {
     /// Name of the EtcdCluster
     name: String,

@@ -8,8 +8,9 @@ use k8s_openapi::jiff::Timestamp;
 
 use crate::kubernetes::ApiAccess;
 use crate::look::look;
-use crate::objects::{belongs, clusters, stateful_sets};
-use crate::output::{Form, for_programs, print, redraw};
+use crate::objects::{belongs, clusters, is_of_chart, stateful_sets};
+use crate::output::{Form, for_programs, print, redraw, tell};
+use crate::release::outline;
 use crate::view::cluster::{ClusterLine, overview};
 use crate::view::detail::detail;
 
@@ -70,11 +71,19 @@ async fn show(kubernetes: &ApiAccess, arguments: &StatusArguments) -> Result<Str
         return Ok(for_programs(arguments.output, &shown)?.unwrap_or_else(|| detail(&shown, wide, now)));
     }
     let everywhere = arguments.all_namespaces;
-    let found = clusters(kubernetes, everywhere).await?;
-    // The StatefulSets record when certificates expire, which the default table does not show.
+    let (found, sets) = tokio::join!(clusters(kubernetes, everywhere), stateful_sets(kubernetes, everywhere));
+    // The default table can do without the StatefulSets, which record when certificates expire.
     let sets = match arguments.output {
-        None => vec![],
-        Some(_) => stateful_sets(kubernetes, everywhere).await?,
+        None => sets.unwrap_or_default(),
+        Some(_) => sets?,
+    };
+    let releases: Vec<_> = sets.iter().filter(|set| is_of_chart(set)).map(outline).collect();
+    let found = match found {
+        Err(error) if !releases.is_empty() => {
+            tell(&format!("Listing only the etcd chart's clusters: {error:#}"));
+            releases
+        }
+        found => [found?, releases].concat(),
     };
     let lines = found.iter().map(|cluster| {
         let own = sets.iter().find(|set| belongs(&set.metadata, cluster));

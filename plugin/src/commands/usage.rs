@@ -15,8 +15,9 @@ use muster_snapshot::UnpackOptions;
 use tokio::task::spawn_blocking;
 
 use crate::kubernetes::ConnectFlags;
-use crate::objects::{UserPart, cluster};
+use crate::objects::UserPart;
 use crate::output::{Form, for_programs, print};
+use crate::release::any_cluster;
 use crate::view::usage::census::Census;
 use crate::view::usage::escape::unescape;
 use crate::view::usage::{Origin, Selection, Usage, tables};
@@ -81,7 +82,7 @@ pub(crate) async fn run(place: &ConnectFlags, arguments: UsageArguments) -> Resu
     let (access, users) = match arguments.name {
         Some(name) => {
             let kubernetes = place.connect().await?;
-            let users = cluster(&kubernetes, &name).await?.spec.users;
+            let users = any_cluster(&kubernetes, &name).await?.spec.users;
             (Some((kubernetes, name)), users)
         }
         None => (None, vec![]),

@@ -41,6 +41,9 @@ pub(crate) struct WhyArguments {
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Result<()> {
     let look = look(kubernetes, &arguments.name).await?;
+    if look.cluster.spec.is_release {
+        crate::objects::needs_operator(kubernetes, &arguments.name).await?;
+    }
     let wanted = match &arguments.seat {
         Some(seat) => Some(seat_name(&look, seat)?),
         None => None,

@@ -29,6 +29,12 @@ pub(super) async fn newer_than(
     seat: &str,
     revision: Option<u64>,
 ) -> Result<Option<String>> {
+    if look.cluster.spec.is_release {
+        tell(&format!(
+            "Not comparing {seat} with the chart's snapshots. If you have any, their keys end in their revisions"
+        ));
+        return Ok(None);
+    }
     let record = super::record(kubernetes, look).await?;
     let cluster = match record.phase {
         Founding::Formed(_) => record.cluster_id(),

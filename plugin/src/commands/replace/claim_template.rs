@@ -33,7 +33,10 @@ const LOG: u64 = 6 * 64_000_000;
 /// # Errors
 /// The new volume would be too small, or the operator would not recreate the StatefulSet.
 pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: &str) -> Result<Option<StatefulSet>> {
-    let Some(set) = stateful_set(kubernetes, &look.names).await? else {
+    let Some(set) = stateful_set(kubernetes, &look.names)
+        .await?
+        .filter(|_| !look.cluster.spec.is_release)
+    else {
         return Ok(None);
     };
     let api = kubernetes.api::<PersistentVolumeClaim>();

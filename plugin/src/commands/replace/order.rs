@@ -73,6 +73,9 @@ fn order(
     seat: u32,
     volume: Option<String>,
 ) -> Result<Order, &'static str> {
+    if cluster.spec.is_release {
+        return Err("no operator runs this cluster");
+    }
     let status = cluster.status.clone().unwrap_or_default();
     let mut conditions = status.conditions.iter();
     if cluster.spec.paused || conditions.any(|condition| condition.type_ == STALLED && holds(condition)) {

@@ -1,0 +1,170 @@
+//! Presents a cluster of the etcd chart as an EtcdCluster, so that commands treat both alike.
+//!
+//! The spec follows from the StatefulSet. The status is what the agents would publish, and each is asked for its part.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use futures::future::join_all;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use kube::ResourceExt as _;
+use muster_api::crd::status::{Quorum, SeatStatus};
+use muster_api::protocol::names::AGENT_PORT;
+use muster_api::protocol::status_report::CLUSTER_PATH;
+use muster_api::{EtcdClusterStatus, Names};
+use serde_json::json;
+
+use crate::forward;
+use crate::kubernetes::ApiAccess;
+use crate::objects::{ChartCluster, ClusterObject, SpecPart, StoragePart, cluster, is_ready, pods};
+
+/// The timeout and the maximum size of an agent's response.
+const TIMEOUT: Duration = Duration::from_secs(6);
+const LONGEST: usize = 64 * 1024;
+
+/// Reads an EtcdCluster, or else the chart's cluster of that name.
+///
+/// # Errors
+/// Neither exists, or the API server refuses.
+pub(crate) async fn any_cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
+    let set = match cluster(kubernetes, name).await {
+        Ok(found) => return Ok(found),
+        Err(error) => error.downcast::<ChartCluster>()?.0,
+    };
+    let pods = pods(kubernetes, &Names::new(name)).await?;
+    let parts = pods.values().map(async |pod| {
+        let name = pod.name_any();
+        let body = forward::get(kubernetes, &name, AGENT_PORT, CLUSTER_PATH, LONGEST, TIMEOUT).await;
+        let part = body.and_then(|body| Ok(serde_json::from_slice(&body)?));
+        part.unwrap_or_else(|error| unanswered(name, &error))
+    });
+    let ready = pods.values().filter(|pod| is_ready(pod)).count();
+    Ok(assemble(&set, ready.try_into()?, join_all(parts).await))
+}
+
+/// The cluster as far as its StatefulSet shows it.
+pub(crate) fn outline(set: &StatefulSet) -> ClusterObject {
+    let ready = set.status.as_ref().and_then(|status| status.ready_replicas);
+    assemble(set, ready.unwrap_or(0), Vec::new())
+}
+
+fn unanswered(name: String, error: &anyhow::Error) -> EtcdClusterStatus {
+    let why = format!("its agent is not running, or is older than release 0.3.0: {error:#}");
+    EtcdClusterStatus {
+        seats: vec![SeatStatus {
+            name,
+            why,
+            ..SeatStatus::default()
+        }],
+        ..EtcdClusterStatus::default()
+    }
+}
+
+fn assemble(set: &StatefulSet, ready: i32, parts: Vec<EtcdClusterStatus>) -> ClusterObject {
+    let spec = spec(set);
+    // With two leaders, one list is stale. Without a list, the gate counts every seat as a voter.
+    let mut status = match parts.iter().filter(|part| part.leader.is_some()).collect::<Vec<_>>()[..] {
+        [leader] => leader.clone(),
+        _ => EtcdClusterStatus::default(),
+    };
+    status.seats = parts
+        .into_iter()
+        .flat_map(|part| part.seats)
+        .map(with_findings)
+        .collect();
+    let sees = |quorum| status.seats.iter().any(|seat| seat.quorum == quorum);
+    let is_well = |seat: &SeatStatus| seat.quorum == Quorum::Ok && seat.alarms.is_empty() && seat.differs_at.is_none();
+    let phase = match ready {
+        _ if spec.size == 0 => "Hibernated",
+        0 if sees(Quorum::Lost) && !sees(Quorum::Ok) => "QuorumLost",
+        _ if ready == spec.size && status.seats.iter().all(is_well) => "Ready",
+        _ => "Degraded",
+    };
+    (status.phase, status.ready_replicas) = (Some(phase.to_owned()), Some(ready));
+    ClusterObject {
+        types: None,
+        metadata: set.metadata.clone(),
+        spec,
+        status: Some(status),
+    }
+}
+
+/// Adds to a seat's message what the operator would put into conditions.
+fn with_findings(mut seat: SeatStatus) -> SeatStatus {
+    let alarms = seat
+        .alarms
+        .iter()
+        .map(|alarm| format!("etcd has raised its {alarm} alarm."));
+    let differs = seat
+        .differs_at
+        .map(|_| "This member's data differs from the majority's: replace it.".to_owned());
+    let findings: Vec<_> = alarms
+        .chain(differs)
+        .chain([seat.database_message.clone()])
+        .filter(|it| !it.is_empty())
+        .collect();
+    if !findings.is_empty() {
+        // The message of a seat that merely serves is hidden.
+        (seat.why, seat.reason) = (format!("{}. {}", seat.why, findings.join(" ")), String::new());
+    }
+    seat
+}
+
+fn spec(set: &StatefulSet) -> SpecPart {
+    let spec = set.spec.clone().unwrap_or_default();
+    let containers = spec
+        .template
+        .spec
+        .and_then(|pod| pod.init_containers)
+        .unwrap_or_default();
+    let mut variables = containers.into_iter().flat_map(|it| it.env.unwrap_or_default());
+    let options = variables
+        .find(|it| it.name == "MUSTER_ETCD_OPTIONS")
+        .and_then(|it| it.value);
+    let is_ephemeral = spec.volume_claim_templates.unwrap_or_default().is_empty();
+    SpecPart {
+        is_release: true,
+        size: spec.replicas.unwrap_or(1),
+        etcd_options: options
+            .and_then(|text| serde_json::from_str(&text).ok())
+            .unwrap_or_default(),
+        storage: StoragePart {
+            ephemeral: is_ephemeral.then(|| json!({})),
+            ..StoragePart::default()
+        },
+        ..SpecPart::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    fn status(ready: i32, parts: Value) -> EtcdClusterStatus {
+        let set = serde_json::from_value(json!({ "spec": { "replicas": 2 } })).unwrap();
+        assemble(&set, ready, serde_json::from_value(parts).unwrap())
+            .status
+            .unwrap()
+    }
+
+    fn part(quorum: &str, leader: Option<&str>, alarms: &[&str]) -> Value {
+        json!({ "leader": leader, "seats": [{ "name": "db-0", "phase": "Voter", "quorum": quorum, "alarms": alarms }] })
+    }
+
+    #[test]
+    fn ready_pods_do_not_hide_an_alarm_or_an_agent_that_is_locked_out() {
+        let phase = |ready, quorum, alarms| status(ready, json!([part(quorum, None, alarms)])).phase.unwrap();
+        assert_eq!(phase(2, "Ok", &[]), "Ready");
+        assert_eq!(phase(2, "Ok", &["NOSPACE"]), "Degraded");
+        assert_eq!(phase(2, "Unknown", &[]), "Degraded");
+        assert_eq!(phase(0, "Lost", &[]), "QuorumLost");
+    }
+
+    #[test]
+    fn two_leaders_count_as_none() {
+        let leader = |other| status(2, json!([part("Ok", Some("db-0"), &[]), part("Ok", other, &[])])).leader;
+        assert_eq!((leader(None), leader(Some("db-1"))), (Some("db-0".into()), None));
+    }
+}
