@@ -214,8 +214,60 @@ containerPorts:
 
 auth:
   rbac:
-    # For parent charts that read it. It cannot be turned on.
+    # Enables authentication, which needs rootPassword or existingSecret.
     create: false
+    # Password of the user root. The chart puts it into a Secret with the cluster's name.
+    rootPassword: ""
+    # A password that etcd may still have, which the agents then change to rootPassword.
+    previousRootPassword: ""
+    # Your own Secret with the password, in place of these two values.
+    existingSecret: ""
+    # Its key. Empty means etcd-root-password. The previous password's key ends in -previous.
+    existingSecretPasswordKey: ""
+
+disasterRecovery:
+  # Saves snapshots on a schedule, to url or pvc.existingClaim.
+  enabled: false
+  # A bucket with an optional prefix: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or az://CONTAINER/PREFIX.
+  url: ""
+  # A Secret with the bucket's credentials and settings, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT.
+  existingSecret: ""
+  # Registry, repository, tag or digest of the backup image. By default it is beside the agent's, with the same tag.
+  image: {}
+  pvc:
+    # A PVC for the snapshots, in place of a bucket.
+    existingClaim: ""
+    # A folder on that PVC.
+    subPath: ""
+  cronjob:
+    # Schedule of the CronJob.
+    schedule: "*/30 * * * *"
+    # Number of snapshots to keep. Those from before a restore, a recovery or a new start are never deleted.
+    snapshotHistoryLimit: 48
+    # Number of successful Jobs to keep.
+    historyLimit: 1
+    # Resources of the Jobs that save and restore. Empty means limits of 2 CPUs and 256Mi memory.
+    resources: {}
+    # Their ServiceAccount, for workload identity.
+    serviceAccountName: ""
+    # Their node selector. Empty means that of the members.
+    nodeSelector: {}
+    # Their tolerations. Empty means those of the members.
+    tolerations: []
+    # Labels of their pods.
+    podLabels: {}
+    # Annotations of their pods.
+    podAnnotations: {}
+
+startFromSnapshot:
+  # Starts a new cluster from a snapshot, and never empty. An existing cluster keeps its data.
+  enabled: false
+  # A PVC with the snapshot. Empty means the store of disasterRecovery.
+  existingClaim: ""
+  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart. Empty means the latest snapshot.
+  snapshotFilename: ""
+  # The cluster whose latest snapshot that is, as NAMESPACE/NAME. Empty means this one.
+  latestOf: ""
 
 networkPolicy:
   # Creates a NetworkPolicy that admits only the members to the peer ports.

@@ -119,7 +119,7 @@ disasterRecovery.cronjob.serviceAccountName: other
 disasterRecovery.cronjob.snapshotHistoryLimit: 7
 disasterRecovery.cronjob.snapshotsDir: other
 disasterRecovery.cronjob.tolerations: [other]
-disasterRecovery.enabled: true
+disasterRecovery.enabled: false
 disasterRecovery.pvc.existingClaim: other
 disasterRecovery.pvc.size: other
 disasterRecovery.pvc.storageClassName: other
@@ -285,7 +285,7 @@ serviceAccount.labels: {a: b}
 serviceAccount.name: other
 shareProcessNamespace: true
 sidecars: [{image: 'example.com/extra:1', name: extra}]
-startFromSnapshot.enabled: true
+startFromSnapshot.enabled: false
 startFromSnapshot.existingClaim: other
 startFromSnapshot.snapshotFilename: other
 startupProbe.enabled: true

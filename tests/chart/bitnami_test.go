@@ -84,6 +84,8 @@ func TestEveryKeyOfBitnamiIsAccountedFor(t *testing.T) {
 		"metrics.enabled": true, "metrics.podMonitor.enabled": true, "volumePermissions.enabled": true, "service.type": "LoadBalancer",
 		"networkPolicy.enabled": true, "containerSecurityContext.enabled": true, "containerSecurityContext.runAsUser": 1001,
 		"auth.token.enabled": true, "preUpgradeJob.enabled": true,
+		"auth.rbac.create": true, "auth.rbac.existingSecret": "own", "startFromSnapshot.enabled": true,
+		"disasterRecovery.enabled": true, "disasterRecovery.pvc.existingClaim": "own",
 	}
 	// affinity and resources would overrule their presets.
 	asking := maps.Clone(keys)
@@ -98,6 +100,8 @@ func TestEveryKeyOfBitnamiIsAccountedFor(t *testing.T) {
 	listed := captures("`([\\w.]+)`", strings.Split(section, "\n\n")[0])
 	// These only decide whether the other values of their group are refused or warned of.
 	switches := []string{"auth.token.enabled", "defrag.enabled", "persistentVolumeClaimRetentionPolicy.enabled"}
+	// Other tests show that each of these is refused without its counterpart.
+	switches = append(switches, "auth.rbac.create", "auth.rbac.allowNoneAuthentication")
 
 	before := parseObjects(t, accepted(t, nested(on)))
 	for key, value := range keys {

@@ -2,8 +2,11 @@ package chart
 
 import (
 	"encoding/json"
+	"errors"
+	"os"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 const (
@@ -25,6 +28,11 @@ func subchart(t *testing.T, settings ...string) (string, error) {
 	}
 	return output, err
 }
+
+const (
+	password = "auth.rbac.create=true auth.rbac.rootPassword=open-sesame"
+	bucket   = "disasterRecovery.enabled=true disasterRecovery.url=s3://b/p"
+)
 
 func etcdObjects(t *testing.T, settings ...string) objects {
 	t.Helper()
@@ -80,6 +88,12 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", `"helm.sh/resource-policy":"keep"`},
 		{"", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", `sync-options":"Prune=false"`},
 		{"", "Service ns/shop-etcd", "spec.ports", `[{"appProtocol":"tcp","name":"client","port":2379}]`},
+		{password, "Secret ns/shop-etcd", "data", `{"etcd-root-password":"b3Blbi1zZXNhbWU="}`},
+		{"auth.rbac.enabled=true auth.rbac.rootPassword=12345678", "Secret ns/shop-etcd", "data", `"MTIzNDU2Nzg="`},
+		{"auth.rbac.create=true auth.rbac.existingSecret=s auth.rbac.existingSecretPasswordKey=k", etcdSet, pod + "volumes", `"k-previous"`},
+		{bucket, "CronJob ns/shop-etcd-snapshotter", "spec.jobTemplate." + pod + "containers.args", `"--keep-last=48"`},
+		{bucket + " global.imageRegistry=hub", "CronJob ns/shop-etcd-snapshotter", "spec.jobTemplate." + pod + "containers.image", `"hub/backup:`},
+		{bucket + " startFromSnapshot.enabled=true", "ConfigMap ns/shop-etcd-birth", "data.restore", "startFromSnapshot"},
 		{"service.type=NodePort", "Service ns/shop-etcd", "spec.ports.nodePort", "31379"},
 		{"service.ipFamilyPolicy=PreferDualStack", "Service ns/shop-etcd-headless", "spec.ipFamilyPolicy", "PreferDualStack"},
 		{"persistence.enabled=false", etcdSet, pod + "volumes", `{"emptyDir":{},"name":"data"}`},
@@ -124,22 +138,30 @@ func TestEtcdChartKeepsEveryObjectAfterAHandover(t *testing.T) {
 
 func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 	for settings, expected := range map[string]string{
-		"auth.rbac.create=true":                                "use the operator",
-		"auth.rbac.allowNoneAuthentication=false":              "use the operator",
-		"auth.client.secureTransport=true":                     "set etcd.tls.mode",
-		"disasterRecovery.enabled=true":                        "only the operator",
-		"service.port=2479":                                    "set etcd.service.port=2379",
-		"image.repository=bitnamilegacy/etcd image.tag=latest": "image.repository=etcd-development/etcd",
-		"image.tag=3.5.25-r1":                                  "image.tag=v3.6.16",
-		"image.tag=v3.4.30":                                    "from 3.5.11",
-		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":      "the agent sets",
-		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":              "no flag --root-password",
-		"etcdOptions={--force-new-cluster}":                    "the agent sets",
-		"replicaCount=10":                                      "replicaCount",
-		"tls.mode=Secrets":                                     "set etcd.tls.secretNames.",
-		"tls.issuerRef.name=ca":                                "set etcd.tls.mode",
-		"sidecars[0].name=agent":                               "Choose another name",
-		"extraVolumes[0].name=data":                            "Choose another name",
+		"auth.rbac.create=true":                                      "create secret generic shop-etcd-root",
+		"auth.rbac.allowNoneAuthentication=false":                    "set etcd.auth.rbac.create",
+		"auth.rbac.rootPassword=a":                                   "set etcd.auth.rbac.create=true",
+		password + " handOver=true":                                  "kubectl muster snapshot",
+		password + " agent.image.tag=0.2.0":                          "agent.image.tag=null",
+		bucket + " handOver=true":                                    "EtcdBackupSchedule",
+		bucket + " disasterRecovery.url=file:///tmp":                 "must begin with s3://",
+		bucket + " disasterRecovery.cronjob.snapshotHistoryLimit=0":  "1 or more",
+		bucket + " startFromSnapshot.enabled=true adoptVolumes=true": "different data",
+		"startFromSnapshot.enabled=true":                             "needs a store",
+		"auth.client.secureTransport=true":                           "set etcd.tls.mode",
+		"disasterRecovery.enabled=true":                              "needs a store",
+		"service.port=2479":                                          "set etcd.service.port=2379",
+		"image.repository=bitnamilegacy/etcd image.tag=latest":       "image.repository=etcd-development/etcd",
+		"image.tag=3.5.25-r1":                                        "image.tag=v3.6.16",
+		"image.tag=v3.4.30":                                          "from 3.5.11",
+		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":            "the agent sets",
+		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":                    "no flag --root-password",
+		"etcdOptions={--force-new-cluster}":                          "the agent sets",
+		"replicaCount=10":                                            "replicaCount",
+		"tls.mode=Secrets":                                           "set etcd.tls.secretNames.",
+		"tls.issuerRef.name=ca":                                      "set etcd.tls.mode",
+		"sidecars[0].name=agent":                                     "Choose another name",
+		"extraVolumes[0].name=data":                                  "Choose another name",
 		"extraVolumeMounts[0].name=a extraVolumeMounts[0].mountPath=/var/lib/etcd/data": "Choose another mountPath",
 		"extraVolumeMounts[0].name=empty-dir":                                           "Add it to etcd.extraVolumes",
 		"nodeSelector=ssd":                                                              "must be a YAML map",
@@ -151,5 +173,32 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		if output, err := subchart(t, strings.Fields(settings)...); err == nil || !strings.Contains(output, expected) {
 			t.Errorf("%s: %.500s", settings, output)
 		}
+	}
+}
+
+func TestThePasswordIsOnlyInItsSecret(t *testing.T) {
+	settings := strings.Fields(password + " " + bucket + " startFromSnapshot.enabled=true")
+	before, after := etcdObjects(t, settings...), etcdObjects(t, append(settings, "auth.rbac.rootPassword=other")...)
+	for name := range before {
+		if differs := asJSON(before[name]) != asJSON(after[name]); differs != (name == "Secret ns/shop-etcd") {
+			t.Errorf("%s depends on the password: %t", name, differs)
+		}
+	}
+}
+
+func TestAParentsOwnHelperWinsOverTheFallback(t *testing.T) {
+	files := fstest.MapFS{
+		"Chart.yaml":          {Data: []byte(read(t, "parent/Chart.yaml"))},
+		"templates/name.yaml": {Data: []byte(`secret: {{ include "common.names.fullname" .Subcharts.etcd }}`)},
+	}
+	for _, expected := range []string{"secret: shop-etcd", "secret: theirs"} {
+		folder := t.TempDir()
+		if err := errors.Join(os.CopyFS(folder, files), os.CopyFS(folder+"/charts/muster-etcd", os.DirFS(etcdChart))); err != nil {
+			t.Fatal(err)
+		}
+		output, _ := helm(t, "template", "shop", folder, "--kube-version", older, "--show-only", "templates/name.yaml")
+		contains(t, output, expected)
+		files["charts/z/Chart.yaml"] = &fstest.MapFile{Data: []byte("{apiVersion: v2, name: z, version: 1.0.0, type: library}")}
+		files["charts/z/templates/lib/chart/_names.tpl"] = &fstest.MapFile{Data: []byte(`{{ define "common.names.fullname" }}theirs{{ end }}`)}
 	}
 }

@@ -3,7 +3,15 @@
 agent: {}
 agent.image: {registry: registry.invalid/muster}
 agent.image.repository: agent
+auth: {}
+auth.rbac: {}
 clusterDomain: cluster.local
+disasterRecovery: {}
+disasterRecovery.cronjob: {}
+disasterRecovery.cronjob.historyLimit: 1
+disasterRecovery.cronjob.schedule: "*/30 * * * *"
+disasterRecovery.cronjob.snapshotHistoryLimit: 48
+disasterRecovery.pvc: {}
 earlyCompaction: true
 handOver: false
 image: {}
@@ -24,6 +32,7 @@ podSecurityContext: {}
 replicaCount: 3
 service: {}
 service.type: ClusterIP
+startFromSnapshot: {}
 tls: {}
 tls.mode: Disabled
 upgradeCheck: {}

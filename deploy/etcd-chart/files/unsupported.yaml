@@ -2,16 +2,20 @@
 # `only`. An entry applies only while the value under `when` is set, and the one under `unless` is not. VALUES. is the prefix in a parent.
 
 refused:
-  - values: [auth.rbac.create, auth.rbac.enabled, auth.rbac.rootPassword, auth.rbac.existingSecret]
-    instead: &users This chart has no etcd users. Use mutual TLS (tls.mode), or use the operator, which has spec.auth and spec.users.
   - values: [auth.rbac.allowNoneAuthentication]
     only: true
-    instead: *users
+    unless: auth.rbac.create
+    instead: It is accepted if you also set VALUES.auth.rbac.create, with a password.
   - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
     unless: tls.mode
     instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which secures clients and peers.
-  - values: [startFromSnapshot.enabled, disasterRecovery.enabled]
-    instead: To start from the PVCs of another chart, set VALUES.adoptVolumes; only the operator takes and restores backups.
+  - values: [disasterRecovery.cronjob.command]
+    when: disasterRecovery.enabled
+    instead: The CronJob runs muster-backup, which can also upload to disasterRecovery.url.
+  - values: [disasterRecovery.cronjob.snapshotsDir]
+    only: /snapshots
+    when: disasterRecovery.enabled
+    instead: Choose the folder with disasterRecovery.pvc.subPath.
   - values: [configuration, existingConfigmap, extraEnvVarsCM, extraEnvVarsSecret, command, args, maxProcs]
     instead: Put the settings into extraEnvVars or etcdOptions.
   - values: [lifecycleHooks, customLivenessProbe, customReadinessProbe, customStartupProbe, diagnosticMode.enabled, shareProcessNamespace]
@@ -78,10 +82,21 @@ refused:
 # Release 0.2.0 accepted these values, so they must not be refused.
 warned:
   - values: [auth.rbac.existingSecretPasswordKey]
-    instead: *users
+    unless: auth.rbac.existingSecret
+    instead: It applies only to auth.rbac.existingSecret.
+  - values: [disasterRecovery.cronjob.podSecurityContext, disasterRecovery.cronjob.containerSecurityContext]
+    when: disasterRecovery.enabled
+    instead: The Jobs have the members' security context.
+  - values: [disasterRecovery.cronjob.resourcesPreset]
+    only: none
+    when: disasterRecovery.enabled
+    instead: Write the sizes in disasterRecovery.cronjob.resources.
+  - values: [disasterRecovery.pvc.size, disasterRecovery.pvc.storageClassName]
+    when: disasterRecovery.enabled
+    instead: This chart creates no PVC for snapshots.
   - values: [auth.token.type, auth.token.privateKey, auth.token.signMethod, auth.token.ttl]
     when: auth.token.enabled
-    instead: The agent configures etcd's login tokens.
+    instead: etcd issues its default tokens. For JWTs, put --auth-token into etcdOptions, and mount the key with extraVolumes.
   - values: [auth.client.useAutoTLS, auth.client.existingSecret, auth.client.caFilename, auth.peer.useAutoTLS, auth.peer.existingSecret,
       auth.peer.caFilename]
     instead: &certificates The certificates come from tls.issuerRef or tls.secretNames.

@@ -3,7 +3,7 @@ The templates in this file find the values that would not get what they ask for.
 WARNING. VALUES. stands for the prefix of this chart's values in a parent.
 */}}
 {{- define "muster-etcd.findings" -}}
-{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" }}
+{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" "password" "backup" }}
 {{ include (print "muster-etcd.findings." .) $ | replace "VALUES." (include "muster-etcd.prefix" $) }}
 {{- end }}
 {{- end }}
@@ -134,7 +134,7 @@ REFUSED: VALUES.terminationGracePeriodSeconds is not a number of seconds. For ex
 WARNING: VALUES.terminationGracePeriodSeconds is below 30, so a member may be killed before it has left.
 {{- end }}
 {{- $containers := list "agent" "etcd" (ternary "volume-permissions" "" (not (empty .Values.volumePermissions.enabled))) }}
-{{- $volumes := list "data" }}
+{{- $volumes := list "data" "muster-password" }}
 {{- range $own.spec.volumes }}{{ $volumes = append $volumes .name }}{{ end }}
 {{- range $field, $taken := dict "extraVolumes" $volumes "initContainers" $containers "sidecars" $containers }}
 {{- range get $.Values $field | default list }}

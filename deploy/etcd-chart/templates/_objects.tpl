@@ -86,6 +86,8 @@ The pod template, as JSON.
 {{- $_ := set $pod "securityContext" (include "muster-etcd.securityContext" . | fromJson) }}
 {{- include "muster-etcd.addPlacement" (list $pod $settings) }}
 {{- include "muster-etcd.addVolumes" (list . $pod) }}
+{{- /* With TLS, etcdctl has a certificate, which also works without a quorum. */}}
+{{- include "muster-etcd.addPassword" (list . $pod (ternary (list $agent $etcd) (list $agent) (eq .Values.tls.mode "Disabled"))) }}
 {{- toJson $template }}
 {{- end }}
 

@@ -24,14 +24,15 @@ calls it first, because Helm promises no order.
 {{- end }}
 
 {{/*
-Applies files/null.yaml. An empty string or list counts as missing, but false and 0 do not.
+Applies files/null.yaml. An empty string or list counts as missing, and so does false in place of a group.
 */}}
 {{- define "muster-etcd.fillNulls" -}}
 {{- range $path, $meaning := .Files.Get "files/null.yaml" | fromYaml }}
 {{- $names := splitList "." $path }}
 {{- $group := $.Values }}
 {{- range initial $names }}{{ $group = ternary (get $group .) dict (kindIs "map" (get $group .)) }}{{ end }}
-{{- if has (get $group (last $names) | toJson) (list "null" "\"\"" "[]") }}{{ $_ := set $group (last $names) $meaning }}{{ end }}
+{{- $found := get $group (last $names) | toJson }}
+{{- if or (has $found (list "null" "\"\"" "[]")) (and (kindIs "map" $meaning) (eq $found "false")) }}{{ $_ := set $group (last $names) $meaning }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -54,9 +55,18 @@ REFUSED: {{ include "muster-etcd.prefix" $ }}{{ $name }} must be a YAML {{ repla
 {{- end }}
 
 {{/*
-Gives quoted IDs and unquoted node labels the types that Kubernetes requires. Takes the values.
+Gives quoted switches and IDs, and unquoted passwords and node labels, their proper types. Takes the values.
 */}}
 {{- define "muster-etcd.convertScalars" -}}
+{{- range list .auth.rbac .disasterRecovery .startFromSnapshot }}
+{{- $group := . }}
+{{- range list "create" "enabled" }}{{ $_ := set $group . (not (has (include "muster-etcd.text" (get $group .) | lower) (list "" "false" "0" "no" "off"))) }}{{ end }}
+{{- end }}
+{{- /* Bitnami's older charts call it enabled. */}}
+{{- $_ := set .auth.rbac "create" (or .auth.rbac.create .auth.rbac.enabled) }}
+{{- range $field, $value := pick .auth.rbac "rootPassword" "previousRootPassword" }}
+{{- $_ := set $.auth.rbac $field (include "muster-etcd.text" ($value | default "")) }}
+{{- end }}
 {{- range $field, $id := pick .podSecurityContext "runAsUser" "runAsGroup" "fsGroup" }}
 {{- if eq (toString $id) "" }}{{ $_ := unset $.podSecurityContext $field }}{{ end }}
 {{- if regexMatch "^[0-9]+$" (toString $id) }}{{ $_ := set $.podSecurityContext $field (toString $id | atoi) }}{{ end }}

@@ -55,6 +55,11 @@ spec:
   podDisruptionBudget:
     maxUnavailable: {{ int .Values.pdb.maxUnavailable }}
   {{- end }}
+  {{- with include "muster-etcd.password" . | fromJson }}
+  auth:
+    enabled: true
+    rootPasswordFrom: {{ toJson . }}
+  {{- end }}
   network:
     policy: {{ ternary "Enabled" "Disabled" .Values.networkPolicy.enabled }}
   tls:

@@ -88,7 +88,7 @@ spec:
             - --template={{ sha256sum $pod | trunc 16 }}
             - --storage={{ include "muster-etcd.claims" . | sha256sum | trunc 16 }}
             - --etcd-version={{ $etcd.version }}
-            {{- range $flag, $isSet := dict "ephemeral" (not .Values.persistence.enabled) "tls" (ne .Values.tls.mode "Disabled") "upstream" $etcd.upstream }}
+            {{- range $flag, $isSet := dict "ephemeral" (not .Values.persistence.enabled) "tls" (ne .Values.tls.mode "Disabled") "password" .Values.auth.rbac.create "upstream" $etcd.upstream }}
             {{- if $isSet }}
             - --{{ $flag }}
             {{- end }}

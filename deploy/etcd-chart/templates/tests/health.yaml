@@ -32,6 +32,11 @@ spec:
         - --cert=/tls/tls.crt
         - --key=/tls/tls.key
         {{- end }}
+      {{- with include "muster-etcd.password" . | fromJson }}
+      env:
+        - {name: ETCDCTL_USER, value: root}
+        - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {{ toJson . }}}}
+      {{- end }}
       resources: {{ toJson $agent.resources }}
       securityContext: {{ toJson $agent.securityContext }}
   {{- if $secure }}

@@ -1,0 +1,114 @@
+{{/*
+The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
+and the store as a url or as a claim with a subPath.
+*/}}
+{{- define "muster-etcd.backupPod" -}}
+{{- $root := .root }}
+{{- $name := include "muster-etcd.name" $root }}
+{{- $values := $root.Values.disasterRecovery }}
+{{- $job := $values.cronjob }}
+{{- $agent := $root.Values.agent.image }}
+{{- $image := dict "registry" $agent.registry "repository" (regexReplaceAll "agent$" $agent.repository "backup") "tag" $agent.tag }}
+{{- $arguments := concat (list .command (print "--store=" (.store.url | default "file:///backups"))) .arguments }}
+{{- $secrets := dict }}
+{{- with $values.existingSecret }}
+{{- $_ := set $secrets "store" (tpl . $root) }}
+{{- $arguments = append $arguments "--settings=/etc/muster/store" }}
+{{- end }}
+{{- if ne $root.Values.tls.mode "Disabled" }}
+{{- $_ := set $secrets "certificates" (include "muster-etcd.secretName" (list $root "agent")) }}
+{{- $arguments = concat $arguments (list "--certificates=/etc/muster/certificates" (printf "--server-name=%s.%s.svc" $name $root.Release.Namespace)) }}
+{{- else if eq .command "save" }}
+{{- with include "muster-etcd.password" $root | fromJson }}
+{{- $_ := set $secrets "root" .name }}
+{{- $arguments = append $arguments (print "--password-file=/etc/muster/root/" .key) }}
+{{- end }}
+{{- end }}
+{{- if eq (toString $root.Values.logFormat) "json" }}{{ $arguments = append $arguments "--log-format=json" }}{{ end }}
+{{- $pod := include "muster-etcd.hookPod" $root | fromYaml }}
+{{- range $field, $value := pick $job "nodeSelector" "tolerations" "serviceAccountName" }}{{ with $value }}{{ $_ := set $pod $field . }}{{ end }}{{ end }}
+{{- /* A restore is retried in its pod, so that its log stays in one place. */}}
+{{- if eq .command "restore" }}{{ $_ := set $pod "restartPolicy" "OnFailure" }}{{ end -}}
+metadata:
+  labels: {{ include "muster-etcd.entries" (list $root $root.Values.commonLabels $job.podLabels (dict "app.kubernetes.io/name" "muster-backup" "etcd.etcd.io/backup-of" $name)) }}
+  annotations: {{ include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $job.podAnnotations) }}
+spec:
+  {{- toYaml $pod | nindent 2 }}
+  automountServiceAccountToken: false
+  containers:
+    - name: {{ .command }}
+      image: {{ include "muster-etcd.image" (list $root (mergeOverwrite $image ($values.image | default dict))) | quote }}
+      args: {{ toJson $arguments }}
+      resources: {{ include "muster-etcd.resources" $job.resources | fromJson | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" (dict "cpu" "2" "memory" "256Mi")) | toJson }}
+      securityContext: {{ (first (include "muster-etcd.objects" $root | fromJson).pod.spec.containers).securityContext | toJson }}
+      volumeMounts:
+        {{- if .store.claim }}
+        - {name: backups, mountPath: /backups, subPath: {{ .store.subPath | default "" | quote }}}
+        {{- end }}
+        {{- range $folder, $_ := $secrets }}
+        - {name: {{ $folder }}, mountPath: /etc/muster/{{ $folder }}, readOnly: true}
+        {{- end }}
+  volumes:
+    {{- with .store.claim }}
+    - {name: backups, persistentVolumeClaim: {claimName: {{ tpl . $root | quote }}}}
+    {{- end }}
+    {{- range $folder, $secret := $secrets }}
+    - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}
+    {{- end }}
+{{- end }}
+
+{{/*
+The store of the scheduled snapshots, as JSON for muster-etcd.backupPod.
+*/}}
+{{- define "muster-etcd.store" -}}
+{{- with .Values.disasterRecovery }}{{ dict "url" .url "claim" .pvc.existingClaim "subPath" .pvc.subPath | toJson }}{{ end }}
+{{- end }}
+
+{{/*
+The URL of a pod. Takes a list: the root context, the ordinal, and the port.
+*/}}
+{{- define "muster-etcd.podURL" -}}
+{{- $root := first . }}
+{{- $name := include "muster-etcd.name" $root }}
+{{- ternary "http" "https" (eq $root.Values.tls.mode "Disabled") }}://{{ $name }}-{{ index . 1 }}.{{ $name }}-headless.{{ $root.Release.Namespace }}.svc:{{ last . }}
+{{- end }}
+
+{{- define "muster-etcd.findings.backup" -}}
+{{- $saving := .Values.disasterRecovery }}
+{{- $start := .Values.startFromSnapshot }}
+{{- $store := include "muster-etcd.store" . | fromJson }}
+{{- $old := print (include "muster-etcd.name" .) "-snapshotter" }}
+{{- if not (or $saving.enabled (and $start.enabled (not $start.existingClaim))) }}
+{{- else if not (or $store.url $store.claim) }}
+REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
+{{- else if and $store.url $store.claim }}
+REFUSED: VALUES.disasterRecovery has both a url and a PVC. To use the bucket, set VALUES.disasterRecovery.pvc.existingClaim=null
+{{- else if and $store.url (not (regexMatch "^(s3|gs|az)://[^/]" (toString $store.url))) }}
+REFUSED: VALUES.disasterRecovery.url must begin with s3://, gs:// or az://. The address of an S3 server goes into AWS_ENDPOINT in existingSecret. For example, set VALUES.disasterRecovery.url=s3://bucket/prefix
+{{- end }}
+{{- if $saving.enabled }}
+{{- if not $start.enabled }}
+WARNING: VALUES.disasterRecovery only saves snapshots. After a lost quorum, run kubectl muster recover; to restore one, install with startFromSnapshot.
+{{- end }}
+{{- if not (regexMatch "^[1-9][0-9]*$" (include "muster-etcd.text" $saving.cronjob.snapshotHistoryLimit)) }}
+REFUSED: VALUES.disasterRecovery.cronjob.snapshotHistoryLimit must be 1 or more. For example, set VALUES.disasterRecovery.cronjob.snapshotHistoryLimit=48
+{{- end }}
+{{- end }}
+{{- if $start.enabled }}
+{{- if .Values.adoptVolumes }}
+REFUSED: VALUES.adoptVolumes and startFromSnapshot name different data. To keep that of the PVCs, set VALUES.startFromSnapshot.enabled=false
+{{- end }}
+{{- if and $start.latestOf (or $start.snapshotFilename (not (regexMatch "^[^/]+/[^/]+$" (toString $start.latestOf)))) }}
+REFUSED: VALUES.startFromSnapshot.latestOf must be NAMESPACE/NAME, and excludes snapshotFilename. Correct that, or set VALUES.startFromSnapshot.latestOf=null
+{{- end }}
+{{- end }}
+{{- range list "disasterRecovery" "startFromSnapshot" }}
+{{- if and $.Values.handOver (get $.Values .).enabled }}
+REFUSED: VALUES.handOver does not carry {{ . }} over. Create an EtcdBackupSchedule with the same store afterwards, and set VALUES.{{ . }}.enabled=false
+{{- end }}
+{{- end }}
+{{- /* Such an agent would start empty, or without authentication. */}}
+{{- if and (or $start.enabled .Values.auth.rbac.create) (regexMatch "^v?0[.][12][.]" (toString .Values.agent.image.tag)) }}
+REFUSED: VALUES.agent.image.tag names an agent that ignores startFromSnapshot and auth.rbac, so set VALUES.agent.image.tag=null,VALUES.agent.image.digest=null
+{{- end }}
+{{- end }}
