@@ -9,7 +9,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use kube::Api;
 use kube::api::{DynamicObject, ListParams};
-use muster_test_support::etcd::{connect, use_certificates};
+use muster_test_support::etcd::{connect, use_credentials};
 use serde_json::{Value, json};
 
 use crate::ctx::Ctx;
@@ -48,6 +48,8 @@ pub(crate) struct Cluster<'a> {
     tls: bool,
     /// The Secret with a certificate for clients, if it is not the operator's.
     clients: Option<&'a str>,
+    /// Root's password, if clients log in.
+    password: Option<&'a str>,
 }
 
 impl<'a> Cluster<'a> {
@@ -59,6 +61,7 @@ impl<'a> Cluster<'a> {
             name: Box::leak(name.to_owned().into_boxed_str()),
             tls: cx.tls,
             clients: None,
+            password: None,
         }
     }
 
@@ -74,6 +77,12 @@ impl<'a> Cluster<'a> {
             clients: Some(secret),
             ..self
         }
+    }
+
+    /// The same cluster, for clients that log in as root.
+    pub(crate) fn with_password(self, password: &'a str) -> Self {
+        let password = Some(password);
+        Self { password, ..self }
     }
 
     /// The same cluster, in plain text.
@@ -110,7 +119,11 @@ impl<'a> Cluster<'a> {
     /// handle finds them under the name of its Service.
     async fn certificates(&self) -> Result<Option<TlsOptions>> {
         let certificates = self.read_certificates().await?;
-        use_certificates(&service_host(self.name, &self.cx.namespace), certificates.clone());
+        use_credentials(
+            &service_host(self.name, &self.cx.namespace),
+            certificates.clone(),
+            self.password,
+        );
         Ok(certificates)
     }
 
@@ -288,7 +301,7 @@ impl<'a> Cluster<'a> {
         let certificates = self.certificates().await?;
         for address in pods.iter().filter_map(PodView::client_address) {
             if let Some((host, _)) = address.rsplit_once(':') {
-                use_certificates(host, certificates.clone());
+                use_credentials(host, certificates.clone(), self.password);
             }
         }
         Ok(pods.into_iter().map(|pod| (pod.name.clone(), pod)).collect())
@@ -380,7 +393,7 @@ impl<'a> Cluster<'a> {
             .filter(|ip| ip != "None")
             .context("a Service without an address")?;
         let host = if ip.contains(':') { format!("[{ip}]") } else { ip };
-        use_certificates(&host, self.certificates().await?);
+        use_credentials(&host, self.certificates().await?, self.password);
         Ok(format!("{host}:2379"))
     }
 

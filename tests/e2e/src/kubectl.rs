@@ -94,12 +94,6 @@ impl Kubectl {
         self.call(&args, Some(manifest)).await
     }
 
-    /// A server-side apply under Helm's field manager.
-    pub(crate) async fn apply_as_helm(&self, manifest: &Value) -> Result<String> {
-        let args = ["apply", "--server-side", "--field-manager=helm", "-f", "-"];
-        self.call(&args, Some(manifest)).await
-    }
-
     /// Runs a command that must be refused; returns kubectl's message.
     pub(crate) async fn refused(&self, args: &[&str], manifest: Option<&Value>) -> Result<String> {
         match self.call(args, manifest).await {

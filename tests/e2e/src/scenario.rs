@@ -64,6 +64,7 @@ pub(crate) enum Tool {
     ClientLoad,
     FakeGcsServer,
     Helm,
+    HelmController,
     KubeRouter,
     Patroni,
     /// The early release of etcd 3.5 that the name `pinned` stands for.

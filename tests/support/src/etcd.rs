@@ -63,28 +63,30 @@ pub fn seat_name(peer_url: &str) -> &str {
     host.split(['.', ':', '/']).next().unwrap_or(host)
 }
 
-/// The certificates for the hosts of clusters with TLS. Whoever looks at etcd knows an address and no cluster.
-static CERTIFICATES: Mutex<BTreeMap<String, TlsOptions>> = Mutex::new(BTreeMap::new());
+/// The certificates of a cluster with TLS, and root's password if clients log in.
+type Credentials = (Option<TlsOptions>, Option<String>);
 
-/// Has connections to `host` use these certificates from now on, or none.
-pub fn use_certificates(host: &str, certificates: Option<TlsOptions>) {
-    let mut known = CERTIFICATES.lock().unwrap_or_else(PoisonError::into_inner);
-    match certificates {
-        Some(certificates) => known.insert(host.to_owned(), certificates),
-        None => known.remove(host),
-    };
+/// The credentials by host. Whoever looks at etcd knows an address and no cluster.
+static CREDENTIALS: Mutex<BTreeMap<String, Credentials>> = Mutex::new(BTreeMap::new());
+
+/// Has connections to `host` use these certificates and this root password from now on.
+pub fn use_credentials(host: &str, certificates: Option<TlsOptions>, password: Option<&str>) {
+    let mut known = CREDENTIALS.lock().unwrap_or_else(PoisonError::into_inner);
+    known.insert(host.to_owned(), (certificates, password.map(str::to_owned)));
 }
 
-/// Has connections to the host of `address` use the certificates for that of `other`, as it has them now.
+/// Has connections to the host of `address` use the credentials for that of `other`, as it has them now.
 pub fn share_certificates(address: &str, other: &str) {
     if let Some((host, _)) = address.rsplit_once(':') {
-        use_certificates(host, certificates(other));
+        let (certificates, password) = credentials(other);
+        use_credentials(host, certificates, password.as_deref());
     }
 }
 
-fn certificates(address: &str) -> Option<TlsOptions> {
-    let known = CERTIFICATES.lock().unwrap_or_else(PoisonError::into_inner);
-    known.get(address.rsplit_once(':')?.0).cloned()
+fn credentials(address: &str) -> Credentials {
+    let known = CREDENTIALS.lock().unwrap_or_else(PoisonError::into_inner);
+    let found = address.rsplit_once(':').and_then(|(host, _)| known.get(host));
+    found.cloned().unwrap_or_default()
 }
 
 /// Connects to one address, with the certificates for its host if there are any.
@@ -92,22 +94,23 @@ fn certificates(address: &str) -> Option<TlsOptions> {
 /// # Errors
 /// The address takes no connection in time; the error says why.
 pub async fn connect(address: &str) -> Result<Client> {
-    connect_with(address, certificates(address)).await
+    connect_with(address, credentials(address)).await
 }
 
-pub(crate) async fn connect_with(address: &str, certificates: Option<TlsOptions>) -> Result<Client> {
+pub(crate) async fn connect_with(address: &str, (certificates, password): Credentials) -> Result<Client> {
     // A client waits in silence for an endpoint that refuses, so knock first.
     timeout(CONNECT, TcpStream::connect(address))
         .await
         .map_err(|_| anyhow!("{address} does not take a connection"))?
         .with_context(|| address.to_owned())?;
-    Ok(match certificates {
-        Some(certificates) => {
-            let options = ConnectOptions::new().with_tls(certificates);
-            Client::connect([format!("https://{address}")], Some(options)).await?
-        }
-        None => Client::connect([format!("http://{address}")], None).await?,
-    })
+    let (scheme, mut options) = match certificates {
+        Some(certificates) => ("https", ConnectOptions::new().with_tls(certificates)),
+        None => ("http", ConnectOptions::new()),
+    };
+    if let Some(password) = password {
+        options = options.with_user("root", password);
+    }
+    Ok(Client::connect([format!("{scheme}://{address}")], Some(options)).await?)
 }
 
 /// Clients by address, each thrown away at its first error.

@@ -231,6 +231,6 @@ impl LocalEtcd {
     }
 
     async fn connect(&self, index: usize) -> Result<Client> {
-        connect_with(&self.address(index), self.tls.clone()).await
+        connect_with(&self.address(index), (self.tls.clone(), None)).await
     }
 }

@@ -22,6 +22,7 @@ build_targets() {
 optional_targets() {
 	echo "kubernetes-newest kube-newest seven-minutes"
 	echo "cert-manager cert-manager five-minutes"
+	echo "helm-controller helm-controller five-minutes"
 	echo "kube-router kube-router two-minutes"
 	echo "watchmaker watchmaker one-minute"
 	echo "versitygw versitygw two-minutes"
@@ -38,6 +39,7 @@ target_packages() {
 		echo "etcdutl go.etcd.io/etcd/etcdutl/v3"
 		;;
 	kubernetes*) echo "kube ." ;;
+	helm-controller) echo "helm-controller github.com/fluxcd/helm-controller" ;;
 	versitygw) echo "versitygw github.com/versity/versitygw/cmd/versitygw" ;;
 	watchmaker) echo "watchmaker github.com/chaos-mesh/chaos-mesh/cmd/watchmaker" ;;
 	*) echo "$1 ." ;;
@@ -140,6 +142,7 @@ compile() {
 	case $name in
 	watchmaker) rm -rf "$out/source" "$out"/go.{mod,sum} ;;
 	kubernetes*) ln -s kube "$out/kubectl" ;;
+	helm-controller) cp "$(go list -m -f '{{.Dir}}' github.com/fluxcd/helm-controller)"/config/crd/bases/*.yaml "$out" ;;
 	cert-manager) cp -r "$(go list -m -f '{{.Dir}}' github.com/cert-manager/cert-manager)/deploy/crds" "$out" ;;
 	esac
 }

@@ -12,7 +12,7 @@ use futures::future::join_all;
 use muster_api::protocol::birth::{BirthRecord, key, transport_text};
 use muster_api::protocol::transport::Transport;
 use muster_api::protocol::workload::Shrink;
-use muster_test_support::etcd::use_certificates;
+use muster_test_support::etcd::use_credentials;
 use tokio::sync::broadcast;
 use tokio::task::JoinHandle;
 
@@ -177,7 +177,7 @@ impl Cluster {
         // The run's clients use plain text for as long as they may.
         let needed = self.kit.tls.as_ref().filter(|_| spec.transport == Transport::Tls);
         let pod = Pod::start(spec, self.net, &self.gate, &self.kit, &self.lines)?;
-        use_certificates(&pod.address.to_string(), needed.map(|tls| tls.options.clone()));
+        use_credentials(&pod.address.to_string(), needed.map(|tls| tls.options.clone()), None);
         self.gate
             .note(&format!("seat {seat}: pod {} at {}", pod.uid, pod.address));
         let entry = PodEntry {

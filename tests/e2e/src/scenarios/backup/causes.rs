@@ -6,12 +6,12 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::stores::{SECRET_KEY, credentials};
+use super::stores::credentials;
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::backups::{object, secret};
+use crate::scenarios::shared::backups::{SECRET_KEY, object, secret};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{apply_restore, back_up, patch, ready, reason, revision, store};
 use crate::scenarios::shared::{tls, users};

@@ -12,11 +12,10 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
-use super::stores::{SECRET_KEY, authority};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::backups::fill;
+use crate::scenarios::shared::backups::{SECRET_KEY, authority, fill};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,

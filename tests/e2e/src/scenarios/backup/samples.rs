@@ -3,12 +3,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::stores::{SECRET_KEY, authority};
 use crate::bed::Bed;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::backups::{completed, secret, volume};
+use crate::scenarios::shared::backups::{SECRET_KEY, authority, completed, secret, volume};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(

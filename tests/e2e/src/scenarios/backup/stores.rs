@@ -12,7 +12,7 @@ use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::namespace;
 use crate::scenario::{Scenario, Tool, Variant, scenario};
-use crate::scenarios::shared::backups::{back_up, completed, fill, object, secret, source};
+use crate::scenarios::shared::backups::{SECRET_KEY, authority, back_up, completed, fill, object, secret, source};
 use crate::scenarios::shared::steps::revision;
 use crate::wait::{secs, until};
 
@@ -43,9 +43,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .within(600)
     .needs(&[Tool::FakeGcsServer, Tool::Azurite]),
 ];
-
-/// The secret key of the test cluster's S3 gateway.
-pub(super) const SECRET_KEY: &str = "muster-secret";
 
 async fn on_a_volume(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo");
@@ -249,19 +246,4 @@ pub(super) async fn credentials(cx: &Ctx, key: &str) -> Result<()> {
         "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": key, "ca.crt": authority(cx).await?,
     });
     secret(cx, "s3", &keys).await
-}
-
-/// The test cluster's CA, which also signed the gateway's certificate.
-pub(super) async fn authority(cx: &Ctx) -> Result<String> {
-    // Kubernetes writes it into each new namespace.
-    until("the bed's authority", secs(30), async || {
-        let known = cx
-            .kubectl
-            .get("configmap/kube-root-ca.crt")
-            .await?
-            .context("not there yet")?;
-        let text = known["data"]["ca.crt"].as_str().context("it is empty")?;
-        Ok(text.to_owned())
-    })
-    .await
 }

@@ -93,3 +93,21 @@ pub(crate) async fn keys(cx: &Ctx) -> Result<(String, String)> {
     let secret = find("AGE-SECRET-KEY-")?;
     Ok((format!("AGE-SECRET-KEY-{secret}"), find("# public key: ")?))
 }
+
+/// The secret key of the test cluster's S3 gateway.
+pub(crate) const SECRET_KEY: &str = "muster-secret";
+
+/// The test cluster's CA, which also signed the gateway's certificate.
+pub(crate) async fn authority(cx: &Ctx) -> Result<String> {
+    // Kubernetes writes it into each new namespace.
+    until("the bed's authority", secs(30), async || {
+        let known = cx
+            .kubectl
+            .get("configmap/kube-root-ca.crt")
+            .await?
+            .context("not there yet")?;
+        let text = known["data"]["ca.crt"].as_str().context("it is empty")?;
+        Ok(text.to_owned())
+    })
+    .await
+}

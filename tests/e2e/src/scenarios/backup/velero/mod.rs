@@ -8,12 +8,12 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use self::archive::Archive;
-use super::stores::{SECRET_KEY, credentials};
+use super::stores::credentials;
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::namespace;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::backups::{completed, object};
+use crate::scenarios::shared::backups::{SECRET_KEY, completed, object};
 use crate::scenarios::shared::steps::{apply_restore, ready, reason, run_offered};
 use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until};

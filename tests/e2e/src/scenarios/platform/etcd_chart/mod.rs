@@ -1,15 +1,21 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
-use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+mod flux;
+mod outages;
+mod password;
+mod release;
 
+use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
+
+use self::release::{FLAG, Release};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::helm::Helm;
-use crate::judge::Settled;
 use crate::plain;
 use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::overwrites::overwrite;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::volumes::lose_volume;
 use crate::scenarios::shared::{steps, tls};
 use crate::wait::{secs, until};
@@ -33,125 +39,32 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .needs(&[Tool::Helm])
     .within(1_200),
+    scenario!(Hard, "chart-faults-password", "the same with a root password and without TLS", long_with_password).needs(&[Tool::Helm]).within(1_200),
+    scenario!(Hard, "chart-outages", "the plugin on the chart's cluster, a lost quorum, a deleted namespace, and a crash loop", outages::plain).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Hard, "chart-outages-password", "the same with a root password and without TLS", outages::with_password).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
     scenario!(
         Hard,
         "chart-tls",
-        "the etcd chart with cert-manager: a rollout, helm test, and a handover to the operator",
+        "the etcd chart with cert-manager and a root password: a rollout, helm test, snapshots, and a handover to the operator",
         with_tls
     )
-    .needs(&[Tool::Helm, Tool::CertManager])
+    .needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw])
     .alone()
     .within(600),
     scenario!(
         Hard,
         "chart-adopts",
-        "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs; a new PVC template",
+        "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs and password; a rollback to it; a new PVC template",
         adopts
     )
     .needs(&[Tool::Helm])
     .within(600),
 ];
 
-const FLAG: &str = "etcd.etcdOptions={--snapshot-count=5000}";
 /// The release's revision after the installation and the four scalings of `long`.
 const SCALED: &str = "5";
-
-/// The parent chart's release, and its etcd cluster.
-struct Release<'a> {
-    helm: Helm,
-    cluster: Cluster<'a>,
-    /// The values so far, as arguments of `--set`.
-    values: Vec<String>,
-}
-
-impl<'a> Release<'a> {
-    async fn new(cx: &'a Ctx, values: &[&str]) -> Result<Self> {
-        Ok(Self {
-            helm: Helm::new(cx, "shop", "tests/chart/parent").await?,
-            cluster: cx.cluster("shop-etcd").without_tls(),
-            values: values.iter().map(ToString::to_string).collect(),
-        })
-    }
-
-    /// Runs Helm with the values so far and `more`.
-    async fn helm(&self, verb: &str, more: &str, waits: bool) -> Result<()> {
-        self.cluster.cx.step(format!("helm {verb} {more}"));
-        let values = self.values.iter().map(String::as_str);
-        let values = values.chain(["etcd.upgradeCheck.timeoutSeconds=10", more]);
-        let values: Vec<_> = values
-            .filter(|it| !it.is_empty())
-            .flat_map(|it| ["--set", it])
-            .collect();
-        match waits {
-            true => self.helm.apply(verb, &values).await,
-            false => self.helm.send(verb, &values).await,
-        }
-    }
-
-    async fn install(&self) -> Result<Settled> {
-        self.helm("install", "", true).await?;
-        self.cluster.converged(3, secs(30)).await
-    }
-
-    /// Upgrades, and checks that `--wait` has waited for `size` members.
-    async fn upgrade(&mut self, value: &str, size: u32) -> Result<Settled> {
-        self.helm("upgrade", value, true).await?;
-        self.values.push(value.to_owned());
-        self.cluster.converged(size, secs(30)).await
-    }
-
-    async fn scale(&mut self, size: u32) -> Result<Settled> {
-        self.upgrade(&format!("etcd.replicaCount={size}"), size).await
-    }
-
-    /// Checks that the hook has refused what ended with `result`.
-    async fn was_refused(&self, result: Result<()>, words: &str) -> Result<()> {
-        let error = result.err().context("Helm went ahead")?;
-        let log = self.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
-        ensure!(log.contains(words), "{log}; {error:#}");
-        self.cluster.cx.note(log);
-        Ok(())
-    }
-
-    /// Changes a flag, which replaces every pod and keeps every member.
-    async fn change_flag(&mut self) -> Result<()> {
-        let (before, pods) = (self.cluster.converged(3, secs(60)).await?, self.cluster.uids().await?);
-        let after = self.upgrade(FLAG, 3).await?;
-        let now = self.cluster.uids().await?;
-        ensure!(after == before, "{before:?} became {after:?}");
-        ensure!(
-            pods.iter().all(|(pod, uid)| now[pod] != *uid),
-            "{pods:?} became {now:?}"
-        );
-        Ok(())
-    }
-
-    /// Hands the cluster over, and checks that Helm no longer changes it.
-    async fn hand_over(&mut self) -> Result<()> {
-        self.helm("upgrade", "etcd.handOver=true", false).await?;
-        self.values.push("etcd.handOver=true".into());
-        steps::ready(&self.cluster, 3).await?;
-        let scaled = self.helm("upgrade", "etcd.replicaCount=5", false).await;
-        self.was_refused(scaled, "the operator runs").await
-    }
-
-    /// Checks that the operator alone scales the cluster, and drops a setting of the chart.
-    async fn is_operated(&self, first: &Settled) -> Result<()> {
-        let last = self.cluster.scale(1, By::Scale).await?;
-        ensure!(last.cluster_id == first.cluster_id, "{first:?} became {last:?}");
-        let dropped = json!({ "podTemplate": { "spec": { "tolerations": null } }, "earlyCompaction": null });
-        steps::ready(&self.cluster, 1).await?;
-        steps::patch(&self.cluster, &dropped).await?;
-        until("the StatefulSet to lose the chart's settings", secs(30), async || {
-            let set = json!(self.cluster.stateful_set().await?);
-            let (annotations, pod) = (&set["metadata"]["annotations"], &set["spec"]["template"]["spec"]);
-            ensure!(pod["tolerations"].is_null(), "{}", pod["tolerations"]);
-            ensure!(annotations["etcd.etcd.io/early-compaction"].is_null(), "{annotations}");
-            Ok(())
-        })
-        .await
-    }
-}
 
 async fn short(cx: &Ctx) -> Result<()> {
     let image = format!(
@@ -191,6 +104,21 @@ async fn short(cx: &Ctx) -> Result<()> {
 
 async fn long(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &[]).await?;
+    faults(&mut release).await?;
+    let (cluster, first) = (release.cluster, release.cluster.converged(3, secs(30)).await?);
+    let writer = Writer::start(&cluster).await?;
+    release.hand_over().await?;
+    release.upgrade("etcd.enabled=false", 3).await?;
+    writer.finish(&cluster).await?;
+    release.is_operated(&first).await
+}
+
+async fn long_with_password(cx: &Ctx) -> Result<()> {
+    faults(&mut Release::new(cx, &[]).await?.with_password("first-secret")).await
+}
+
+async fn faults(release: &mut Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
     let (cluster, first) = (release.cluster, release.install().await?);
     let writer = Writer::start(&cluster).await?;
     for size in [5, 3, 1, 3] {
@@ -199,9 +127,9 @@ async fn long(cx: &Ctx) -> Result<()> {
     for size in [5, 3] {
         cluster.scale(size, By::StatefulSet).await?;
     }
-    refusals(&release).await?;
+    refusals(release).await?;
     release.change_flag().await?;
-    stalled_rollout(&release).await?;
+    stalled_rollout(release).await?;
 
     lose_volume(&cluster, 0).await?;
     cluster.converged(3, secs(180)).await?;
@@ -219,13 +147,8 @@ async fn long(cx: &Ctx) -> Result<()> {
     ensure!(cluster.pods().await?.is_empty(), "Helm has not waited for the pods");
     let again = release.install().await?;
     ensure!(again.cluster_id == first.cluster_id, "{first:?} became {again:?}");
-    let writer = Writer::start(&cluster).await?;
     release.helm.run("test", &[]).await?;
-    release.hand_over().await?;
-    release.upgrade("etcd.enabled=false", 3).await?;
-    writer.finish(&cluster).await?;
-    cluster.check_data("before").await?;
-    release.is_operated(&first).await
+    cluster.check_data("before").await
 }
 
 /// The hook refuses an upgrade and a rollback while seat 0 is down, unless they leave the members alone. No pod is replaced.
@@ -289,12 +212,17 @@ async fn stalled_rollout(release: &Release<'_>) -> Result<()> {
 async fn with_tls(cx: &Ctx) -> Result<()> {
     cx.world.bed.call(&["cert-manager", "up"]).await?;
     tls::issuer(cx).await?;
-    let mut release = Release::new(cx, &["etcd.tls.mode=CertManager,etcd.tls.issuerRef.name=ca"]).await?;
+    let mut release = Release::new(cx, &["etcd.tls.mode=CertManager,etcd.tls.issuerRef.name=ca"])
+        .await?
+        .with_password("first-secret");
     release.cluster = release.cluster.with_clients("shop-etcd-client-issued");
     let (cluster, first) = (release.cluster, release.install().await?);
     let writer = Writer::start(&cluster).await?;
     release.helm.run("test", &[]).await?;
     release.change_flag().await?;
+    Plugin::new(cx)?.tell("snapshot shop-etcd saved.db").await?;
+    release.helm("upgrade", &outages::store(cx).await?, true).await?;
+    outages::save(cx, "once").await?;
     let plain = release
         .helm("upgrade", "etcd.tls.mode=Disabled,etcd.tls.issuerRef=null", false)
         .await;
@@ -307,14 +235,17 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
 }
 
 async fn adopts(cx: &Ctx) -> Result<()> {
-    let mut release = Release::new(cx, &[]).await?;
-    let cluster = release.cluster;
-    release.helm("install", "etcd.enabled=false", true).await?;
-    for object in other_chart(&cluster)? {
-        cx.kubectl.apply_as_helm(&object).await?;
+    let release = Release::new(cx, &["etcd.bitnamiLabels=true"]).await?;
+    other_chart(&release.cluster).await?.apply("install", &[]).await?;
+    release.cluster.converged(3, secs(120)).await?;
+    release.cluster.put_data("before").await?;
+    for line in ["user add root:first-secret", "auth enable"] {
+        cx.kubectl
+            .run_line(&format!("exec shop-etcd-0 -- etcdctl {line}"))
+            .await?;
     }
-    cluster.converged(3, secs(120)).await?;
-    cluster.put_data("before").await?;
+    let mut release = release.with_password("first-secret");
+    let cluster = release.cluster;
     let upgraded = release.helm("upgrade", "etcd.adoptVolumes=true", false).await;
     release.was_refused(upgraded, "belong to another chart").await?;
 
@@ -324,6 +255,19 @@ async fn adopts(cx: &Ctx) -> Result<()> {
     cx.watch.given_up(cluster.name());
     let adopted = release.upgrade("etcd.adoptVolumes=true", 3).await?;
     cluster.check_data("before").await?;
+    cx.step("helm rollback to the other chart");
+    ensure!(
+        release.helm.run("rollback", &["1"]).await.is_err(),
+        "the selector has changed"
+    );
+    let service = cx.kubectl.get("service/shop-etcd").await?.context("no Service")?;
+    ensure!(
+        service["spec"]["selector"]["app.kubernetes.io/instance"] == "shop",
+        "{service}"
+    );
+    // kube-proxy needs a moment to drop the endpoints of a Service that selects no pod.
+    tokio::time::sleep(secs(3)).await;
+    cluster.client().await?.put("served", "", None).await?;
     let same = release.upgrade("etcd.adoptVolumes=false", 3).await?;
     let record = cluster.birth().await?;
     ensure!(same == adopted && !record.contains_key("adopts"), "{record:?}");
@@ -344,13 +288,24 @@ async fn new_pvc_template(release: &mut Release<'_>) -> Result<()> {
     Ok(())
 }
 
-/// The objects of a chart such as Bitnami's as part of the release.
-fn other_chart(cluster: &Cluster<'_>) -> Result<Vec<Value>> {
-    let mut objects = plain::of_chart(cluster)?;
-    for object in &mut objects {
-        object["metadata"]["labels"] = json!({ "app.kubernetes.io/managed-by": "Helm" });
-        object["metadata"]["annotations"] =
-            json!({ "meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": cluster.cx.namespace });
+/// Writes a chart such as Bitnami's, for the same release.
+async fn other_chart(cluster: &Cluster<'_>) -> Result<Helm> {
+    let chart = format!("out/e2e/{}-chart", cluster.cx.namespace);
+    let folder = cluster.cx.world.bed.root().join(&chart);
+    std::fs::create_dir_all(folder.join("templates"))?;
+    std::fs::write(
+        folder.join("Chart.yaml"),
+        "{apiVersion: v2, name: etcd, version: 12.0.0}",
+    )?;
+    for (at, mut object) in plain::of_chart(cluster)?.into_iter().enumerate() {
+        if object["kind"] == "Service" {
+            object["spec"]["selector"] =
+                json!({ "app.kubernetes.io/instance": "shop", "app.kubernetes.io/component": "etcd" });
+        }
+        let text = object
+            .to_string()
+            .replace(r#"instance":"shop-etcd""#, r#"instance":"shop""#);
+        std::fs::write(folder.join(format!("templates/{at}.yaml")), text)?;
     }
-    Ok(objects)
+    Helm::new(cluster.cx, "shop", &chart).await
 }

@@ -1,0 +1,122 @@
+//! Drives a release of the parent chart.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
+
+use crate::cluster::{By, Cluster};
+use crate::ctx::Ctx;
+use crate::helm::Helm;
+use crate::judge::Settled;
+use crate::scenarios::shared::steps;
+use crate::wait::{secs, until};
+
+pub(super) const FLAG: &str = "etcd.etcdOptions={--snapshot-count=5000}";
+
+/// The parent chart's release, and its etcd cluster.
+pub(super) struct Release<'a> {
+    pub(super) helm: Helm,
+    pub(super) cluster: Cluster<'a>,
+    /// The values so far, as arguments of `--set`.
+    pub(super) values: Vec<String>,
+}
+
+impl<'a> Release<'a> {
+    pub(super) async fn new(cx: &'a Ctx, values: &[&str]) -> Result<Self> {
+        Ok(Self {
+            helm: Helm::new(cx, "shop", "tests/chart/parent").await?,
+            cluster: cx.cluster("shop-etcd").without_tls(),
+            values: values.iter().map(ToString::to_string).collect(),
+        })
+    }
+
+    /// Sets root's password in the next run of Helm, and logs in with it.
+    pub(super) fn with_password(mut self, password: &'a str) -> Self {
+        self.values.push(format!(
+            "etcd.auth.rbac.create=true,etcd.auth.rbac.rootPassword={password}"
+        ));
+        self.cluster = self.cluster.with_password(password);
+        self
+    }
+
+    /// Runs Helm with the values so far and `more`.
+    pub(super) async fn helm(&self, verb: &str, more: &str, waits: bool) -> Result<()> {
+        self.cluster.cx.step(format!("helm {verb} {more}"));
+        let values = self.values.iter().map(String::as_str);
+        let values = ["etcd.upgradeCheck.timeoutSeconds=10"]
+            .into_iter()
+            .chain(values)
+            .chain([more]);
+        let values: Vec<_> = values
+            .filter(|it| !it.is_empty())
+            .flat_map(|it| ["--set", it])
+            .collect();
+        match waits {
+            true => self.helm.apply(verb, &values).await,
+            false => self.helm.send(verb, &values).await,
+        }
+    }
+
+    pub(super) async fn install(&self) -> Result<Settled> {
+        self.helm("install", "", true).await?;
+        self.cluster.converged(3, secs(30)).await
+    }
+
+    /// Upgrades, and checks that `--wait` has waited for `size` members.
+    pub(super) async fn upgrade(&mut self, value: &str, size: u32) -> Result<Settled> {
+        self.helm("upgrade", value, true).await?;
+        self.values.push(value.to_owned());
+        self.cluster.converged(size, secs(30)).await
+    }
+
+    pub(super) async fn scale(&mut self, size: u32) -> Result<Settled> {
+        self.upgrade(&format!("etcd.replicaCount={size}"), size).await
+    }
+
+    /// Checks that the hook has refused what ended with `result`.
+    pub(super) async fn was_refused(&self, result: Result<()>, words: &str) -> Result<()> {
+        let error = result.err().context("Helm went ahead")?;
+        let log = self.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+        ensure!(log.contains(words), "{log}; {error:#}");
+        self.cluster.cx.note(log);
+        Ok(())
+    }
+
+    /// Changes a flag, which replaces every pod and keeps every member.
+    pub(super) async fn change_flag(&mut self) -> Result<()> {
+        let (before, pods) = (self.cluster.converged(3, secs(60)).await?, self.cluster.uids().await?);
+        let after = self.upgrade(FLAG, 3).await?;
+        let now = self.cluster.uids().await?;
+        ensure!(after == before, "{before:?} became {after:?}");
+        ensure!(
+            pods.iter().all(|(pod, uid)| now[pod] != *uid),
+            "{pods:?} became {now:?}"
+        );
+        Ok(())
+    }
+
+    /// Hands the cluster over, and checks that Helm no longer changes it.
+    pub(super) async fn hand_over(&mut self) -> Result<()> {
+        self.helm("upgrade", "etcd.handOver=true", false).await?;
+        self.values.push("etcd.handOver=true".into());
+        steps::ready(&self.cluster, 3).await?;
+        let scaled = self.helm("upgrade", "etcd.replicaCount=5", false).await;
+        self.was_refused(scaled, "the operator runs").await
+    }
+
+    /// Checks that the operator alone scales the cluster, and drops a setting of the chart.
+    pub(super) async fn is_operated(&self, first: &Settled) -> Result<()> {
+        let last = self.cluster.scale(1, By::Scale).await?;
+        ensure!(last.cluster_id == first.cluster_id, "{first:?} became {last:?}");
+        let dropped = json!({ "podTemplate": { "spec": { "tolerations": null } }, "earlyCompaction": null });
+        steps::ready(&self.cluster, 1).await?;
+        steps::patch(&self.cluster, &dropped).await?;
+        until("the StatefulSet to lose the chart's settings", secs(30), async || {
+            let set = json!(self.cluster.stateful_set().await?);
+            let (annotations, pod) = (&set["metadata"]["annotations"], &set["spec"]["template"]["spec"]);
+            ensure!(pod["tolerations"].is_null(), "{}", pod["tolerations"]);
+            ensure!(annotations["etcd.etcd.io/early-compaction"].is_null(), "{annotations}");
+            Ok(())
+        })
+        .await
+    }
+}
