@@ -7,7 +7,6 @@ mod clock;
 mod cluster;
 mod declared_users;
 pub(crate) mod events;
-mod gate;
 #[cfg(test)]
 pub(crate) mod mock_api;
 mod peers;
@@ -61,10 +60,5 @@ impl Kubernetes {
             config: config.clone(),
             clock: ApiClock::default(),
         }
-    }
-
-    /// The client for any other request.
-    pub(crate) fn client(&self) -> kube::Client {
-        self.config_maps.clone().into_client()
     }
 }

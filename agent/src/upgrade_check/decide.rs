@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use muster_api::gate::{Act, Copies, Facts, Holders, PodFacts, PvcFacts};
+use k8s_openapi::api::core::v1::Pod;
+use muster_api::gate::{Act, Copies, Facts, Holders, Permit, PodFacts, PvcFacts};
 use muster_api::protocol::birth::{BirthRecord, Founding, key};
 use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
 use muster_api::values::flags::{self, Target, allowed};
@@ -46,7 +47,7 @@ pub(super) struct Change {
 
 /// The objects with the cluster's names.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Found {
+pub(super) struct Found {
     pub(super) set: Option<FoundSet>,
     /// Whether the StatefulSet or a pod lacks the cluster's label.
     pub(super) is_foreign: bool,
@@ -63,9 +64,7 @@ pub(super) struct FoundSet {
     pub(super) is_operated: bool,
     /// Whether somebody else has changed the pods' spec. Helm would revert that, although the digest stays.
     pub(super) is_edited: bool,
-    /// Whether its status is older than its spec.
-    pub(super) is_stale: bool,
-    pub(super) is_ephemeral: bool,
+    pub(super) uid: String,
     /// The digests that the last release wrote.
     pub(super) template: Option<String>,
     pub(super) storage: Option<String>,
@@ -130,7 +129,7 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
                 .into(),
         ));
     }
-    let rolls = found.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template);
+    let rolls = found.rolls(change);
     let is_edited = found.set.as_ref().is_some_and(|set| set.is_edited);
     // A parent chart must be able to ship its own changes while a member is down.
     if !rolls && !is_edited && change.replicas == replicas {
@@ -161,19 +160,39 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     found.permits(names, change, replaced.map(Act::EndPod).chain([resize]))
 }
 
+/// The pods that must end for a change that [`decide`] has allowed; `None` if Kubernetes can roll it out, or if that would cost data.
+pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> Option<Vec<Permit<Pod>>> {
+    // Before the cluster has formed, no pod is ready until the first one is, which Kubernetes would replace last.
+    let is_stuck = found.is_down() && (found.lacks_majority() || !found.is_formed());
+    if change.ephemeral || found.pods.is_empty() || !(is_stuck && found.rolls(change)) {
+        return None;
+    }
+    let copies = found.copies(names, change.ephemeral);
+    found
+        .pods
+        .keys()
+        .map(|seat| copies.permit(Act::EndPod(*seat)).ok()?.pod)
+        .collect()
+}
+
 impl Found {
+    /// Whether the change replaces the pods.
+    fn rolls(&self, change: &Change) -> bool {
+        self.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template)
+    }
+
     /// The present replicas. Pods can outlive their StatefulSet.
     fn replicas(&self) -> u32 {
         let of_pods = || self.pods.keys().max().map_or(0, |highest| highest + 1);
         self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
     }
 
-    pub(super) fn is_formed(&self) -> bool {
+    fn is_formed(&self) -> bool {
         (self.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)))
     }
 
     /// Whether no member serves or has a leader.
-    pub(super) fn is_down(&self) -> bool {
+    fn is_down(&self) -> bool {
         !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader())
     }
 
@@ -326,7 +345,7 @@ impl Found {
     }
 
     /// The copies of the data, for the gate.
-    pub(super) fn copies(&self, names: &Names, ephemeral: bool) -> Copies {
+    fn copies(&self, names: &Names, ephemeral: bool) -> Copies {
         let facts = |(seat, pod): (&u32, &FoundPod)| {
             let has_leader = pod.has_leader();
             (

@@ -2,7 +2,7 @@
 //!
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
 //! PodDisruptionBudget. `read` gathers the facts, and the pure `decide` judges them. If a release is to cure an outage,
-//! `stuck` chooses from the same facts the pods that the agents then delete.
+//! `restart` deletes the pods that would keep it from taking effect.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -10,18 +10,20 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use muster_api::Names;
 
-use self::decide::{Change, Refusal, decide};
+use self::decide::{Change, Refusal, decide, pods_to_restart};
 use crate::kubernetes::{ApiClock, connect};
 use crate::request_counts::RequestCounts;
 
 mod decide;
-pub(crate) mod read;
-pub(crate) mod stuck;
+mod read;
+mod restart;
 #[cfg(test)]
 mod tests;
 
 /// The interval between two checks of an unhealthy cluster.
 const POLL: Duration = Duration::from_secs(1);
+/// How long the cluster must be down before its pods are deleted. It is longer than an election.
+const OUTAGE: Duration = Duration::from_secs(5);
 const OVERRIDE: &str = "To go ahead anyway, upgrade with upgradeCheck.override=true, or roll back with --no-hooks. \
                         After a refused rollback, Helm accepts no upgrade until a rollback succeeds.";
 
@@ -42,18 +44,31 @@ impl UpgradeCheck {
     /// Checks the cluster until it can take the change, and prints the result.
     ///
     /// # Errors
-    /// The program does not run in a pod.
+    /// The program does not run in a pod, or cannot delete what it must.
     pub(crate) async fn run(&self) -> anyhow::Result<ExitCode> {
         let client = connect(None, &ApiClock::default(), &RequestCounts::default())?;
         let names = Names::new(&self.cluster).headless();
         let deadline = Instant::now() + Duration::from_secs(self.timeout);
+        let mut down_since = None;
         let refusal = loop {
+            let since = down_since.take().unwrap_or_else(Instant::now);
             let verdict = match read::cluster(&client, &names).await {
-                Ok(found) => decide(&names, &found, &self.change),
+                Ok(found) => decide(&names, &found, &self.change).map(|()| found),
                 Err(error) => Err(Refusal::Unhealthy(format!("cannot read its objects: {error:#}"))),
             };
             match verdict {
-                Ok(()) => {
+                Ok(found) => {
+                    if let Some(permits) = pods_to_restart(&names, &found, &self.change) {
+                        if since.elapsed() < OUTAGE {
+                            down_since = Some(since);
+                            tokio::time::sleep(POLL).await;
+                            continue;
+                        }
+                        tracing::info!(
+                            "No member of {names} serves. Deleting its StatefulSet and pods, which the release creates again."
+                        );
+                        restart::clear(&client, &names, found.set.as_ref().map(|set| &*set.uid), &permits).await?;
+                    }
                     tracing::info!("etcd cluster {names} can take the change.");
                     return Ok(ExitCode::SUCCESS);
                 }

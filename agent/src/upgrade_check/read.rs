@@ -28,7 +28,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// # Errors
 /// A request to the API server failed, or the birth record is damaged.
-pub(crate) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Found> {
+pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Found> {
     let is_foreign = |object: &DynamicObject| object.labels().get(CLUSTER_LABEL) != Some(&names.to_string());
     let set = get::<StatefulSet>(client, names.stateful_set()).await?;
     let records: Api<ConfigMap> = Api::default_namespaced(client.clone());
@@ -57,8 +57,11 @@ pub(crate) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
 }
 
 async fn get<K: Resource<DynamicType = ()>>(client: &Client, name: &str) -> kube::Result<Option<DynamicObject>> {
-    let api: Api<DynamicObject> = Api::default_namespaced_with(client.clone(), &ApiResource::erase::<K>(&()));
-    api.get_opt(name).await
+    api::<K>(client).get_opt(name).await
+}
+
+pub(super) fn api<K: Resource<DynamicType = ()>>(client: &Client) -> Api<DynamicObject> {
+    Api::default_namespaced_with(client.clone(), &ApiResource::erase::<K>(&()))
 }
 
 fn of_set(set: &DynamicObject) -> FoundSet {
@@ -68,8 +71,7 @@ fn of_set(set: &DynamicObject) -> FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
         is_edited: is_edited(set),
-        is_stale: set.data["status"]["observedGeneration"].as_i64() != set.metadata.generation,
-        is_ephemeral: set.data["spec"]["volumeClaimTemplates"][0].is_null(),
+        uid: set.uid().unwrap_or_default(),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
         current_revision: revision("currentRevision"),

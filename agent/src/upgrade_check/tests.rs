@@ -106,9 +106,9 @@ impl Case {
         })
     }
 
-    /// The pods that the agents would delete.
+    /// The pods that the hook would delete.
     fn ends(self) -> String {
-        let permits = super::stuck::pods_to_end(&names(), &self.found);
+        let permits = pods_to_restart(&names(), &self.found, &self.change).unwrap_or_default();
         permits.iter().map(|it| it.name()).collect::<Vec<_>>().join(" ")
     }
 
@@ -276,42 +276,19 @@ fn a_release_may_cure_an_outage_unless_that_costs_data() {
 }
 
 #[test]
-fn failing_pods_end_once_another_runs_the_new_template() {
-    assert_eq!(healthy(3).replaced(2).crashing(&[0, 1]).ends(), "db-1 db-0");
-    assert_eq!(healthy(3).replaced(2).crashing(&[0]).ends(), "db-0");
-    assert_eq!(healthy(3).replaced(2).crashing(&[0, 1, 2]).ends(), "");
-    assert_eq!(healthy(3).crashing(&[0, 1, 2]).ends(), "");
-    let unformed = healthy(3)
-        .replaced(2)
-        .crashing(&[])
-        .with(|found, _| found.record = None);
-    assert_eq!(unformed.ends(), "db-1 db-0");
-    let untouched = healthy(3)
-        .crashing(&[0, 1, 2])
-        .with(|found, _| found.set.as_mut().unwrap().update_revision = Some("new".into()));
-    assert_eq!(untouched.ends(), "db-2");
-}
-
-#[test]
-fn no_pod_ends_that_is_a_strangers_or_has_the_only_hold_on_its_data() {
-    let doubts: [fn(&mut Found); 6] = [
-        |found| found.is_foreign = true,
-        |found| found.set.as_mut().unwrap().is_operated = true,
-        |found| found.set.as_mut().unwrap().is_stale = true,
-        |found| found.set.as_mut().unwrap().is_ephemeral = true,
-        |found| found.pvcs.values_mut().for_each(|pvc| pvc.terminating = true),
-        |found| found.pods.get_mut(&2).unwrap().facts.ready = true,
+fn all_pods_end_only_if_none_serves_and_their_data_stays() {
+    let case = |seats| healthy(3).crashing(seats).rolling();
+    assert_eq!(case(&[0, 1]).ends(), "db-0 db-1 db-2");
+    assert_eq!(case(&[]).with(|found, _| found.record = None).ends(), "db-0 db-1 db-2");
+    assert_eq!(case(&[0]).ends(), "");
+    let doubts: [fn(&mut Found, &mut Change); 4] = [
+        |_, change| change.template = "old".into(),
+        |_, change| change.ephemeral = true,
+        |found, _| found.pvcs.get_mut(&1).unwrap().terminating = true,
+        |found, _| found.pods.get_mut(&2).unwrap().facts.ready = true,
     ];
     for (at, doubt) in doubts.into_iter().enumerate() {
-        assert_eq!(
-            healthy(3)
-                .replaced(2)
-                .crashing(&[0, 1])
-                .with(|found, _| doubt(found))
-                .ends(),
-            "",
-            "{at}"
-        );
+        assert_eq!(case(&[0, 1]).with(doubt).ends(), "", "{at}");
     }
 }
 

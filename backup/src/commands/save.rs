@@ -66,6 +66,9 @@ async fn save(
         () = tidy(store, &snapshot, arguments, &mut pruned) => {}
         () = shutdown.cancelled() => {}
     }
+    for key in &pruned {
+        tracing::info!("deleted {key}, which the retention no longer keeps");
+    }
     snapshot.pruned = pruned;
     Ok(snapshot)
 }

@@ -7,6 +7,8 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $etcd := include "muster-etcd.etcd" . | fromJson }}
 {{- $pod := include "muster-etcd.pod" . }}
 {{- $agent := last (fromJson $pod).spec.initContainers }}
+{{- /* To end an outage, the check deletes the StatefulSet and its pods. */}}
+{{- $verbs := ternary "[get, delete]" "[get]" .Values.persistence.enabled }}
 {{- define "muster-etcd.checkMetadata" -}}
 name: {{ include "muster-etcd.name" . }}-check
 namespace: {{ quote .Release.Namespace }}
@@ -31,7 +33,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ quote $name }}]
-    verbs: [get]
+    verbs: {{ $verbs }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ $name }}-birth]
@@ -39,7 +41,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [{{ range until 9 }}{{ $name }}-{{ . }}, {{ end }}]
-    verbs: [get]
+    verbs: {{ $verbs }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames: [{{ range until 9 }}data-{{ $name }}-{{ . }}, {{ end }}]

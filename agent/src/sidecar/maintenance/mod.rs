@@ -10,7 +10,6 @@ mod former_alarms;
 mod hash_check;
 mod password;
 mod reach;
-mod rollout;
 mod slow_disk;
 mod space;
 mod task;
@@ -28,7 +27,6 @@ use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
 use self::password::{Problem, RootPassword};
 use self::reach::Reach;
-use self::rollout::Rollout;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
 use self::users::Users;
@@ -42,7 +40,6 @@ use crate::kubernetes::{EventWriter, Publisher};
 pub(crate) struct Maintenance {
     auth: Auth,
     password: RootPassword,
-    rollout: Rollout,
     users: Users,
     downgrade: Downgrade,
     former_alarms: FormerAlarms,
@@ -64,7 +61,6 @@ impl Maintenance {
         Ok(Self {
             auth: Auth::start(ctx, publisher.auth.clone()),
             password: RootPassword::start(ctx),
-            rollout: Rollout::start(ctx),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
             former_alarms: FormerAlarms::start(ctx),
@@ -89,7 +85,6 @@ impl Maintenance {
         self.auth.update(view);
         self.users.update(view);
         self.password.update(view);
-        self.rollout.update(view);
         marker
     }
 
