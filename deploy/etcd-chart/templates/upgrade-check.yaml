@@ -65,7 +65,7 @@ kind: Job
 metadata:
   {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
     helm.sh/hook-weight: "1"
-    helm.sh/hook-output-log-policy: hook-failed
+    {{- /* Do not add helm.sh/hook-output-log-policy: with it, a refusal crashes Flux's helm-controller 1.4. */}}
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 3600
