@@ -1,6 +1,6 @@
 //! Root's password in a pod of the etcd chart, as the kubelet mounts it from a Secret.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The variable with the path of the password's file.
 pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
@@ -13,8 +13,12 @@ pub(crate) fn read_password(file: &Path) -> String {
     text.trim_end_matches(['\r', '\n']).to_owned()
 }
 
-/// The variable with which `etcdctl` logs in as root. A flag would show the password in the process list.
-pub(crate) fn etcdctl_variable() -> Option<(&'static str, String)> {
-    let file = PathBuf::from(std::env::var_os(VARIABLE)?);
-    Some(("ETCDCTL_USER", format!("root:{}", read_password(&file))))
+/// The variables with which `etcdctl` logs in as root, if the pod has a password. A flag would show it in the process list.
+pub(crate) fn etcdctl_variables() -> Vec<(&'static str, String)> {
+    let password = std::env::var_os(VARIABLE).map(|file| read_password(Path::new(&file)));
+    // With an empty one, etcdctl would prompt.
+    let password = password.filter(|it| !it.is_empty());
+    password.map_or_else(Vec::new, |it| {
+        vec![("ETCDCTL_USER", "root".into()), ("ETCDCTL_PASSWORD", it)]
+    })
 }

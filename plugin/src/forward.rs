@@ -145,7 +145,8 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
     let channel = tokio::time::timeout(CONNECT, channel.connect_with_connector(connector)).await;
     let channel = channel.context("cannot reach etcd: timed out")?;
     let channel = channel.map_err(|error| anyhow!("cannot reach etcd: {}", innermost(&error)))?;
-    Ok(Client::from_channel(Channel::Tonic(channel), login).await?)
+    let client = Client::from_channel(Channel::Tonic(channel), login).await;
+    client.context("cannot log in with the root password in the Secret. A new one reaches etcd within 2 min")
 }
 
 /// Connects to a port of a pod, over TLS if its cluster uses it.

@@ -11,7 +11,7 @@ use kube::ResourceExt as _;
 use muster_api::crd::status::{Quorum, SeatStatus};
 use muster_api::protocol::names::AGENT_PORT;
 use muster_api::protocol::status_report::CLUSTER_PATH;
-use muster_api::{EtcdClusterStatus, Names};
+use muster_api::{EtcdClusterStatus, Names, Reason};
 use serde_json::json;
 
 use crate::forward;
@@ -73,10 +73,15 @@ fn assemble(set: &StatefulSet, ready: i32, parts: Vec<EtcdClusterStatus>) -> Clu
         .map(with_findings)
         .collect();
     let sees = |quorum| status.seats.iter().any(|seat| seat.quorum == quorum);
-    let is_well = |seat: &SeatStatus| seat.quorum == Quorum::Ok && seat.alarms.is_empty() && seat.differs_at.is_none();
+    let is_well = |seat: &SeatStatus| {
+        seat.quorum == Quorum::Ok
+            && seat.alarms.is_empty()
+            && seat.differs_at.is_none()
+            && seat.reason != Reason::AuthenticationUnsettled.name()
+    };
     let phase = match ready {
-        _ if spec.size == 0 => "Hibernated",
-        0 if sees(Quorum::Lost) && !sees(Quorum::Ok) => "QuorumLost",
+        _ if spec.size == 0 => Reason::Hibernated.name(),
+        0 if sees(Quorum::Lost) && !sees(Quorum::Ok) => Reason::QuorumLost.name(),
         _ if ready == spec.size && status.seats.iter().all(is_well) => "Ready",
         _ => "Degraded",
     };
@@ -105,7 +110,8 @@ fn with_findings(mut seat: SeatStatus) -> SeatStatus {
         .collect();
     if !findings.is_empty() {
         // The message of a seat that merely serves is hidden.
-        (seat.why, seat.reason) = (format!("{}. {}", seat.why, findings.join(" ")), String::new());
+        seat.reason = seat.reason.replace(Reason::Serving.name(), "");
+        seat.why = format!("{}. {}", seat.why, findings.join(" "));
     }
     seat
 }

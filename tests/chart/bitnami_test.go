@@ -195,10 +195,12 @@ func TestValuesAreReadAsTheyWereMeant(t *testing.T) {
 
 func TestWhatMayNotWorkGetsAWarning(t *testing.T) {
 	for values, expected := range map[string]string{
-		"image: {repository: mirror.example/etcd}":       "Check that mirror.example/etcd:v3",
-		"terminationGracePeriodSeconds: 10":              "below 30",
-		"podLabels: {app.kubernetes.io/component: etcd}": "which is member",
-		"logFormat: console":                             "neither text nor json",
+		"image: {repository: mirror.example/etcd}":         "Check that mirror.example/etcd:v3",
+		"terminationGracePeriodSeconds: 10":                "below 30",
+		"podLabels: {app.kubernetes.io/component: etcd}":   "which is member",
+		"startFromSnapshot: {snapshotFilename: a}":         "starts empty",
+		"auth: {rbac: {create: true, rootPassword: 1234}}": "Quote it",
+		"logFormat: console":                               "neither text nor json",
 		"affinity: {podAffinity: {rules: [{labelSelector: {matchLabels: {app.kubernetes.io/instance: shop}}}]}}": "bitnamiLabels=true",
 	} {
 		contains(t, strings.Join(captures("WARNING: (.*)", accepted(t, parse(t, values))), "\n"), expected)

@@ -147,6 +147,7 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		bucket + " disasterRecovery.url=file:///tmp":                 "must begin with s3://",
 		bucket + " disasterRecovery.cronjob.snapshotHistoryLimit=0":  "1 or more",
 		bucket + " startFromSnapshot.enabled=true adoptVolumes=true": "different data",
+		bucket + " disasterRecovery.schedule=@daily":                 "has no value schedule",
 		"startFromSnapshot.enabled=true":                             "needs a store",
 		"auth.client.secureTransport=true":                           "set etcd.tls.mode",
 		"disasterRecovery.enabled=true":                              "needs a store",

@@ -50,7 +50,7 @@ const WITNESSES: &[&str] = &[
 
 pub(crate) fn permits(file: &File) -> Complaints {
     let is_test = file.path.contains("/tests/");
-    if !file.is_in(&["agent/src/", "operator/src/", "plugin/src/"])
+    if !file.is_in(&["agent/src/upgrade_check/", "operator/src/", "plugin/src/"])
         || file.is_in(&["operator/src/generate/"])
         || is_test
     {

@@ -100,7 +100,7 @@ impl Etcdctl {
         for name in Reader::Hook.unwanted() {
             command.env_remove(name);
         }
-        command.envs(root_password::etcdctl_variable());
+        command.envs(root_password::etcdctl_variables());
         match command.output().await {
             Ok(output) => Some((output.status.success(), output.stdout)),
             Err(error) => {

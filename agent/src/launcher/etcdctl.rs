@@ -31,9 +31,12 @@ pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> St
             command.env(name, value);
         }
     }
-    command.envs(root_password::etcdctl_variable().filter(|(name, _)| !is_kept(name)));
-    // etcdctl exits with a stack trace if a flag and its variable are both set.
     let arguments: Vec<_> = arguments.collect();
+    let is_given = |flag| is_kept(&variable(flag)) || flags(&arguments).any(|given| given == flag);
+    if !is_given("user") && !is_given("password") {
+        command.envs(root_password::etcdctl_variables());
+    }
+    // etcdctl exits with a stack trace if a flag and its variable are both set.
     for flag in flags(&arguments) {
         command.env_remove(variable(flag));
     }

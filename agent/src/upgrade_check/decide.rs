@@ -78,8 +78,10 @@ pub(super) struct FoundSet {
 pub(super) struct FoundPod {
     pub(super) facts: PodFacts,
     pub(super) revision: Option<String>,
-    /// Whether etcd's container is not running, or has restarted.
+    /// Whether etcd's container is not running, or has exited lately.
     pub(super) fails: bool,
+    /// Whether its agent is said to run but does not respond, as on a lost node.
+    pub(super) is_unreachable: bool,
     /// The etcd version in its image's tag.
     pub(super) version: Option<Version>,
     pub(super) has_password: bool,
@@ -111,8 +113,17 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     found.takes_version(change)?;
     let replicas = found.replicas();
     let serves = found.pods.values().any(|pod| pod.facts.ready);
+    let is_stuck = found.is_stuck(change);
+    // A new StatefulSet does not adopt a terminating pod, and creates no later one while that has its name.
+    if let Some((seat, _)) = found.pods.iter().find(|(_, pod)| is_stuck && pod.facts.terminating) {
+        let cause = format!(
+            "{} is terminating (if its node is lost for good, delete that Node)",
+            names.pod(*seat)
+        );
+        return Err(Refusal::Unhealthy(cause));
+    }
     // A cluster that is hibernated, or has never started, has nothing to lose.
-    if replicas == 0 || !(found.is_formed() || serves) {
+    if replicas == 0 || !(found.is_formed() || serves || is_stuck && !found.is_new()) {
         return Ok(());
     }
     if change.replicas == 0 {
@@ -122,10 +133,15 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         };
         return Err(Refusal::Risky(format!("replicaCount 0 {cost}")));
     }
-    if !change.password && found.pods.values().any(|pod| pod.has_password && pod.facts.ready) {
+    if !change.password
+        && found
+            .pods
+            .values()
+            .any(|pod| pod.has_password && (pod.facts.ready || !serves))
+    {
         return Err(Refusal::Risky(
             "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
-             `etcdctl --user root auth disable` after the upgrade"
+             `etcdctl --user root:PASSWORD auth disable` after the upgrade"
                 .into(),
         ));
     }
@@ -138,7 +154,7 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     let replaced = if rolls && change.replicas == replicas && found.is_stalled(names) {
         // Kubernetes continues with the next pod only when this one is ready.
         replicas - 1..replicas
-    } else if rolls && change.replicas == replicas && found.is_down() && found.lacks_majority() {
+    } else if is_stuck && change.replicas == replicas {
         // There is no quorum left to lose, and the release may be the cure.
         found.keeps_minor_version(change)?;
         0..replicas
@@ -162,16 +178,14 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
 
 /// The pods that must end for a change that [`decide`] has allowed; `None` if Kubernetes can roll it out, or if that would cost data.
 pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> Option<Vec<Permit<Pod>>> {
-    // Before the cluster has formed, no pod is ready until the first one is, which Kubernetes would replace last.
-    let is_stuck = found.is_down() && (found.lacks_majority() || !found.is_formed());
-    if change.ephemeral || found.pods.is_empty() || !(is_stuck && found.rolls(change)) {
+    if change.ephemeral || !found.is_stuck(change) {
         return None;
     }
     let copies = found.copies(names, change.ephemeral);
-    found
-        .pods
-        .keys()
-        .map(|seat| copies.permit(Act::EndPod(*seat)).ok()?.pod)
+    // A pod on a lost node would never finish terminating. The new StatefulSet adopts it.
+    let reachable = found.pods.iter().filter(|(_, pod)| !pod.is_unreachable);
+    reachable
+        .map(|(seat, _)| copies.permit(Act::EndPod(*seat)).ok()?.pod)
         .collect()
 }
 
@@ -183,7 +197,8 @@ impl Found {
 
     /// The present replicas. Pods can outlive their StatefulSet.
     fn replicas(&self) -> u32 {
-        let of_pods = || self.pods.keys().max().map_or(0, |highest| highest + 1);
+        let staying = self.pods.iter().filter(|(_, pod)| !pod.facts.terminating);
+        let of_pods = || staying.map(|(seat, _)| seat + 1).max().unwrap_or(0);
         self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
     }
 
@@ -191,14 +206,26 @@ impl Found {
         (self.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)))
     }
 
-    /// Whether no member serves or has a leader.
-    fn is_down(&self) -> bool {
-        !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader())
+    /// Whether the cluster awaits its first start, and not that of a recovery or an adoption.
+    fn is_new(&self) -> bool {
+        !self.is_formed() && self.record.as_ref().is_some_and(|it| it.predecessors.is_empty())
     }
 
-    /// Whether too many pods fail or are missing for a quorum. An election alone also leaves no member ready.
-    fn lacks_majority(&self) -> bool {
-        2 * self.pods.values().filter(|pod| !pod.fails).count() <= self.replicas() as usize
+    /// Whether no member serves, and a rolling update would not reach the pods that are to blame.
+    fn is_stuck(&self, change: &Change) -> bool {
+        let is_down = !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader());
+        let sound = self
+            .pods
+            .values()
+            .filter(|pod| !pod.fails && !pod.is_unreachable)
+            .count();
+        let is_blocked = match self.record.as_ref().map(|it| &it.phase) {
+            _ if self.is_new() => true,
+            Some(Founding::Claimed(claim)) => self.pods.get(&claim.seat).is_some_and(|founder| founder.fails),
+            // An election alone also leaves no member ready.
+            _ => 2 * sound <= self.replicas() as usize && self.pods.values().any(|pod| pod.fails),
+        };
+        self.replicas() > 0 && !self.pods.is_empty() && self.rolls(change) && is_down && is_blocked
     }
 
     /// Checks that some pod has the new minor version. Members that are down do not report which versions can read their data.

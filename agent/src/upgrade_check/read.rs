@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::Names;
@@ -24,6 +25,8 @@ use serde_json::Value;
 use super::decide::{Found, FoundPod, FoundSet};
 use crate::http_get::http_get;
 
+/// The time after which the kubelet, too, considers a crash loop over.
+const LATELY: Duration = Duration::from_secs(600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// # Errors
@@ -98,8 +101,16 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
         &pod.data["spec"],
         named(&pod.data["status"]["containerStatuses"], "etcd"),
     );
+    let exited = etcd["lastState"]["terminated"]["finishedAt"]
+        .as_str()
+        .and_then(|it| it.parse::<Timestamp>().ok());
+    let (agent, report) = (
+        named(&pod.data["status"]["initContainerStatuses"], "agent"),
+        report(pod).await,
+    );
     FoundPod {
-        fails: etcd["state"]["running"].is_null() || etcd["restartCount"] != 0,
+        is_unreachable: report.is_none() && agent["state"]["running"].is_object(),
+        fails: etcd["state"]["running"].is_null() || exited.is_some_and(|at| at > Timestamp::now() - LATELY),
         version: named(&spec["containers"], "etcd")["image"]
             .as_str()
             .and_then(Version::of_image),
@@ -113,7 +124,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
             sound: None,
         },
         revision: pod.labels().get("controller-revision-hash").cloned(),
-        report: report(pod).await,
+        report,
     }
 }
 

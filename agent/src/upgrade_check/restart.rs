@@ -17,14 +17,14 @@ use muster_api::gate::Permit;
 use super::POLL;
 use super::read::api;
 
-/// How long a deleted object may take to disappear.
-const PATIENCE: Duration = Duration::from_secs(45);
+/// How long a deleted object may take to disappear. It exceeds the default grace period.
+const PATIENCE: Duration = Duration::from_secs(130);
 
 /// Deletes the StatefulSet with this UID, if any, and then the permitted pods. Orphaning keeps the PVCs, whatever the
 /// StatefulSet's retention policy.
 ///
 /// # Errors
-/// The API server refuses, or the StatefulSet stays.
+/// The API server refuses, or an object stays.
 pub(super) async fn clear(
     client: &Client,
     names: &Names,
@@ -59,9 +59,13 @@ pub(super) async fn clear(
         .await?;
         ensure!(is_gone, "repeat the upgrade once StatefulSet {names} is gone");
     }
-    // A pod on a lost node stays, and must not keep the others from coming back.
     let pods = permits
         .iter()
         .map(|it| delete(api::<Pod>(client), it.name(), it.uid(), DeleteParams::default()));
-    try_join_all(pods).await.map(drop)
+    let are_gone = !try_join_all(pods).await?.contains(&false);
+    ensure!(
+        are_gone,
+        "repeat the upgrade once the pods are gone. If a node is lost for good, delete that Node"
+    );
+    Ok(())
 }

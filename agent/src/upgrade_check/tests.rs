@@ -1,7 +1,7 @@
 //! Tests of which changes the hook refuses.
 
 use muster_api::gate::{PodFacts, PvcFacts};
-use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::birth::{BirthRecord, Claim, Founding};
 use muster_api::{HexId, Names};
 use serde_json::json;
 
@@ -279,7 +279,12 @@ fn a_release_may_cure_an_outage_unless_that_costs_data() {
 fn all_pods_end_only_if_none_serves_and_their_data_stays() {
     let case = |seats| healthy(3).crashing(seats).rolling();
     assert_eq!(case(&[0, 1]).ends(), "db-0 db-1 db-2");
-    assert_eq!(case(&[]).with(|found, _| found.record = None).ends(), "db-0 db-1 db-2");
+    assert_eq!(
+        case(&[])
+            .with(|found, _| found.record = Some(BirthRecord::unclaimed("", false)))
+            .ends(),
+        "db-0 db-1 db-2"
+    );
     assert_eq!(case(&[0]).ends(), "");
     let doubts: [fn(&mut Found, &mut Change); 4] = [
         |_, change| change.template = "old".into(),
@@ -301,4 +306,35 @@ fn the_agents_keep_their_password() {
     };
     case().expect_refusal("keep auth.rbac.create");
     case().with(|_, change| change.password = true).passes();
+}
+
+#[test]
+fn a_pod_on_a_lost_node_never_blocks_the_new_stateful_set() {
+    let case = |edit: fn(&mut FoundPod)| {
+        healthy(3)
+            .crashing(&[1])
+            .rolling()
+            .with(|found, _| edit(found.pods.get_mut(&0).unwrap()))
+    };
+    assert_eq!(case(|pod| pod.is_unreachable = true).ends(), "db-1 db-2");
+    case(|pod| (pod.is_unreachable, pod.facts.terminating) = (true, true)).expect_refusal("delete that Node");
+}
+
+#[test]
+fn a_recovery_is_interrupted_only_if_its_founder_fails() {
+    let case = |seats| {
+        healthy(3).crashing(seats).rolling().with(|found, _| {
+            let record = found.record.as_mut().unwrap();
+            record.predecessors = vec![HexId(7)];
+            record.phase = Founding::Claimed(Claim {
+                token: "t".into(),
+                seat: 0,
+                volume: None,
+                cluster_id: HexId(8),
+            });
+        })
+    };
+    assert_eq!(case(&[1, 2]).ends(), "");
+    assert_eq!(case(&[0]).ends(), "db-0 db-1 db-2");
+    case(&[0]).etcd("3.7.3").expect_refusal("keep image.tag");
 }

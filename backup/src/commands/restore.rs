@@ -68,7 +68,10 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     loop {
         wait_for(&seat, patience).await?;
         match upload(&seat, &store, &snapshot, &source, arguments, patience).await {
-            Ok(()) => return Ok(result),
+            Ok(()) => {
+                tracing::info!("the agent has accepted snapshot {key}");
+                return Ok(result);
+            }
             Err(UploadError::Busy) => tracing::info!("the agent is receiving another snapshot"),
             Err(UploadError::Transient(error)) if left > 0 => {
                 tracing::warn!("{error}; retrying");

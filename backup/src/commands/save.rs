@@ -124,7 +124,7 @@ pub(crate) async fn take(
     store.release_key(&taken.key).await;
     let snapshot = saved?;
     tracing::info!(
-        "saved {}: {} bytes, {} in the store",
+        "saved {}: {} bytes, stored in {} bytes",
         snapshot.key,
         snapshot.size,
         snapshot.stored_size

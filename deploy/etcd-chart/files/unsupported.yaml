@@ -81,6 +81,9 @@ refused:
 
 # Release 0.2.0 accepted these values, so they must not be refused.
 warned:
+  - values: [auth.enabled, auth.rootPassword]
+    unless: auth.rbac.create
+    instead: Authentication needs auth.rbac.create and auth.rbac.rootPassword.
   - values: [auth.rbac.existingSecretPasswordKey]
     unless: auth.rbac.existingSecret
     instead: It applies only to auth.rbac.existingSecret.

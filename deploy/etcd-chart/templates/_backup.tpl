@@ -80,11 +80,25 @@ The URL of a pod. Takes a list: the root context, the ordinal, and the port.
 {{- $old := print (include "muster-etcd.name" .) "-snapshotter" }}
 {{- if not (or $saving.enabled (and $start.enabled (not $start.existingClaim))) }}
 {{- else if not (or $store.url $store.claim) }}
-REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
+REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
 {{- else if and $store.url $store.claim }}
 REFUSED: VALUES.disasterRecovery has both a url and a PVC. To use the bucket, set VALUES.disasterRecovery.pvc.existingClaim=null
 {{- else if and $store.url (not (regexMatch "^(s3|gs|az)://[^/]" (toString $store.url))) }}
 REFUSED: VALUES.disasterRecovery.url must begin with s3://, gs:// or az://. The address of an S3 server goes into AWS_ENDPOINT in existingSecret. For example, set VALUES.disasterRecovery.url=s3://bucket/prefix
+{{- end }}
+{{- if and (or $store.url $store.claim) (not $saving.enabled) (not $start.enabled) }}
+WARNING: VALUES.disasterRecovery has a store, but no snapshots are saved without disasterRecovery.enabled.
+{{- end }}
+{{- if and (or $start.snapshotFilename $start.latestOf $start.existingClaim) (not $start.enabled) }}
+WARNING: VALUES.startFromSnapshot names a snapshot, but a new cluster starts empty without startFromSnapshot.enabled.
+{{- end }}
+{{- /* A misspelled key would choose another snapshot or schedule. */}}
+{{- range $group, $known := dict "disasterRecovery" "url existingSecret image pvc cronjob" "startFromSnapshot" "existingClaim snapshotFilename latestOf" }}
+{{- range $key, $value := ternary (omit (get $.Values $group) "enabled") dict (get $.Values $group).enabled }}
+{{- if and $value (not (has $key (splitList " " $known))) }}
+REFUSED: VALUES.{{ $group }} has no value {{ $key }}, only {{ replace " " ", " $known }}. Correct it, or set VALUES.{{ $group }}.{{ $key }}=null
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if $saving.enabled }}
 {{- if not $start.enabled }}
@@ -110,5 +124,10 @@ REFUSED: VALUES.handOver does not carry {{ . }} over. Create an EtcdBackupSchedu
 {{- /* Such an agent would start empty, or without authentication. */}}
 {{- if and (or $start.enabled .Values.auth.rbac.create) (regexMatch "^v?0[.][12][.]" (toString .Values.agent.image.tag)) }}
 REFUSED: VALUES.agent.image.tag names an agent that ignores startFromSnapshot and auth.rbac, so set VALUES.agent.image.tag=null,VALUES.agent.image.digest=null
+{{- else if and (or $start.enabled .Values.auth.rbac.create) (or .Values.agent.image.digest .Values.agent.image.tag) }}
+WARNING: VALUES.agent.image is pinned. Check that it is release 0.3.0 or later: an older agent starts empty, and without authentication.
+{{- end }}
+{{- if and (or $start.enabled $saving.enabled) (not (hasSuffix "agent" .Values.agent.image.repository)) (not ($saving.image).repository) }}
+REFUSED: VALUES.agent.image.repository does not show where the backup image is. For example, set VALUES.disasterRecovery.image.repository=backup
 {{- end }}
 {{- end }}

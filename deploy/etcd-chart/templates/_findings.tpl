@@ -198,3 +198,17 @@ REFUSED: VALUES.tls.mode is {{ $tls.mode }}, so set VALUES.tls.{{ . }}=NAME
 WARNING: VALUES.service.nodePorts.client is not a number, so Kubernetes chooses the port.
 {{- end }}
 {{- end }}
+
+{{/*
+What the values lose when they are normalized.
+*/}}
+{{- define "muster-etcd.findings.types" -}}
+{{- range $group, $switch := dict "auth" "rbac.create" "auth.rbac" "create" "disasterRecovery" "enabled" "startFromSnapshot" "enabled" }}
+{{- if eq (include "muster-etcd.valueAt" (list $ $group)) "true" }}
+WARNING: VALUES.{{ $group }} is ignored, because the switch is {{ $group }}.{{ $switch }}.
+{{- end }}
+{{- end }}
+{{- if regexMatch `"(root|previousRoot)Password":-?[0-9]` (toJson .Values.auth) }}
+WARNING: VALUES.auth.rbac has a number as a password. Quote it, because YAML changes numbers with a leading zero or many digits.
+{{- end }}
+{{- end }}

@@ -9,6 +9,7 @@ calls it first, because Helm promises no order.
 {{- define "muster-etcd.read" -}}
 {{- if not (hasKey . "Warnings") }}
 {{- $_ := set . "Values" (deepCopy .Values) }}
+{{- $misplaced := include "muster-etcd.findings.types" . | replace "VALUES." (include "muster-etcd.prefix" .) }}
 {{- include "muster-etcd.fillNulls" . }}
 {{- $malformed := include "muster-etcd.expandTemplates" . }}
 {{- range list .Values .Values.agent .Values.volumePermissions }}
@@ -16,7 +17,7 @@ calls it first, because Helm promises no order.
 {{- end }}
 {{- $_ := set .Values.image "tag" (include "muster-etcd.text" .Values.image.tag) }}
 {{- include "muster-etcd.convertScalars" .Values }}
-{{- $findings := print $malformed (include "muster-etcd.findings" .) }}
+{{- $findings := print $misplaced $malformed (include "muster-etcd.findings" .) }}
 {{- with regexFindAll "(?m)^REFUSED: .*" $findings -1 }}{{ fail (printf "\n%s" (join "\n" .)) }}{{ end }}
 {{- $_ := set . "Warnings" (regexFindAll "(?m)^WARNING: .*" $findings -1) }}
 {{- with include "muster-etcd.oldReplicaCount" . }}{{ $_ := set $.Values "replicaCount" (atoi .) }}{{ end }}
@@ -24,7 +25,7 @@ calls it first, because Helm promises no order.
 {{- end }}
 
 {{/*
-Applies files/null.yaml. An empty string or list counts as missing, and so does false in place of a group.
+Applies files/null.yaml. An empty string or list counts as missing, and so does a scalar in place of a group.
 */}}
 {{- define "muster-etcd.fillNulls" -}}
 {{- range $path, $meaning := .Files.Get "files/null.yaml" | fromYaml }}
@@ -32,7 +33,7 @@ Applies files/null.yaml. An empty string or list counts as missing, and so does 
 {{- $group := $.Values }}
 {{- range initial $names }}{{ $group = ternary (get $group .) dict (kindIs "map" (get $group .)) }}{{ end }}
 {{- $found := get $group (last $names) | toJson }}
-{{- if or (has $found (list "null" "\"\"" "[]")) (and (kindIs "map" $meaning) (eq $found "false")) }}{{ $_ := set $group (last $names) $meaning }}{{ end }}
+{{- if or (has $found (list "null" "\"\"" "[]")) (and (kindIs "map" $meaning) (not (hasPrefix "{" $found))) }}{{ $_ := set $group (last $names) $meaning }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -60,7 +61,7 @@ Gives quoted switches and IDs, and unquoted passwords and node labels, their pro
 {{- define "muster-etcd.convertScalars" -}}
 {{- range list .auth.rbac .disasterRecovery .startFromSnapshot }}
 {{- $group := . }}
-{{- range list "create" "enabled" }}{{ $_ := set $group . (not (has (include "muster-etcd.text" (get $group .) | lower) (list "" "false" "0" "no" "off"))) }}{{ end }}
+{{- range list "create" "enabled" }}{{ $_ := set $group . (not (has (include "muster-etcd.text" (get $group .) | lower) (list "" "false" "0" "no" "off" "map[]" "[]"))) }}{{ end }}
 {{- end }}
 {{- /* Bitnami's older charts call it enabled. */}}
 {{- $_ := set .auth.rbac "create" (or .auth.rbac.create .auth.rbac.enabled) }}

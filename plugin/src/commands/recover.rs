@@ -121,7 +121,7 @@ async fn end_abandoned(kubernetes: &ApiAccess, look: &ClusterLook, founder: &str
 /// Chooses the seat and checks that recovering from it is safe. `show` receives the comparison of the seats.
 async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&str) -> Result<()>) -> Result<Plan> {
     let (name, look) = (&arguments.name, look(kubernetes, &arguments.name).await?);
-    let serving = serving(&look.detail, arguments.force)?;
+    let serving = serving(&look.detail, look.cluster.spec.is_release, arguments.force)?;
     let survivors = survivors(kubernetes, &look).await;
     let chosen = match &arguments.from {
         Some(seat) => {
@@ -182,16 +182,16 @@ fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
     survivors.iter().max_by_key(|survivor| survivor.progress)
 }
 
-/// The seats whose members have a leader.
+/// The seats whose members have a leader. A member of the chart may reject the pod's password, so there a ready pod counts too.
 ///
 /// # Errors
 /// There is such a seat, so the cluster has a quorum, and `force` is not set.
-fn serving(shown: &ClusterDetail, force: bool) -> Result<Vec<String>> {
+fn serving(shown: &ClusterDetail, is_release: bool, force: bool) -> Result<Vec<String>> {
     let follows = |figures: &crate::etcd::Figures| figures.leader != HexId(0);
     let seats = shown
         .seats
         .iter()
-        .filter(|seat| seat.etcd.as_ref().is_some_and(follows));
+        .filter(|seat| seat.etcd.as_ref().map_or(is_release && seat.pod == "Ready", follows));
     let serving: Vec<_> = seats.map(|seat| seat.name.clone()).collect();
     ensure!(
         serving.is_empty() || force,
@@ -333,16 +333,21 @@ mod tests {
     #[test]
     fn a_cluster_with_a_quorum_needs_no_recovery_unless_forced() {
         let mut shown = detail_of(&healthy());
-        let error = serving(&shown, false).unwrap_err().to_string();
+        let error = serving(&shown, false, false).unwrap_err().to_string();
         assert!(
             error.contains("nothing needs recovering") && !error.contains("force"),
             "{error}"
         );
-        assert_eq!(serving(&shown, true).unwrap().len(), 3);
+        assert_eq!(serving(&shown, false, true).unwrap().len(), 3);
         for seat in &mut shown.seats {
             seat.etcd.as_mut().unwrap().leader = HexId(0);
         }
-        assert!(serving(&shown, false).unwrap().is_empty());
+        assert!(serving(&shown, false, false).unwrap().is_empty());
+        shown.seats[0].etcd = None;
+        assert!(
+            serving(&shown, true, false).is_err(),
+            "a ready member that rejects the password"
+        );
     }
 
     #[test]

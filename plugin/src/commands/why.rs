@@ -42,7 +42,9 @@ pub(crate) struct WhyArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Result<()> {
     let look = look(kubernetes, &arguments.name).await?;
     if look.cluster.spec.is_release {
-        crate::objects::needs_operator(kubernetes, &arguments.name).await?;
+        // The advice is for the operator's users, and the status has the agents' messages.
+        let status = || crate::view::detail::detail(&look.detail, false, k8s_openapi::jiff::Timestamp::now());
+        return print(&for_programs(arguments.output, &look.detail)?.unwrap_or_else(status));
     }
     let wanted = match &arguments.seat {
         Some(seat) => Some(seat_name(&look, seat)?),

@@ -4,6 +4,7 @@
 //! must log in with that first, so an agent whose kubelet has a stale Secret cannot undo a change. Nothing here disables
 //! authentication.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,11 +25,20 @@ const POLL: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(10);
 const REST: Duration = Duration::from_secs(60);
 
+/// The number of consecutive failures that are retried at once, and not reported.
+const PATIENCE: u32 = 3;
+/// The lengths that etcd can hash with bcrypt.
+const LENGTHS: RangeInclusive<usize> = 1..=72;
+
 /// What an administrator has to correct.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Problem {
-    #[error("the root password in the Secret is empty: set one")]
-    Empty,
+    #[error(
+        "the root password in the Secret must have 1 to 72 bytes of text. Authentication is unchanged until it has"
+    )]
+    Unusable,
+    #[error("cannot enable authentication or set the root password: {0}")]
+    Failed(Failure),
     #[error(
         "etcd rejects the root password in the Secret, so members may be unable to join or leave. A changed Secret reaches \
          this pod within 2 min. If etcd has an older password, as after a restore, set auth.rbac.previousRootPassword to \
@@ -37,7 +47,7 @@ pub(crate) enum Problem {
     Rejected,
     #[error(
         "etcd requires authentication, and the agent has no password, so no member can join or leave. Set auth.rbac.create \
-         and auth.rbac.rootPassword, with upgradeCheck.override, or run `etcdctl --user root auth disable`"
+         and auth.rbac.rootPassword, with upgradeCheck.override, or run `etcdctl --user root:PASSWORD auth disable`"
     )]
     Missing,
 }
@@ -73,12 +83,12 @@ impl RootPassword {
     }
 
     pub(super) fn problem(&self) -> Option<Problem> {
-        *self.problem.borrow()
+        self.problem.borrow().clone()
     }
 }
 
 async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Local>>, problem: watch::Sender<Option<Problem>>) {
-    let (mut checked, mut checked_at) = (None, Instant::now());
+    let (mut checked, mut checked_at, mut failures) = (None, Instant::now(), 0);
     loop {
         let Some(local) = *input.borrow_and_update() else {
             checked = None;
@@ -89,14 +99,14 @@ async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Local>>, probl
             }
         };
         let state = Some((local.leads, ctx.etcd.session().map(Session::wanted)));
-        let is_well = local.responds && problem.borrow().is_none();
+        let is_well = failures == 0 && local.responds && problem.borrow().is_none();
         if state != checked || checked_at.elapsed() >= if is_well { REST } else { RETRY } {
-            match settle(&ctx, local.leads, state != checked || !is_well).await {
-                Ok(found) => {
-                    (checked, checked_at) = (state, Instant::now());
-                    problem.send_replace(found);
-                }
-                Err(error) => tracing::debug!(%error, "cannot check the root password"),
+            let result = settle(&ctx, local.leads, state != checked || !is_well).await;
+            failures = if result.is_ok() { 0 } else { failures + 1 };
+            if result.is_ok() || failures > PATIENCE {
+                (checked, checked_at) = (state, Instant::now());
+                // A learner refuses logins, and so does a member without a quorum.
+                problem.send_replace(result.unwrap_or_else(|error| local.leads.then_some(Problem::Failed(error))));
             }
         }
         if let Ok(Err(_)) = timeout(POLL, input.changed()).await {
@@ -112,8 +122,8 @@ async fn settle(ctx: &Context, leads: bool, is_new: bool) -> Result<Option<Probl
         return Ok(etcd.locks_agents_out(&url).await?.then_some(Problem::Missing));
     };
     let (wanted, user) = (session.wanted(), ctx.names.member_common_name(&ctx.config.namespace));
-    if wanted.is_empty() {
-        return Ok(Some(Problem::Empty));
+    if !LENGTHS.contains(&wanted.len()) {
+        return Ok(Some(Problem::Unusable));
     }
     let mut login = etcd.log_in(&url, &wanted).await?;
     if leads && matches!(login, Login::NotAsked) {

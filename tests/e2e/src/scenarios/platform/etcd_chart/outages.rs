@@ -49,7 +49,7 @@ async fn commands(release: &Release<'_>, plugin: &Plugin<'_>) -> Result<()> {
     for (line, words) in [
         ("recover shop-etcd --yes", "has a quorum"),
         ("backup shop-etcd", "needs the operator"),
-        ("why shop-etcd", "needs the operator"),
+        ("doctor shop-etcd", "needs the operator"),
     ] {
         refuses(plugin, line, words).await?;
     }
