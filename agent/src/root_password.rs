@@ -6,6 +6,8 @@ use std::path::Path;
 pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 /// The name of the optional file beside it that has the previous password.
 pub(crate) const PREVIOUS: &str = "previous";
+/// etcdctl allows a login 2 s by default, which bcrypt exceeds in a pod with little CPU.
+const LOGIN_TIMEOUT: &str = "5s";
 
 /// Reads a password, without a final newline. A missing file gives an empty one.
 pub(crate) fn read_password(file: &Path) -> String {
@@ -19,6 +21,10 @@ pub(crate) fn etcdctl_variables() -> Vec<(&'static str, String)> {
     // With an empty one, etcdctl would prompt.
     let password = password.filter(|it| !it.is_empty());
     password.map_or_else(Vec::new, |it| {
-        vec![("ETCDCTL_USER", "root".into()), ("ETCDCTL_PASSWORD", it)]
+        vec![
+            ("ETCDCTL_USER", "root".into()),
+            ("ETCDCTL_PASSWORD", it),
+            ("ETCDCTL_DIAL_TIMEOUT", LOGIN_TIMEOUT.into()),
+        ]
     })
 }

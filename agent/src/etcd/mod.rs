@@ -214,7 +214,7 @@ impl Etcd {
                 match request.clone()(client.clone()).await.map_err(|e| failure(&e)) {
                     // etcd has not carried the request out, so it can be repeated.
                     Err(refusal) if refusal.is_of_user() => {}
-                    result => return result,
+                    result => return result.inspect(|_| session.trust(url)),
                 }
                 session.renew(url, sent).await;
             }

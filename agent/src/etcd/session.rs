@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -30,6 +30,8 @@ use crate::root_password::{PREVIOUS, read_password};
 
 /// The pause after a login, if another one is unlikely to help.
 const PAUSE: Duration = Duration::from_secs(5);
+/// The number of silences that make a token suspect. A login after each would further slow a member that is only busy.
+const SUSPECT: u32 = 3;
 /// etcd's response to a wrong password.
 pub(super) const WRONG_PASSWORD: &str = "invalid user ID or password";
 
@@ -46,8 +48,8 @@ pub(crate) struct Session {
 #[derive(Default)]
 pub(super) struct Token {
     value: Mutex<Option<HeaderValue>>,
-    /// Whether a request has had no response since the last login.
-    is_suspect: AtomicBool,
+    /// The number of timeouts and broken connections since the last success.
+    silences: AtomicU32,
     /// The last login that etcd has judged. The lock is held during a login.
     last: tokio::sync::Mutex<Option<Attempt>>,
 }
@@ -101,14 +103,19 @@ impl Session {
 
     /// Notes that a request to `url` got no response, which its token may have caused.
     pub(super) fn suspect(&self, url: &str) {
-        self.token(url).is_suspect.store(true, Ordering::Relaxed);
+        self.token(url).silences.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Notes that a request to `url` has succeeded.
+    pub(super) fn trust(&self, url: &str) {
+        self.token(url).silences.store(0, Ordering::Relaxed);
     }
 
     /// Replaces a suspect token in the background. It stays in use until then, because there may be no quorum.
     pub(super) fn check(self: &Arc<Self>, url: &str) {
         let token = self.token(url);
         let is_due = (token.last.try_lock()).is_ok_and(|last| last.is_some_and(|it| it.at.elapsed() >= PAUSE));
-        if is_due && token.is_suspect.load(Ordering::Relaxed) && lock(&token.value).is_some() {
+        if is_due && token.silences.load(Ordering::Relaxed) >= SUSPECT && lock(&token.value).is_some() {
             drop(self.spawn_login(url, Instant::now(), false));
         }
     }
@@ -135,7 +142,7 @@ impl Session {
                     let (at, succeeded) = (Instant::now(), issued.is_some());
                     *last = Some(Attempt { at, succeeded });
                     *lock(&token.value) = issued;
-                    token.is_suspect.store(false, Ordering::Relaxed);
+                    token.silences.store(0, Ordering::Relaxed);
                 }
                 Err(error) => tracing::debug!(%error, url, "cannot log in to etcd"),
             }
