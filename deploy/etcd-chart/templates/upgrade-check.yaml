@@ -8,7 +8,6 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $pod := include "muster-etcd.pod" . }}
 {{- $agent := last (fromJson $pod).spec.initContainers }}
 {{- /* To end an outage, the check deletes the StatefulSet and its pods. */}}
-{{- $verbs := ternary "[get, delete]" "[get]" .Values.persistence.enabled }}
 {{- define "muster-etcd.checkMetadata" -}}
 name: {{ include "muster-etcd.name" . }}-check
 namespace: {{ quote .Release.Namespace }}
@@ -33,7 +32,11 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ quote $name }}]
-    verbs: {{ $verbs }}
+    verbs:
+      - get
+      {{- if .Values.persistence.enabled }}
+      - delete
+      {{- end }}
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ $name }}-birth]
@@ -41,7 +44,11 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [{{ range until 9 }}{{ $name }}-{{ . }}, {{ end }}]
-    verbs: {{ $verbs }}
+    verbs:
+      - get
+      {{- if .Values.persistence.enabled }}
+      - delete
+      {{- end }}
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames: [{{ range until 9 }}data-{{ $name }}-{{ . }}, {{ end }}]
