@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use muster_api::values::password::password_in;
+
 /// The variable with the path of the password's file.
 pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 /// The name of the optional file beside it that has the previous password.
@@ -12,7 +14,7 @@ const LOGIN_TIMEOUT: &str = "5s";
 /// Reads a password, without a final newline. A missing file gives an empty one.
 pub(crate) fn read_password(file: &Path) -> String {
     let text = std::fs::read_to_string(file).unwrap_or_default();
-    text.trim_end_matches(['\r', '\n']).to_owned()
+    password_in(&text).to_owned()
 }
 
 /// The variables with which `etcdctl` logs in as root, if the pod has a password. A flag would show it in the process list.

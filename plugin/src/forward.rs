@@ -16,6 +16,7 @@ use muster_api::protocol::names::{
     AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT, PASSWORD_VOLUME, TLS_VOLUME,
 };
 use muster_api::protocol::status_report::StatusReport;
+use muster_api::values::password::password_in;
 use muster_http::client::{Connection, RequestError};
 use muster_http::credentials::client_config_of;
 use rustls::pki_types::ServerName;
@@ -196,9 +197,7 @@ async fn login(kubernetes: &ApiAccess, pod: &Pod) -> Result<Option<ConnectOption
     };
     let [password] = entries(kubernetes, "the root password", secret, [key]).await?;
     let password = String::from_utf8_lossy(&password);
-    Ok(Some(
-        ConnectOptions::new().with_user("root", password.trim_end_matches(['\r', '\n'])),
-    ))
+    Ok(Some(ConnectOptions::new().with_user("root", password_in(&password))))
 }
 
 /// The Secret and the key from which a projected volume gets the file at `path`.

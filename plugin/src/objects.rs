@@ -14,10 +14,9 @@ use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
-use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
-use muster_api::protocol::workload::CHART_TEMPLATE;
+use muster_api::protocol::workload::is_of_chart;
 use muster_api::values::flags::limits::QUOTA;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
 use serde::{Deserialize, Serialize};
@@ -221,11 +220,6 @@ impl std::fmt::Display for ChartCluster {
             self.0.name_any()
         )
     }
-}
-
-/// Whether the etcd chart runs this StatefulSet. The operator owns one that was handed over.
-pub(crate) fn is_of_chart(set: &StatefulSet) -> bool {
-    set.annotations().contains_key(CHART_TEMPLATE) && !set.owner_references().iter().any(is_etcd_cluster)
 }
 
 /// # Errors

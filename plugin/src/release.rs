@@ -27,11 +27,24 @@ const LONGEST: usize = 64 * 1024;
 /// # Errors
 /// Neither exists, or the API server refuses.
 pub(crate) async fn any_cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
-    let set = match cluster(kubernetes, name).await {
-        Ok(found) => return Ok(found),
-        Err(error) => error.downcast::<ChartCluster>()?.0,
-    };
-    let pods = pods(kubernetes, &Names::new(name)).await?;
+    match cluster(kubernetes, name).await {
+        Ok(found) => Ok(found),
+        Err(error) => of_release(kubernetes, &error.downcast::<ChartCluster>()?.0).await,
+    }
+}
+
+/// Reads a chart's cluster in any namespace, for a list. If its pods cannot be read, it has no status.
+pub(crate) async fn listed_release(kubernetes: &ApiAccess, set: &StatefulSet) -> ClusterObject {
+    let mut there = kubernetes.clone();
+    there.namespace = set.namespace().unwrap_or_default();
+    of_release(&there, set).await.unwrap_or_else(|_| ClusterObject {
+        status: None,
+        ..assemble(set, 0, Vec::new())
+    })
+}
+
+async fn of_release(kubernetes: &ApiAccess, set: &StatefulSet) -> Result<ClusterObject> {
+    let pods = pods(kubernetes, &Names::new(set.name_any())).await?;
     let parts = pods.values().map(async |pod| {
         let name = pod.name_any();
         let body = forward::get(kubernetes, &name, AGENT_PORT, CLUSTER_PATH, LONGEST, TIMEOUT).await;
@@ -39,13 +52,7 @@ pub(crate) async fn any_cluster(kubernetes: &ApiAccess, name: &str) -> Result<Cl
         part.unwrap_or_else(|error| unanswered(name, &error))
     });
     let ready = pods.values().filter(|pod| is_ready(pod)).count();
-    Ok(assemble(&set, ready.try_into()?, join_all(parts).await))
-}
-
-/// The cluster as far as its StatefulSet shows it.
-pub(crate) fn outline(set: &StatefulSet) -> ClusterObject {
-    let ready = set.status.as_ref().and_then(|status| status.ready_replicas);
-    assemble(set, ready.unwrap_or(0), Vec::new())
+    Ok(assemble(set, ready.try_into()?, join_all(parts).await))
 }
 
 fn unanswered(name: String, error: &anyhow::Error) -> EtcdClusterStatus {

@@ -98,7 +98,7 @@ impl BirthStore {
     ) -> Result<(), BirthFailure> {
         self.write(|record| {
             let effective = record.effective();
-            let anew = effective.phase == Founding::Unclaimed;
+            let is_unclaimed = effective.phase == Founding::Unclaimed;
 
             let taken = match &effective.phase {
                 Founding::Unclaimed => false,
@@ -124,13 +124,20 @@ impl BirthStore {
                 }),
                 transport,
                 // The chart writes only `restore`, because Helm would revert the agents' changes to `snapshot`.
-                snapshot: effective.snapshot.or(effective.restore.filter(|_| anew && !operated)),
+                snapshot: effective
+                    .snapshot
+                    .or(effective.restore.filter(|_| is_unclaimed && !operated)),
                 restored_from: None,
                 recover: None,
-                predecessors: record.predecessors.clone().into_iter().filter(|_| !anew).collect(),
-                joins: record.joins.clone().into_iter().filter(|_| !anew).collect(),
+                predecessors: record
+                    .predecessors
+                    .clone()
+                    .into_iter()
+                    .filter(|_| !is_unclaimed)
+                    .collect(),
+                joins: record.joins.clone().into_iter().filter(|_| !is_unclaimed).collect(),
                 begun: false,
-                adopts: record.adopts && !anew,
+                adopts: record.adopts && !is_unclaimed,
                 ..record.with_peer_service(&self.api.config.names())
             })
         })

@@ -39,6 +39,7 @@ pub(crate) struct WorkloadReader {
     cluster: watch::Sender<Option<String>>,
     /// The EtcdCluster, or else the StatefulSet.
     subject: watch::Sender<Option<ObjectReference>>,
+    is_of_chart: watch::Sender<bool>,
     replicas: watch::Sender<Option<u32>>,
     /// The operator's question for a newer member list, as seen last.
     question: watch::Sender<Option<String>>,
@@ -76,6 +77,7 @@ impl WorkloadReader {
             owner: Mutex::default(),
             cluster: watch::Sender::new(None),
             subject: watch::Sender::new(None),
+            is_of_chart: watch::Sender::new(false),
             replicas: watch::Sender::new(None),
             question: watch::Sender::new(None),
             peer_listener: watch::Sender::new(None),
@@ -96,6 +98,11 @@ impl WorkloadReader {
     /// The name of the EtcdCluster, as it becomes known.
     pub(crate) fn cluster(&self) -> watch::Receiver<Option<String>> {
         self.cluster.subscribe()
+    }
+
+    /// Whether the etcd chart runs this cluster.
+    pub(crate) fn is_of_chart(&self) -> bool {
+        *self.is_of_chart.borrow()
     }
 
     /// The StatefulSet's replicas, as seen last.
@@ -261,7 +268,8 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
-        crate::wording::set_chart(name.is_none() && set.annotations().contains_key(workload::CHART_TEMPLATE));
+        self.is_of_chart.send_replace(workload::is_of_chart(set));
+        crate::wording::set_chart(self.is_of_chart());
         self.cluster
             .send_if_modified(|known| std::mem::replace(known, name.clone()) != name);
         self.replicas.send_replace(Some(workload::replicas(set)));

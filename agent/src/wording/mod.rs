@@ -41,7 +41,7 @@ const FOR_CHART: &[(&str, &str)] = &[
 static IS_CHART: AtomicBool = AtomicBool::new(false);
 
 /// Whether the etcd chart runs this process's cluster, as its StatefulSet last showed.
-pub(crate) fn is_chart() -> bool {
+fn is_chart() -> bool {
     IS_CHART.load(Ordering::Relaxed)
 }
 

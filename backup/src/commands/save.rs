@@ -7,6 +7,7 @@ use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::values::password::password_in;
 use tokio_util::sync::CancellationToken;
 
 use crate::catalog::retention;
@@ -140,7 +141,7 @@ async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceC
         .map(std::fs::read_to_string)
         .transpose();
     let password = password.map_err(|error| BackupError::setting(format!("cannot read --password-file: {error}")))?;
-    let password = password.as_deref().map(|text| text.trim_end_matches(['\r', '\n']));
+    let password = password.as_deref().map(password_in);
     let choice = etcd::choose(&arguments.endpoints, &arguments.certificates, password).await?;
     etcd::compare(&choice.source, &choice.others, patience).await?;
     Ok(choice)

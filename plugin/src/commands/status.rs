@@ -4,13 +4,15 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use clap::Args;
+use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::protocol::workload::is_of_chart;
 
 use crate::kubernetes::ApiAccess;
 use crate::look::look;
-use crate::objects::{belongs, clusters, is_of_chart, stateful_sets};
+use crate::objects::{belongs, clusters, stateful_sets};
 use crate::output::{Form, for_programs, print, redraw, tell};
-use crate::release::outline;
+use crate::release::listed_release;
 use crate::view::cluster::{ClusterLine, overview};
 use crate::view::detail::detail;
 
@@ -77,7 +79,8 @@ async fn show(kubernetes: &ApiAccess, arguments: &StatusArguments) -> Result<Str
         None => sets.unwrap_or_default(),
         Some(_) => sets?,
     };
-    let releases: Vec<_> = sets.iter().filter(|set| is_of_chart(set)).map(outline).collect();
+    let releases = sets.iter().filter(|set| is_of_chart(*set));
+    let releases = join_all(releases.map(|set| listed_release(kubernetes, set))).await;
     let found = match found {
         Err(error) if !releases.is_empty() => {
             tell(&format!("Listing only the etcd chart's clusters: {error:#}"));

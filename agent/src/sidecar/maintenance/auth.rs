@@ -20,7 +20,6 @@ use crate::kubernetes::WorkloadReader;
 use crate::root_password::read_password;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
-use crate::wording;
 
 /// The interval before a failed step is retried.
 const RETRY: Duration = Duration::from_secs(5);
@@ -160,7 +159,7 @@ impl Auth {
         let restored = founder.map(|it| Restored {
             own_token_key: it.own_token_key,
         });
-        let is_active = view.leads && !wording::is_chart();
+        let is_active = view.leads && !self.workload.is_of_chart();
         self.task.set(is_active.then_some(AuthInput { wish, restored }));
     }
 }

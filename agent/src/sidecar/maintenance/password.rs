@@ -17,7 +17,6 @@ use crate::etcd::authentication::{Login, let_agents_in, set_root_password};
 use crate::etcd::{Failure, Session};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
-use crate::wording;
 
 /// The interval between two reads of the Secret's file.
 const POLL: Duration = Duration::from_secs(1);
@@ -62,6 +61,7 @@ struct Local {
 /// The loop's handle on the task.
 #[derive(Debug)]
 pub(super) struct RootPassword {
+    ctx: Arc<Context>,
     task: Task<Option<Local>>,
     problem: watch::Receiver<Option<Problem>>,
 }
@@ -70,7 +70,11 @@ impl RootPassword {
     pub(super) fn start(ctx: &Arc<Context>) -> Self {
         let (sender, problem) = watch::channel(None);
         let task = Task::spawn(|input| run(ctx.clone(), input, sender));
-        Self { task, problem }
+        Self {
+            ctx: ctx.clone(),
+            task,
+            problem,
+        }
     }
 
     pub(super) fn update(&self, view: &MemberView<'_>) {
@@ -78,7 +82,7 @@ impl RootPassword {
             leads: view.leads,
             responds: view.observed.local.fresh(view.now).is_some(),
         };
-        let is_active = wording::is_chart() && view.observed.launcher == Launcher::Running;
+        let is_active = self.ctx.workload.is_of_chart() && view.observed.launcher == Launcher::Running;
         self.task.set(is_active.then_some(local));
     }
 

@@ -7,6 +7,7 @@ pub mod duration;
 pub(crate) mod event_note;
 pub mod flags;
 pub mod id;
+pub mod password;
 pub(crate) mod quantity;
 pub mod restore_target;
 pub mod revision;
