@@ -213,13 +213,7 @@ impl Launch {
         }
         self.end_without_log(now);
         if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.look(now))) {
-            match (cause, self.ended_to_leave) {
-                (KillCause::Done, _) => tracing::info!("etcd has closed its data files; killing it"),
-                (KillCause::Overdue, true) => {
-                    tracing::info!("etcd has left the cluster; killing it so that watchers reconnect to another member")
-                }
-                (KillCause::Overdue, false) => tracing::warn!("etcd did not exit within {STOP_PATIENCE:?}; killing it"),
-            }
+            cause.log(self.ended_to_leave);
             child::kill(etcd.pid, KILL);
             (self.stop, self.killed) = (None, Some(cause));
         }
@@ -417,7 +411,9 @@ impl Launch {
         self.stop = None;
         let ended = match (self.killed.take(), ended) {
             // As it would have ended by itself.
-            (Some(KillCause::Done), Ended::Signal(KILL)) => Ended::Signal(SignalKind::terminate().as_raw_value()),
+            (Some(KillCause::Done | KillCause::Idle), Ended::Signal(KILL)) => {
+                Ended::Signal(SignalKind::terminate().as_raw_value())
+            }
             _ => ended,
         };
         self.readiness.send_modify(|readiness| readiness.note_run(None));

@@ -20,5 +20,6 @@ mod probes;
 pub(crate) mod program;
 mod programs;
 pub(crate) mod readiness;
+mod requests;
 mod stop;
 mod tail;

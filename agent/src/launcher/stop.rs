@@ -1,14 +1,16 @@
-//! The time between the signal that tells etcd to end, and its end.
+//! The time between etcd's SIGTERM and its exit, which the launcher shortens in two cases.
 //!
-//! etcd answers its last requests, leaves raft, and closes its log and its database. Then it waits one second for streams of its
-//! peers that never end (etcd `embed/etcd.go`, `servePeers`), and is a voter that is down for so much longer. An etcd that has closed
-//! all files of its data has nothing left to write, and is spared that second.
+//! etcd first waits for its clients' streams: see [`requests`]. It then leaves raft, closes its WAL and its database, and waits
+//! 1 s for streams of its peers that never close (`servePeers` in etcd's `embed/etcd.go`). By then it has nothing left to write.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rustix::process::Pid;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
+
+use super::requests;
 
 /// Pause between two looks at its files.
 const LOOK: Duration = Duration::from_millis(10);
@@ -20,6 +22,8 @@ pub(super) struct GracefulStop {
     /// Its data directory, if it was seen to have files open there.
     data_dir: Option<PathBuf>,
     deadline: Instant,
+    /// The task that finishes when only streams are left. Dropping it cancels it.
+    requests: JoinSet<()>,
     /// The time of the next look.
     pub(super) due: Instant,
 }
@@ -29,8 +33,22 @@ pub(super) struct GracefulStop {
 pub(super) enum KillCause {
     /// It has closed its data.
     Done,
+    /// It has finished its requests, and only waits for streams.
+    Idle,
     /// Its time is over.
     Overdue,
+}
+
+impl KillCause {
+    /// Logs the kill. `is_leaving` is true if the agent has stopped etcd.
+    pub(super) fn log(self, is_leaving: bool) {
+        match (self, is_leaving) {
+            (Self::Done, _) => tracing::info!("etcd has closed its data files; killing it"),
+            (Self::Idle, _) => tracing::info!("etcd has finished its requests; killing it so that watchers reconnect"),
+            (Self::Overdue, true) => tracing::info!("etcd has left the cluster; killing it so that watchers reconnect"),
+            (Self::Overdue, false) => tracing::warn!("etcd did not exit in time; killing it"),
+        }
+    }
 }
 
 impl GracefulStop {
@@ -41,6 +59,7 @@ impl GracefulStop {
             pid,
             data_dir,
             deadline,
+            requests: JoinSet::from_iter([requests::finished()]),
             due: Instant::now() + LOOK,
         }
     }
@@ -56,6 +75,7 @@ impl GracefulStop {
         match &self.data_dir {
             // Twice: a list of files is not of one moment, and the log may just have gone on in another file.
             Some(dir) if (0..2).all(|_| holds(self.pid, dir) == Some(false)) => Some(KillCause::Done),
+            _ if self.requests.try_join_next().is_some() => Some(KillCause::Idle),
             _ => (self.deadline <= now).then_some(KillCause::Overdue),
         }
     }

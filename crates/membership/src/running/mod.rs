@@ -106,10 +106,7 @@ fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memo
             "this seat's member was removed; waiting for etcd to exit",
         )
     } else if observed.container_ends && !observed.hook_waits && silence < TIME_TO_END {
-        (
-            Reason::PodEnding,
-            "waiting for etcd to exit, which gives watch clients about 7 s to disconnect",
-        )
+        (Reason::PodEnding, "waiting for etcd to finish its requests and exit")
     } else {
         (
             Reason::EtcdNotAnswering,

@@ -1,0 +1,90 @@
+//! Detects that a stopping etcd has finished its requests, and only waits for watches and lease keep-alives.
+//!
+//! etcd would wait 7 s for those streams, which their clients never close. A fixed shorter time would not do: etcd stops its
+//! listeners one after the other, so one can keep taking requests while a watch holds up another.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use muster_api::protocol::names::METRICS_PORT;
+use tokio::time::sleep;
+
+use crate::http_get::http_get;
+
+/// The time without a request after which all clients have moved, and the last response has been sent.
+const QUIET: Duration = Duration::from_millis(250);
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Returns once etcd is a follower that has had no request for [`QUIET`]. Without its metrics, it never returns.
+pub(super) async fn finished() {
+    let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
+    let mut before = None;
+    loop {
+        let response = http_get(etcd, "/metrics", TIMEOUT).await.ok();
+        let counts = response.and_then(|it| Counts::of_follower(&String::from_utf8_lossy(it.body())));
+        if counts
+            .zip(before)
+            .is_some_and(|(now, before)| now.is_idle_since(before))
+        {
+            return;
+        }
+        before = counts;
+        sleep(QUIET).await;
+    }
+}
+
+/// The gRPC calls so far, without bidirectional streams. The JSON gateway's requests are among them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Counts {
+    started: u64,
+    handled: u64,
+}
+
+impl Counts {
+    /// `None` for a leader, which transfers leadership only at the end of its shutdown.
+    fn of_follower(metrics: &str) -> Option<Self> {
+        let sum = |name: &str| {
+            let lines = metrics
+                .lines()
+                .filter(|line| line.starts_with(name) && !line.contains("\"bidi_stream\""));
+            let values = lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
+            values.map(|value| value as u64).reduce(u64::saturating_add)
+        };
+        let counts = Self {
+            started: sum("grpc_server_started_total{")?,
+            handled: sum("grpc_server_handled_total{")?,
+        };
+        (sum("etcd_server_is_leader ")? == 0).then_some(counts)
+    }
+
+    fn is_idle_since(self, before: Self) -> bool {
+        self == before && self.started == self.handled
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn counts(leads: u8, started: &str, failed: u8) -> Option<Counts> {
+        Counts::of_follower(&format!(
+            "etcd_server_is_leader {leads}\n\
+             grpc_server_started_total{{grpc_type=\"unary\"}} {started}\n\
+             grpc_server_started_total{{grpc_type=\"bidi_stream\"}} 3\n\
+             grpc_server_handled_total{{grpc_code=\"OK\",grpc_type=\"unary\"}} 1e+06\n\
+             grpc_server_handled_total{{grpc_code=\"Canceled\",grpc_type=\"unary\"}} {failed}\n"
+        ))
+    }
+
+    #[test]
+    fn only_a_follower_without_open_or_recent_requests_is_idle() {
+        let (open, done) = (
+            counts(0, "1.000001e+06", 0).unwrap(),
+            counts(0, "1.000001e+06", 1).unwrap(),
+        );
+        assert!(done.is_idle_since(done));
+        assert!(!open.is_idle_since(open) && !done.is_idle_since(open));
+        assert_eq!(counts(1, "1e+06", 0), None);
+        assert_eq!(Counts::of_follower("etcd_server_is_leader 0\n"), None);
+    }
+}
