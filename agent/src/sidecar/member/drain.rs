@@ -2,17 +2,25 @@
 //!
 //! ```text
 //!   agent ─▶ launcher ─▶ kubelet ─▶ EndpointSlices ─▶ kube-proxy on every node
-//!            one seat after the other      read              a second later at most
+//!            one seat after the other      read              until connections stop arriving
 //! ```
+//!
+//! No API shows when every node has applied the change, so the evidence is the count of connections that the pod accepts.
+//! Clients that dial the pod by its name never stop, which is one reason why the core limits the wait.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Phase, Time};
 
-/// Time from an EndpointSlice update until every node applies it: kube-proxy may wait 1 s between two writes of its
-/// rules (`minSyncPeriod`).
-const PROXY_LAG: Duration = Duration::from_secs(1);
+/// The least time from an EndpointSlice update until the drain ends, for clients that connect too rarely to be noticed.
+/// kube-proxy may wait 1 s between two writes of its rules (`minSyncPeriod`), and the write takes time too.
+const PROXY_LAG: Duration = Duration::from_millis(1_250);
+/// The time in which no more than [`PROBES`] connections may have arrived.
+const QUIET: Duration = Duration::from_secs(1);
+/// The connections that the kubelet's probes make in that time.
+const PROBES: usize = 2;
 /// Time that each higher seat gets to be shown as drained first. Kubernetes backs off for 1 s if a pod changes before
 /// the controller has seen its own last write of that slice (`endpointslice_controller.go`, `defaultSyncBackOff`).
 const TIME_TO_DRAIN_FIRST: Duration = Duration::from_millis(300);
@@ -30,6 +38,10 @@ pub(crate) struct DrainProgress {
     higher_serving: u32,
     /// The latest start of a drain that the core has requested.
     begins_by: Option<Time>,
+    /// The last count of accepted connections.
+    accepted: Option<u64>,
+    /// When the latest connections were noticed, newest first.
+    arrivals: VecDeque<Time>,
 }
 
 impl DrainProgress {
@@ -41,9 +53,19 @@ impl DrainProgress {
         self.higher_serving = higher_serving;
     }
 
+    /// Records how many connections the pod has accepted so far, if that is known.
+    pub(crate) fn note_accepted(&mut self, count: Option<u64>, at: Time) {
+        let before = std::mem::replace(&mut self.accepted, count);
+        let new = before.zip(count).map_or(0..0, |(before, now)| before..now);
+        new.take(PROBES + 1).for_each(|_| self.arrivals.push_front(at));
+        self.arrivals.truncate(PROBES + 1);
+    }
+
     /// When new clients stop arriving, if the pod is being drained.
     pub(crate) fn done_at(&self) -> Option<Time> {
-        self.unserved_since.map(|since| since.after(PROXY_LAG))
+        let earliest = self.unserved_since?.after(PROXY_LAG);
+        let quiet = self.arrivals.get(PROBES).map(|at| at.after(QUIET));
+        Some(earliest).max(quiet)
     }
 
     /// Records whether the core requests the drain, and returns whether it may begin.
@@ -63,14 +85,29 @@ mod tests {
     fn a_pod_that_served_for_hours_is_not_drained_the_moment_it_ends() {
         let mut drain = DrainProgress::default();
         for (at, serves, done_at) in [
-            (1_000, false, Some(2_000)),
+            (1_000, false, Some(2_250)),
             // Nothing was due in between, so that the slices were not read.
-            (3_600_000, false, Some(3_601_000)),
-            (3_600_900, false, Some(3_601_000)),
+            (3_600_000, false, Some(3_601_250)),
+            (3_600_900, false, Some(3_601_250)),
             (3_600_950, true, None),
         ] {
             drain.note_slices(serves, 0, Time(at));
             assert_eq!(drain.done_at(), done_at.map(Time), "{at}");
+        }
+    }
+
+    #[test]
+    fn clients_prolong_the_drain_and_probes_do_not() {
+        let mut drain = DrainProgress::default();
+        drain.note_slices(false, 0, Time(0));
+        for (at, accepted, done_at) in [
+            (0, 500, 1_250),
+            (1_000, 502, 1_250),
+            (1_200, 510, 2_200),
+            (2_100, 511, 2_200),
+        ] {
+            drain.note_accepted(Some(accepted), Time(at));
+            assert_eq!(drain.done_at(), Some(Time(done_at)), "{at}");
         }
     }
 

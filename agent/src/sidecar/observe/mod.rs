@@ -1,6 +1,7 @@
 //! The observe stage. It reads the volume, the launcher and the local etcd in every iteration, and the rest when the
 //! core needs it.
 
+mod accepted;
 mod confirm;
 mod elsewhere;
 mod etcd;
@@ -127,6 +128,9 @@ impl Observer {
         self.look_at_preparation(member);
         self.look_for_reconfiguration(member).await;
         let now = self.ctx.now();
+        if self.ctx.launcher.state().draining {
+            member.drain.note_accepted(accepted::accepted_connections(), now);
+        }
         member.observed.drained = member.drain.done_at().is_some_and(|done| done <= now);
     }
 

@@ -16,9 +16,9 @@ use super::Observer;
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
+use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::etcd::{Failure, StatusAnswer};
-use crate::http_get::http_get;
 use crate::kubernetes::PeerAddress;
 use crate::secure_get::KeptConnections;
 use crate::sidecar::member::LocalMember;
@@ -222,12 +222,15 @@ pub(crate) async fn read_report(
 ) -> anyhow::Result<StatusReport> {
     let (plain, secure) = (format!("{host}:{AGENT_PORT}"), format!("{host}:{REPORT_PORT}"));
     let over_tls = connections.get(&config.certificates, &secure, "/status", within);
+    // Kept too, because a draining pod would take each new connection for a client's.
+    let none = Certificates::default();
+    let in_plain_text = connections.get(&none, &plain, "/status", within);
     let answer = match config.certificates.transport() {
-        Transport::Plain => http_get(&plain, "/status", within).await?,
+        Transport::Plain => in_plain_text.await?,
         Transport::Tls => over_tls.await?,
         // Both are asked at once: one that does not answer must not use up the other's time.
         Transport::Both => {
-            let (secure, plain) = tokio::join!(over_tls, http_get(&plain, "/status", within));
+            let (secure, plain) = tokio::join!(over_tls, in_plain_text);
             secure.or(plain)?
         }
     };
