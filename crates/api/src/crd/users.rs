@@ -39,7 +39,9 @@ pub mod entry {
     pub const USERNAME: &str = "username";
     /// That password.
     pub const PASSWORD: &str = "password";
-    /// All of them.
+    /// The client Service as `host:port`. An entry that is renamed to this key takes precedence.
+    pub const SERVICE_ADDRESS: &str = "serviceAddress";
+    /// All that can be renamed.
     pub const ALL: [&str; 6] = [CA, CERTIFICATE, KEY, ENDPOINTS, USERNAME, PASSWORD];
 }
 

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use muster_api::crd::inherited::{INHERITED, InheritedMetadata};
 use muster_api::crd::users::{SECRET_RECORD, SecretRecord, UserSecret, entry};
+use muster_api::protocol::names::CLIENT_PORT;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -34,6 +35,13 @@ pub(crate) fn build(cluster: &ValidSpec, user: &CheckedUser, additions: &UserSec
     };
     let data = entries.into_iter();
     let data = data.map(|(entry, value)| (record.key(entry).to_owned(), ByteString(value)));
+    let address = format!(
+        "{}:{CLIENT_PORT}",
+        cluster
+            .names
+            .server_name(cluster.namespace.as_deref().unwrap_or_default())
+    );
+    let data = std::iter::once((entry::SERVICE_ADDRESS.to_owned(), ByteString(address.into()))).chain(data);
     let mut secret = Secret {
         metadata: data_metadata(cluster, &user.secret),
         data: Some(data.collect()),

@@ -217,8 +217,9 @@ async fn each_user_gets_a_secret_that_stays_the_same_and_follows_scaling() {
     let (before, plain) = (world.data("db-user-shop"), world.data("db-user-null"));
     assert_eq!(
         Vec::from_iter(plain.keys()),
-        ["ca.crt", "endpoints", "tls.crt", "tls.key"]
+        ["ca.crt", "endpoints", "serviceAddress", "tls.crt", "tls.key"]
     );
+    assert_eq!(plain["serviceAddress"], "db.ns.svc:2379");
     assert_eq!((&*before["username"], before["password"].len()), ("shop", 32));
     assert_eq!(before["ca.crt"], world.data("db-client-tls")["ca.crt"]);
     let listed = [("null".into(), None), ("shop".into(), Some(before["password"].clone()))];
