@@ -64,6 +64,7 @@ certificates:
         name: ""
       privateKey:
         algorithm: ECDSA
+        encoding: PKCS8
         rotationPolicy: Always
         size: 256
       renewBefore: 2592000s
@@ -91,6 +92,7 @@ certificates:
         name: ""
       privateKey:
         algorithm: ECDSA
+        encoding: PKCS8
         rotationPolicy: Always
         size: 256
       renewBefore: 2592000s
@@ -140,6 +142,7 @@ certificates:
         name: ""
       privateKey:
         algorithm: ECDSA
+        encoding: PKCS8
         rotationPolicy: Always
         size: 256
       renewBefore: 2592000s
@@ -216,6 +219,7 @@ certificates:
         name: ""
       privateKey:
         algorithm: ECDSA
+        encoding: PKCS8
         rotationPolicy: Always
         size: 256
       renewBefore: 2592000s

@@ -45,7 +45,8 @@ pub(crate) fn of_subject(
         "duration": seconds(life),
         "renewBefore": seconds(life / 3),
         "usages": usages,
-        "privateKey": { "algorithm": "ECDSA", "size": 256, "rotationPolicy": "Always" },
+        // The default encoding of such a key is SEC1, which Java clients cannot read.
+        "privateKey": { "algorithm": "ECDSA", "size": 256, "encoding": "PKCS8", "rotationPolicy": "Always" },
         "revisionHistoryLimit": 1,
     });
     if !cluster.inherited.is_empty() {
