@@ -84,7 +84,7 @@ impl Preview<'_> {
         let kept = "The name, Services, certificates, and the present users and roles. The present data is moved to \
                     archive/ on the volumes.";
         let clients = "Requests fail during the switch. Then the cluster has a new ID and a higher revision, and \
-                       watchers must list again.";
+                       watchers must list again. Restart applications that cache data, such as Vault.";
         let lines = [
             (
                 "Now:      ",
